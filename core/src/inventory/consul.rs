@@ -3,11 +3,11 @@
 use super::InstalledServer;
 use super::launched::LaunchedServer;
 use crate::facts::BackendKind;
+use crate::format::consul::parse_settings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::target::{DeclaredMember, Secret, TlsFiles};
 use crate::transport::Deadline;
-use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -31,57 +31,29 @@ pub(super) fn is_server(command: &LaunchCommand) -> bool {
 }
 
 /// Every setting that it was started with, later ones over earlier ones.
-struct Settings(Value);
+struct Settings(BTreeMap<String, String>);
 
 impl Settings {
     async fn read(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> Result<Settings, String> {
-        let mut settings = Settings(Value::Object(Map::new()));
+        let mut settings = BTreeMap::new();
         for path in config_files(server, host, deadline).await? {
-            let text = server.read_file(host, &path, deadline).await?;
-            settings
-                .merge(parse_settings(&text).ok_or_else(|| format!("{} cannot be read", path.display()))?);
+            settings.extend(parse_settings(&server.read_file(host, &path, deadline).await?));
         }
-        for fragment in server.command.flags("hcl").into_iter().filter_map(parse_settings) {
-            settings.merge(fragment);
-        }
-        Ok(settings)
-    }
-
-    fn merge(&mut self, later: Value) {
-        merge_value(&mut self.0, later);
-    }
-
-    /// A value by its path, `ports.http`. HCL makes a list of a block that could be repeated.
-    fn get(&self, path: &str) -> Option<&Value> {
-        path.split('.').try_fold(&self.0, |at, key| {
-            let at = at.as_array().map_or(at, |blocks| blocks.last().unwrap_or(&Value::Null));
-            at.get(key)
-        })
+        settings.extend(server.command.flags("hcl").into_iter().flat_map(parse_settings));
+        Ok(Settings(settings))
     }
 
     fn text(&self, path: &str) -> Option<String> {
-        self.get(path)?.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
+        self.0.get(path).filter(|text| !text.is_empty()).cloned()
     }
 
     fn number(&self, path: &str) -> Option<i64> {
-        self.get(path)?.as_i64()
+        self.0.get(path)?.parse().ok()
     }
-}
 
-fn merge_value(into: &mut Value, later: Value) {
-    match (into, later) {
-        (Value::Object(into), Value::Object(later)) => {
-            for (key, value) in later {
-                merge_value(into.entry(key).or_insert(Value::Null), value);
-            }
-        }
-        (into, later) => *into = later,
+    fn is_true(&self, path: &str) -> bool {
+        self.0.get(path).is_some_and(|value| value == "true")
     }
-}
-
-/// JSON is a part of what the parser of HCL accepts, except for its outermost braces.
-fn parse_settings(text: &str) -> Option<Value> {
-    serde_json::from_str(text).ok().or_else(|| hcl::from_str(text).ok())
 }
 
 /// The files that it reads, in its order: those of a directory by name, if they end in `.json` or `.hcl`.
@@ -111,7 +83,7 @@ pub(super) async fn describe_server(
     let settings = Settings::read(server, host, deadline).await?;
     let command = &server.command;
     let is_dev = command.has_switch("dev");
-    if !is_dev && !command.has_switch("server") && settings.get("server") != Some(&Value::Bool(true)) {
+    if !is_dev && !command.has_switch("server") && !settings.is_true("server") {
         return Err("it is a client agent, not a server".to_owned());
     }
     let endpoint = choose_endpoint(command, &settings)?;
@@ -165,16 +137,16 @@ fn bootstraps_alone(command: &LaunchCommand, settings: &Settings) -> bool {
     let expected = command.flag("bootstrap-expect").and_then(|number| number.parse().ok());
     let is_first = match command.flag("bootstrap") {
         Some(value) => value != "false",
-        None => settings.get("bootstrap") == Some(&Value::Bool(true)),
+        None => settings.is_true("bootstrap"),
     };
     is_first || command.has_switch("dev") || expected.or(settings.number("bootstrap_expect")) == Some(1)
 }
 
 /// The servers that it looks for. A server that leaves itself out does not belong to them by this alone.
 fn retry_join(command: &LaunchCommand, settings: &Settings) -> BTreeSet<String> {
-    let listed = settings.get("retry_join").and_then(Value::as_array).into_iter().flatten();
+    let listed = settings.text("retry_join[]").unwrap_or_default();
     let given = command.flags("retry-join").into_iter().chain(command.flags("join"));
-    given.chain(listed.filter_map(Value::as_str)).map(str::to_owned).collect()
+    given.chain(listed.lines()).map(str::to_owned).collect()
 }
 
 /// HTTP if it is on, else HTTPS.
@@ -213,8 +185,7 @@ mod tests {
     fn endpoint(line: &str, files: &[&str]) -> Result<String, String> {
         let command =
             LaunchCommand { argv: line.split(' ').map(str::to_owned).collect(), ..Default::default() };
-        let mut settings = Settings(Value::Null);
-        files.iter().for_each(|text| settings.merge(parse_settings(text).expect("settings")));
+        let settings = Settings(files.iter().flat_map(|text| parse_settings(text)).collect());
         choose_endpoint(&command, &settings)
     }
 
@@ -230,6 +201,8 @@ mod tests {
         assert_eq!(endpoint("consul agent", &[hcl]).as_deref(), Ok("http://127.0.0.1:18500"));
         assert_eq!(endpoint("consul agent -http-port=9", &[hcl]).as_deref(), Ok("http://127.0.0.1:9"));
         assert!(endpoint("consul agent", &["ports { http = -1 }"]).is_err());
+        let only_hcl_1 = r#""ports" { http = -1, https = 9 }"#;
+        assert_eq!(endpoint("consul agent", &[only_hcl_1]).as_deref(), Ok("https://127.0.0.1:9"));
         let socket = "addresses { http = \"unix:///run/consul.sock\" }";
         assert!(endpoint("consul agent", &[socket]).is_err_and(|why| why.contains("consul.sock")));
         for address in ["fd00::5", "[fd00::5]"] {
@@ -243,7 +216,7 @@ mod tests {
         let is_alone = |line: &str, file: &str| {
             let argv = line.split(' ').map(str::to_owned).collect();
             let command = LaunchCommand { argv, ..Default::default() };
-            bootstraps_alone(&command, &Settings(parse_settings(file).expect("settings")))
+            bootstraps_alone(&command, &Settings(parse_settings(file)))
         };
         for (line, file, wanted) in [
             ("consul agent -server", "{}", false),

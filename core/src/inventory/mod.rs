@@ -113,7 +113,7 @@ impl Inventory {
     ) -> Option<InstalledServer> {
         let why = match server.describe(host, deadline).await {
             Ok(server) => return Some(server),
-            Err(why) => format!("{} {}: {why}", server.backend.name(), server.found_as()),
+            Err(why) => format!("{} ({}): {why}", server.backend.name(), server.found_as()),
         };
         if !self.unused.contains(&why) {
             self.unused.push(why);

@@ -1,13 +1,15 @@
-//! Scalars from settings in HCL or JSON. JSON is read as HCL with quoted names.
+//! Scalars from settings in HCL or JSON. JSON is read as HCL with quoted names. Consul reads HCL 1: libraries for HCL 2 refuse
+//! files that it accepts.
 
 use std::collections::BTreeMap;
 use std::iter::Peekable;
 use std::str::Chars;
 
-/// Scalars by the path to them, such as `tls.defaults.key_file`; of one that stands twice the last. Lists are left out.
+/// Scalars by the path to them, such as `tls.defaults.key_file`; of a repeated one the last. The scalars of a list are the
+/// lines of `PATH[]`.
 /// Other text gives meaningless settings, but never an error.
 pub fn parse_settings(text: &str) -> BTreeMap<String, String> {
-    let mut found = BTreeMap::new();
+    let mut found = BTreeMap::<String, String>::new();
     let mut path: Vec<String> = Vec::new();
     let mut names: Vec<String> = Vec::new();
     let mut value = false;
@@ -15,6 +17,11 @@ pub fn parse_settings(text: &str) -> BTreeMap<String, String> {
     for token in Tokens(text.chars().peekable()) {
         match token {
             SettingsToken::Open('[') => lists += 1,
+            SettingsToken::Open(_) if lists > 0 => lists += 1,
+            SettingsToken::Close(_) if lists > 1 => lists -= 1,
+            SettingsToken::Word(word) if lists == 1 => {
+                found.entry(join_path(&path, &names) + "[]").or_default().extend([&word, "\n"]);
+            }
             SettingsToken::Close(']') => {
                 lists = lists.saturating_sub(1);
                 (names, value) = (Vec::new(), false);
@@ -30,14 +37,19 @@ pub fn parse_settings(text: &str) -> BTreeMap<String, String> {
             }
             SettingsToken::Is => value = true,
             SettingsToken::Word(word) if value => {
-                let place = path.iter().chain(&names).filter(|part| !part.is_empty()).cloned();
-                found.insert(place.collect::<Vec<_>>().join("."), word);
+                if word != "null" {
+                    found.insert(join_path(&path, &names), word);
+                }
                 (names, value) = (Vec::new(), false);
             }
             SettingsToken::Word(word) => names.push(word),
         }
     }
     found
+}
+
+fn join_path(blocks: &[String], names: &[String]) -> String {
+    blocks.iter().chain(names).filter(|part| !part.is_empty()).cloned().collect::<Vec<_>>().join(".")
 }
 
 enum SettingsToken {
@@ -169,7 +181,7 @@ EOF
             ],
             [Some("/var/lib/consul"), Some("a+b/c=="), Some("true"), Some("/k\"1.pem"), Some("t")]
         );
-        assert_eq!(read.len(), 7);
+        assert_eq!((of("retry_join[]"), read.len()), (Some("10.0.0.1\n"), 8));
     }
 
     #[test]
