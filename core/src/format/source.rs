@@ -222,6 +222,14 @@ pub(in crate::format) fn u64_at(bytes: &[u8], at: usize) -> Option<u64> {
     Some(u64::from_le_bytes(bytes.get(at..at.checked_add(8)?)?.try_into().ok()?))
 }
 
+/// etcd and ZooKeeper allocate 64 MB of zeros ahead, so they are compared in blocks.
+pub(super) fn position_of_nonzero(bytes: &[u8]) -> Option<usize> {
+    const ZEROS: [u8; 4096] = [0; 4096];
+    let mut blocks = bytes.chunks(ZEROS.len());
+    let block = blocks.position(|block| *block != ZEROS[..block.len()])? * ZEROS.len();
+    Some(block + bytes[block..].iter().position(|byte| *byte != 0)?)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,8 +1,8 @@
 //! Environment variables of etcd members on this machine. A member publishes its arguments, but not its environment, which
 //! can set everything too.
 
-use super::Process;
-use super::local::list_processes;
+use super::local::{list_stats, read_process};
+use super::{Process, ProcessStat};
 use crate::facts::{EtcdMember, EtcdVars, Facts, NativeFacts, Observed};
 use crate::trust::{self, redact_arguments};
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ const TOLERANCE_SECONDS: f64 = 0.05;
 /// The processes of this machine, read once for all clusters.
 #[derive(Default)]
 pub struct LocalEnvironments {
-    processes: Option<Vec<Process>>,
+    processes: Option<Vec<(u32, ProcessStat)>>,
     boot_seconds: Option<f64>,
 }
 
@@ -28,12 +28,16 @@ impl LocalEnvironments {
         let NativeFacts::Etcd(etcd) = &mut facts.native else { return };
         let processes = self.processes.get_or_insert_with(|| {
             self.boot_seconds = trust::read_text("/proc/stat").ok().and_then(|text| parse_boot_time(&text));
-            list_processes(&[PREFIX]).unwrap_or_default()
+            list_stats()
         });
         for member in &mut etcd.members {
             let started = member_start_ticks(member, self.boot_seconds);
             if let Observed::Known(vars) = &mut member.vars {
-                vars.environment = find_environment(vars, started, processes);
+                let candidates =
+                    processes.iter().filter(|(_, stat)| is_same_start(started, stat.start_ticks));
+                let candidates: Vec<Process> =
+                    candidates.filter_map(|(pid, _)| read_process(*pid, &[PREFIX])).collect();
+                vars.environment = find_environment(vars, started, &candidates);
             }
         }
     }
@@ -49,6 +53,10 @@ fn member_start_ticks(member: &EtcdMember, boot_seconds: Option<f64>) -> Option<
     Some((started - boot_seconds?) * TICKS_PER_SECOND)
 }
 
+fn is_same_start(started: Option<f64>, ticks: u64) -> bool {
+    started.is_some_and(|started| (started - ticks as f64).abs() <= TOLERANCE_SECONDS * TICKS_PER_SECOND)
+}
+
 /// Arguments alone do not identify a process: on each machine, they may be the same.
 fn find_environment(
     vars: &EtcdVars,
@@ -56,9 +64,7 @@ fn find_environment(
     processes: &[Process],
 ) -> Observed<BTreeMap<String, String>> {
     let process = processes.iter().find(|process| {
-        let ticks = process.id.start_ticks as f64;
-        started.is_some_and(|started| (started - ticks).abs() <= TOLERANCE_SECONDS * TICKS_PER_SECOND)
-            && shows_arguments(process, &vars.cmdline)
+        is_same_start(started, process.id.start_ticks) && shows_arguments(process, &vars.cmdline)
     });
     match process.map(|process| process.env.as_ref()) {
         Some(Some(variables)) => {

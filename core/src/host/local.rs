@@ -6,7 +6,7 @@ mod files;
 mod proc;
 mod tree;
 
-pub(super) use proc::{list_processes, list_stats, send_signal};
+pub(super) use proc::{list_stats, read_process, send_signal};
 
 use super::child::{self, ChildInput};
 use super::error::PathError;
@@ -29,6 +29,10 @@ const NAME: &str = "localhost";
 pub struct LocalHost;
 
 impl Host for LocalHost {
+    fn is_local(&self) -> bool {
+        true
+    }
+
     fn name(&self) -> &str {
         NAME
     }
@@ -71,7 +75,7 @@ impl Host for LocalHost {
     fn fetch_file<'a>(&'a self, path: &'a Path, into: &'a File, deadline: Deadline) -> HostFuture<'a, ()> {
         let into = into.try_clone();
         on_path("read", path, deadline, move |path| {
-            files::copy_stream(files::open_regular(&path)?, into?, deadline)
+            tree::copy_data(&files::open_regular(&path)?, &into?, deadline)
         })
     }
 

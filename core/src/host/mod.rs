@@ -42,6 +42,11 @@ pub trait Host: Send + Sync {
     /// The name in errors and reports: `localhost`, or the ssh destination.
     fn name(&self) -> &str;
 
+    /// Whether this process can open its files.
+    fn is_local(&self) -> bool {
+        false
+    }
+
     /// Runs a command without a shell. The caller guarantees that it changes nothing. A command that fails is `Ok` too:
     /// check [`CommandOutput::code`].
     fn run_read_only<'a>(&'a self, argv: &'a [OsString], deadline: Deadline)

@@ -72,6 +72,7 @@ impl Signal {
 pub struct ProcessStat {
     state: u8,
     pub(super) parent: u32,
+    flags: u32,
     threads: u32,
     pub start_ticks: u64,
 }
@@ -83,15 +84,20 @@ impl ProcessStat {
         let mut fields = std::str::from_utf8(&bytes[bracket + 1..]).ok()?.split_whitespace();
         let state = *fields.next()?.as_bytes().first()?;
         let parent = fields.next()?.parse().ok()?;
-        // The state is field 3, the parent field 4, the number of threads field 20 and the start time field 22.
-        let threads = fields.nth(15)?.parse().ok()?;
+        // The state is field 3, the parent field 4, the flags field 9, the number of threads field 20 and the start time field 22.
+        let flags = fields.nth(4)?.parse().ok()?;
+        let threads = fields.nth(10)?.parse().ok()?;
         let start_ticks = fields.nth(1)?.parse().ok()?;
-        Some(ProcessStat { state, parent, threads, start_ticks })
+        Some(ProcessStat { state, parent, flags, threads, start_ticks })
     }
 
-    /// Neither dead nor a kernel thread (a child of process 2).
-    pub fn is_user_process(&self, pid: u32) -> bool {
-        !self.is_dead() && self.parent != 2 && pid != 2
+    pub fn is_user_process(&self) -> bool {
+        !self.is_dead() && !self.is_kernel_thread()
+    }
+
+    /// By `PF_KTHREAD`. In a container, process 2 and its children are ordinary processes.
+    pub(super) fn is_kernel_thread(&self) -> bool {
+        self.flags & 0x0020_0000 != 0
     }
 
     /// A process whose first thread has exited is a zombie, but other threads may still wait for the disk. Until they exit,
@@ -141,8 +147,13 @@ mod tests {
     fn a_name_with_brackets_and_newlines_does_not_confuse() {
         let line = b"42 (a) S 2\n(b c)) T 1 42 42 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 9 0 987654 11 12\n";
         let stat = ProcessStat::parse(line).expect("a stat line");
-        assert_eq!(stat, ProcessStat { state: b'T', parent: 1, threads: 9, start_ticks: 987_654 });
-        assert!(stat.is_user_process(42) && !stat.is_user_process(2) && stat.is_paused());
+        assert_eq!(
+            stat,
+            ProcessStat { state: b'T', parent: 1, flags: 4_194_304, threads: 9, start_ticks: 987_654 }
+        );
+        assert!(stat.is_user_process() && stat.is_paused());
+        assert!(ProcessStat { parent: 2, ..stat }.is_user_process(), "as in a container");
+        assert!(!ProcessStat { flags: 2_129_984, ..stat }.is_user_process(), "a kernel thread");
         assert!(ProcessStat::parse(b"42 (cut").is_none());
     }
 

@@ -71,7 +71,8 @@ impl TreePage {
             return Err(here(format!("it claims {overflow} overflow pages, more than quorate reads")));
         }
         if overflow > 0 {
-            spare.resize(whole, 0);
+            let first = std::mem::replace(&mut spare, vec![0; whole]);
+            spare[..size].copy_from_slice(&first);
             read_exact(database.source, (id + 1) * size as u64, &mut spare[size..])?;
         }
         TreePage { id, kind: head.kind, count: head.count, bytes: spare }.check_elements()

@@ -2,7 +2,7 @@
 //! at the data after it.
 
 use super::txn::{TXN_HEADER_BYTES, Txn, TxnHeader, decode_txn, parse_header};
-use crate::format::source::{Damage, Location, Source, read_available};
+use crate::format::source::{Damage, Location, Source, position_of_nonzero, read_available};
 use simd_adler32::Adler32;
 
 /// `ZKLG`.
@@ -265,7 +265,7 @@ impl<'a> LogReader<'a> {
                 return Ok(if anything { FollowingData::Bytes } else { FollowingData::Nothing });
             }
             let piece = &window[..read];
-            if piece.iter().any(|byte| *byte != 0) {
+            if position_of_nonzero(piece).is_some() {
                 anything = true;
                 for begin in find_record_headers(piece).map(|place| at + place as u64) {
                     if begin > self.at && self.is_whole_record(begin)? {

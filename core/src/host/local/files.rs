@@ -144,12 +144,11 @@ pub(super) fn copy_stream(
     mut to: impl Write,
     deadline: Deadline,
 ) -> Result<(), PathError> {
-    let mut buffer = vec![0; 1 << 20];
     loop {
         check_deadline(deadline)?;
-        match from.read(&mut buffer)? {
-            0 => return Ok(()),
-            count => to.write_all(&buffer[..count])?,
+        // Between two files, the kernel copies.
+        if io::copy(&mut from.by_ref().take(16 << 20), &mut to)? == 0 {
+            return Ok(());
         }
     }
 }

@@ -4,6 +4,7 @@ use super::super::error::PathError;
 use super::super::process::{self, Process, ProcessId, ProcessStat, Signal};
 use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, pidfd_open, pidfd_send_signal};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -12,23 +13,32 @@ use std::path::{Path, PathBuf};
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
 pub(in crate::host) fn list_processes(prefixes: &[&str]) -> Result<Vec<Process>, PathError> {
-    let pids = fs::read_dir("/proc")?.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let mut found: Vec<Process> = pids.filter_map(|pid| read_process(pid, prefixes)).collect();
+    let mut found: Vec<Process> = list_user_pids()?.filter_map(|pid| read_process(pid, prefixes)).collect();
     found.sort_by_key(|process| process.id.pid);
     Ok(found)
 }
 
 /// State and parent of every process, also of those that have exited and were not waited for.
 pub(in crate::host) fn list_stats() -> Vec<(u32, ProcessStat)> {
-    let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    let pids = entries.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    let Ok(pids) = list_user_pids() else { return Vec::new() };
     pids.filter_map(|pid: u32| Some((pid, read_stat_line(&PathBuf::from(format!("/proc/{pid}")))?))).collect()
 }
 
+/// Most entries of `/proc` are kernel threads. They are children of `kthreadd`, which is process 2 outside of containers.
+fn list_user_pids() -> std::io::Result<impl Iterator<Item = u32>> {
+    let parent = Path::new("/proc/2/task/2");
+    let is_kthreadd = read_stat_line(parent).is_some_and(|stat| stat.is_kernel_thread());
+    let children = is_kthreadd.then(|| read_proc_file(parent, "children")).flatten().unwrap_or_default();
+    let kernel: BTreeSet<u32> =
+        String::from_utf8_lossy(&children).split(' ').filter_map(|pid| pid.parse().ok()).collect();
+    let pids = fs::read_dir("/proc")?.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    Ok(pids.filter(move |pid| !kernel.contains(pid)))
+}
+
 /// `None` for a kernel thread, and for a process that has exited.
-fn read_process(pid: u32, prefixes: &[&str]) -> Option<Process> {
+pub(in crate::host) fn read_process(pid: u32, prefixes: &[&str]) -> Option<Process> {
     let dir = PathBuf::from(format!("/proc/{pid}"));
-    let before = read_stat_line(&dir).filter(|stat| stat.is_user_process(pid))?;
+    let before = read_stat_line(&dir).filter(|stat| stat.is_user_process())?;
     let status = read_proc_file(&dir, "status")?;
     let found = Process {
         id: ProcessId { pid, start_ticks: before.start_ticks },

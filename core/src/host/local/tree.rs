@@ -163,8 +163,10 @@ fn entry_names(dir: &OwnedFd) -> Result<Vec<CString>, Errno> {
 }
 
 /// Keeps the holes of a file: a database that has shrunk has many.
-fn copy_data(from: &File, to: &File, deadline: Deadline) -> Result<(), PathError> {
+pub(super) fn copy_data(from: &File, to: &File, deadline: Deadline) -> Result<(), PathError> {
     let size = from.metadata()?.len();
+    // All are found before any is read: a log that grows meanwhile must not get a gap in its copy.
+    let mut extents = Vec::new();
     let mut at = 0;
     while at < size {
         let begin = match seek(from, SeekFrom::Data(at)) {
@@ -177,10 +179,13 @@ fn copy_data(from: &File, to: &File, deadline: Deadline) -> Result<(), PathError
         if end <= begin {
             break;
         }
+        extents.push((begin, end));
+        at = end;
+    }
+    for (begin, end) in extents {
         seek(from, SeekFrom::Start(begin))?;
         seek(to, SeekFrom::Start(begin))?;
         copy_stream(from.take(end - begin), to, deadline)?;
-        at = end;
     }
     Ok(ftruncate(to, size)?)
 }

@@ -106,7 +106,7 @@ fn build_process(pid: u32, record: &ProcessFiles, prefixes: &[&str]) -> Option<P
         let target = whole(file).filter(|target| !target.is_empty())?;
         Some(PathBuf::from(OsString::from_vec(target.to_vec())))
     };
-    let stat = ProcessStat::parse(whole("stat")?).filter(|stat| stat.is_user_process(pid))?;
+    let stat = ProcessStat::parse(whole("stat")?).filter(|stat| stat.is_user_process())?;
     let (cwd, exe) = (link("cwd"), link("exe"));
     // Without a matching variable, grep prints nothing, as without permission. The same users can read `exe`.
     let environ = record.get("environ").map(Vec::as_slice).or(exe.as_ref().map(|_| &b""[..]));

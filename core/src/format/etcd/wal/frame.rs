@@ -1,6 +1,6 @@
 //! Frames of one segment: a length word, a record, padding to eight bytes.
 
-use crate::format::source::{Damage, Location, Source, read_available};
+use crate::format::source::{Damage, Location, Source, position_of_nonzero, read_available};
 
 /// Bytes of the length word.
 const LENGTH_WORD_BYTES: u64 = 8;
@@ -187,14 +187,6 @@ fn split_length_word(word: u64) -> (u64, u64) {
     let bytes = word & ((1 << 56) - 1);
     let padding = if word >> 63 == 1 { word >> 56 & 7 } else { 0 };
     (bytes, padding)
-}
-
-/// etcd allocates 64 MB of zeros ahead, so they are compared in blocks.
-fn position_of_nonzero(bytes: &[u8]) -> Option<usize> {
-    const ZEROS: [u8; 4096] = [0; 4096];
-    let mut blocks = bytes.chunks(ZEROS.len());
-    let block = blocks.position(|block| *block != ZEROS[..block.len()])? * ZEROS.len();
-    Some(block + bytes[block..].iter().position(|byte| *byte != 0)?)
 }
 
 #[cfg(test)]
