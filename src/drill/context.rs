@@ -157,7 +157,7 @@ impl DrillContext<'_> {
             if holds || deadline.remaining().is_zero() {
                 return (facts, quorum, holds);
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await;
         }
     }
 

@@ -5,9 +5,10 @@ use quorate::host::ProcessStat;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::fs::File;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
@@ -23,7 +24,11 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
 /// Ports for the labs of one home, which no other home uses: the port of a killed member must stay free until it starts
 /// again.
-struct Ports(u16);
+struct Ports {
+    block: u16,
+    /// Its name is taken for all processes of tests.
+    _claim: UnixListener,
+}
 
 impl Ports {
     const COUNT: u16 = 100;
@@ -32,28 +37,20 @@ impl Ports {
     const BLOCKS: u16 = 80;
 
     fn take() -> Ports {
-        let mut used = USED_PORTS.lock().expect("no panic");
-        // Another process of tests begins elsewhere.
+        let claim = |block| {
+            let name = SocketAddr::from_abstract_name(format!("quorate-it-ports-{block}")).ok()?;
+            Some(Ports { block, _claim: UnixListener::bind_addr(&name).ok()? })
+        };
+        // Servers of a process of tests that was killed may still run.
         let start = std::process::id() as u16 % Ports::BLOCKS;
-        let mut blocks = (start..Ports::BLOCKS).chain(0..start);
-        let block = blocks.find(|block| !used.contains(block)).expect("fewer tests run at a time");
-        used.push(block);
-        Ports(block)
+        (start..Ports::BLOCKS).chain(0..start).find_map(claim).expect("fewer tests run at a time")
     }
 
     fn range(&self) -> String {
-        let first = Ports::FIRST + self.0 * Ports::COUNT;
+        let first = Ports::FIRST + self.block * Ports::COUNT;
         format!("{first}-{}", first + Ports::COUNT - 1)
     }
 }
-
-impl Drop for Ports {
-    fn drop(&mut self) {
-        USED_PORTS.lock().expect("no panic").retain(|block| *block != self.0);
-    }
-}
-
-static USED_PORTS: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 
 /// A directory for state and files of one test. Labs in it are taken down with it, also after a panic.
 pub(crate) struct Home {

@@ -387,7 +387,7 @@ async fn poll_until_ready(
             let seconds = deadline.elapsed_ms() / 1000.0;
             return Err(not_ready_error(first, format!("is not ready after {seconds:.0} s")));
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await;
     }
 }
 

@@ -31,6 +31,9 @@ const CONFIG: &str = "zoo.cfg";
 /// Enough for tests, and small enough to run nine servers on a small machine.
 const HEAP: &str = "-Xmx128m";
 
+/// Beside the jars: their classes as the JVM has loaded them, from `scripts/archive-classes`. It saves a third of a start.
+const CLASS_ARCHIVE: &str = "classes.jsa";
+
 impl LabServer for ZookeeperServer {
     fn backend(&self) -> BackendKind {
         BackendKind::Zookeeper
@@ -59,11 +62,16 @@ impl LabServer for ZookeeperServer {
         let mut arguments = vec![
             HEAP.to_owned(),
             "-XX:+UseSerialGC".to_owned(),
-            // In a server that runs for a minute, the second JIT compiler uses most of the CPU time.
+            // In a server that runs for a minute, the JIT compilers use most of the CPU time.
             "-XX:TieredStopAtLevel=1".to_owned(),
+            "-XX:CompileThresholdScaling=10".to_owned(),
             format!("-Dlogback.configurationFile={}", location.member_dir().join(LOGBACK).display()),
             format!("-Dlog4j.configuration=file:{}", location.member_dir().join(LOG4J).display()),
         ];
+        let classes = setup.program.join(CLASS_ARCHIVE);
+        if classes.is_file() {
+            arguments.push(format!("-XX:SharedArchiveFile={}", classes.display()));
+        }
         arguments.extend(jvm);
         arguments.extend([
             "-cp".to_owned(),
