@@ -103,9 +103,9 @@ impl Queue<'_> {
         check_timing(renewal.ttl, session.shortest_renewal(), self.rules.grace)
             .map_err(|why| NotAcquired::Failed(LockError::Refused(why)))?;
         let deadline = Deadline::after(ANSWER_TIMEOUT);
-        let (token, epoch) = tokio::join!(session.join(deadline), session.read_epoch(deadline));
-        let (token, epoch) = (token.map_err(NotAcquired::Failed)?, epoch.map_err(NotAcquired::Failed)?);
-        if let Some(token) = token {
+        if let Some(token) = session.join(deadline).await.map_err(NotAcquired::Failed)? {
+            // An epoch that was read before the token could be from before a recovery.
+            let epoch = session.read_epoch(deadline).await.map_err(NotAcquired::Failed)?;
             return Ok(AcquiredLock { token, epoch, renewal });
         }
         if self.rules.limit == Some(Duration::ZERO) {

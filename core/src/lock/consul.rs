@@ -1,5 +1,6 @@
 //! Consul: the key `NAME/.lock`, as `consul lock` has it, held by a session. The ModifyIndex read after the acquisition is the token.
 
+mod outage;
 mod queue;
 
 use super::clock::boot_time;
@@ -44,6 +45,8 @@ pub(super) struct ConsulLocks {
     consul: Consul,
     endpoints: Vec<String>,
     failover: Failover,
+    /// Whether a request found no leader, and the pause after that is still due.
+    had_outage: Cell<bool>,
 }
 
 #[derive(Deserialize)]
@@ -77,7 +80,12 @@ impl ConsulLocks {
     pub(super) fn open(target: &Target) -> Result<ConsulLocks, OpenError> {
         let endpoints = target.endpoints.clone();
         let failover = Failover::new(endpoints.len());
-        Ok(ConsulLocks { consul: Consul::open(target.clone())?, endpoints, failover })
+        Ok(ConsulLocks {
+            consul: Consul::open(target.clone())?,
+            endpoints,
+            failover,
+            had_outage: Cell::default(),
+        })
     }
 
     async fn put(&self, path: &str, body: &[u8], deadline: Deadline) -> Result<Vec<u8>, LockError> {
@@ -100,7 +108,7 @@ impl ConsulLocks {
             }
             Ok((parse_json(&require_success(answer)?.body, "the key")?, index))
         };
-        self.failover.run(deadline, get).await
+        self.failover.run(deadline, get).await.inspect_err(|_| self.had_outage.set(true))
     }
 
     async fn read_key(&self, key: &str, deadline: Deadline) -> Result<Option<StoredKey>, LockError> {
@@ -144,6 +152,8 @@ impl LockService for ConsulLocks {
         deadline: Deadline,
     ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
         Box::pin(async move {
+            self.wait_out_outage(deadline).await?;
+            let deadline = deadline.extended_by(super::RECOVERY_PAUSE);
             let key = lock_key(&request.name);
             let ttl = Duration::from_secs(request.ttl.as_secs_f64().ceil() as u64);
             // It does not depend on a node's health. If it is destroyed early, the lock-delay covers the time until we notice.
@@ -299,6 +309,11 @@ impl ConsulEntry<'_> {
         Ok(Some(ours.modify_index))
     }
 
+    async fn acquire_after_wait(&self) -> Result<Option<u64>, LockError> {
+        self.locks.wait_out_outage(Deadline::after(REQUEST_TIMEOUT)).await?;
+        self.try_acquire(Deadline::after(REQUEST_TIMEOUT)).await
+    }
+
     fn is_ours(&self, found: &StoredKey) -> bool {
         found.session.as_deref() == Some(&self.session)
     }
@@ -350,7 +365,7 @@ impl LockSession for ConsulEntry<'_> {
                         index = changed;
                         match found.is_some_and(|found| found.is_held() && !self.is_ours(&found)) {
                             true => continue,
-                            false => self.try_acquire(Deadline::after(REQUEST_TIMEOUT)).await,
+                            false => self.acquire_after_wait().await,
                         }
                     }
                     Err(error) => Err(error),

@@ -1,5 +1,7 @@
 //! etcd: keys `NAME/LEASE` as `etcdctl lock` writes them. The oldest holds the lock; its create_revision is the token.
 
+mod join;
+
 use super::clock::boot_time;
 use super::deadline::Renewal;
 use super::failover::Failover;
@@ -14,8 +16,8 @@ use crate::facts::{Trouble, TroubleKind};
 use crate::target::Target;
 use crate::transport::Deadline;
 use etcd_client::{
-    Client, Compare, CompareOp, Error, GetOptions, GetResponse, KeyValue, PutOptions, SortOrder, SortTarget,
-    Txn, TxnOp, TxnOpResponse, WatchFilterType, WatchOptions, WatchStream,
+    Client, Compare, CompareOp, Error, GetOptions, GetResponse, KeyValue, SortOrder, SortTarget, Txn, TxnOp,
+    TxnOpResponse, WatchFilterType, WatchOptions, WatchStream,
 };
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -42,13 +44,21 @@ pub(super) struct EtcdLocks {
     failover: Failover,
     /// By position of the endpoint. The lock is held during a login: one is enough for several requests.
     clients: Mutex<BTreeMap<usize, Client>>,
+    /// Whether this client has left a recovery its time.
+    has_paused: Cell<bool>,
 }
 
 impl EtcdLocks {
     pub(super) fn open(target: &Target) -> Result<EtcdLocks, OpenError> {
         let endpoints = target.endpoints.clone();
         let failover = Failover::new(endpoints.len());
-        Ok(EtcdLocks { etcd: Etcd::open(target.clone())?, endpoints, failover, clients: Mutex::default() })
+        Ok(EtcdLocks {
+            etcd: Etcd::open(target.clone())?,
+            endpoints,
+            failover,
+            clients: Mutex::default(),
+            has_paused: Cell::default(),
+        })
     }
 
     async fn request<T>(
@@ -188,9 +198,10 @@ impl LockService for EtcdLocks {
             let grant = async |client: Client, deadline| {
                 let sent = boot_time();
                 let lease = await_response(deadline, client.lease_client().grant(seconds, None)).await?;
-                Ok((lease.id(), Renewal { sent, ttl: Duration::from_secs(lease.ttl().unsigned_abs()) }))
+                let renewal = Renewal { sent, ttl: Duration::from_secs(lease.ttl().unsigned_abs()) };
+                Ok((lease.id(), renewal, lease.header().map(|header| header.raft_term())))
             };
-            let (lease, renewal) = self.request(deadline, grant).await?;
+            let (lease, renewal, term) = self.request(deadline, grant).await?;
             let prefix = queue_prefix(&request.name);
             let entry = EtcdEntry {
                 locks: self,
@@ -201,6 +212,8 @@ impl LockService for EtcdLocks {
                 record: record_key(&request.name),
                 prefix,
                 created: Cell::new(0),
+                epoch: Cell::new(None),
+                is_first_term: term == Some(join::FIRST_TERM),
             };
             let entry: Box<dyn LockSession + 'a> = Box::new(entry);
             Ok((entry, renewal))
@@ -208,10 +221,7 @@ impl LockService for EtcdLocks {
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(async move {
-            let found = self.get(LOCK_EPOCH_KEY, GetOptions::new(), deadline).await?;
-            found.kvs().first().map_or(Ok(0), |pair| parse_epoch(pair.value()))
-        })
+        Box::pin(async move { decode_epoch(&self.get(LOCK_EPOCH_KEY, GetOptions::new(), deadline).await?) })
     }
 
     fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
@@ -263,6 +273,10 @@ impl LockService for EtcdLocks {
     }
 }
 
+fn decode_epoch(found: &GetResponse) -> Result<u64, LockError> {
+    found.kvs().first().map_or(Ok(0), |pair| parse_epoch(pair.value()))
+}
+
 fn queue_prefix(name: &LockName) -> String {
     format!("{name}/")
 }
@@ -297,6 +311,9 @@ struct EtcdEntry<'a> {
     record: String,
     /// create_revision of the key, once it is written.
     created: Cell<i64>,
+    /// As it was read with the token, if the lock was free.
+    epoch: Cell<Option<u64>>,
+    is_first_term: bool,
 }
 
 impl EtcdEntry<'_> {
@@ -351,29 +368,14 @@ impl LockSession for EtcdEntry<'_> {
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        self.locks.read_epoch(deadline)
+        match self.epoch.take() {
+            Some(epoch) => Box::pin(async move { Ok(epoch) }),
+            None => self.locks.read_epoch(deadline),
+        }
     }
 
     fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
-        Box::pin(async move {
-            let put = PutOptions::new().with_lease(self.lease);
-            let oldest = GetOptions::new()
-                .with_prefix()
-                .with_keys_only()
-                .with_sort(SortTarget::Create, SortOrder::Ascend)
-                .with_limit(1);
-            let oldest = TxnOp::get(self.prefix.as_str(), Some(oldest));
-            // A request without an answer is sent again, and may find the key that the first one wrote.
-            let txn = Txn::new()
-                .when([Compare::create_revision(self.key.as_str(), CompareOp::Equal, 0)])
-                .and_then([TxnOp::put(self.key.as_str(), self.holder, Some(put)), oldest.clone()])
-                .or_else([oldest, TxnOp::get(self.key.as_str(), None)]);
-            let outcome = self.locks.transact(txn, deadline).await?;
-            let earlier = outcome.found.get(1).and_then(|own| own.kvs().first());
-            self.created.set(earlier.map_or(outcome.revision, KeyValue::create_revision));
-            let is_first = outcome.found.first().is_some_and(|oldest| self.is_own(oldest));
-            Ok(is_first.then_some(self.created.get().cast_unsigned()))
-        })
+        Box::pin(self.join_queue(deadline))
     }
 
     fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {

@@ -144,7 +144,8 @@ async fn wake_one_of_many(cluster: &Cluster, backend: BackendKind) {
     assert!(tokio::time::timeout(pause, waiting.next()).await.is_err(), "the lock is held");
     let count_requests = async || match backend {
         BackendKind::Consul => count_log_entries(cluster).await,
-        BackendKind::Etcd | BackendKind::Zookeeper => count_reads(cluster).await,
+        BackendKind::Etcd => count_reads(cluster).await,
+        BackendKind::Zookeeper => count_fired_watches(cluster).await,
     };
     // On a busy machine, some clients are still joining the queue.
     let mut before = 0;
@@ -159,7 +160,12 @@ async fn wake_one_of_many(cluster: &Cluster, backend: BackendKind) {
     assert!(tokio::time::timeout(pause, waiting.next()).await.is_err(), "one has the lock");
     let requests = count_requests().await - before;
     // Consul: two for the release, two for the next holder, and those of the servers themselves.
-    assert!(requests < if backend == BackendKind::Consul { 20 } else { 5 }, "{requests} requests");
+    let expected = match backend {
+        BackendKind::Consul => 4..20,
+        BackendKind::Etcd => 1..5,
+        BackendKind::Zookeeper => 1..2,
+    };
+    assert!(expected.contains(&requests), "{requests} requests");
 }
 
 /// Each attempt to take a lock of Consul is an entry, also if it fails.
@@ -169,6 +175,17 @@ async fn count_log_entries(cluster: &Cluster) -> u64 {
     let body = http.get_ok(&url, Deadline::after(PATIENCE)).await.expect("an answer").body;
     let agent: serde_json::Value = serde_json::from_slice(&body).expect("JSON");
     agent["Stats"]["raft"]["last_log_index"].as_str().expect("an index").parse().expect("a number")
+}
+
+/// Notifications that the first server has sent to its clients.
+async fn count_fired_watches(cluster: &Cluster) -> u64 {
+    let http = HttpClient::new(&TlsMaterial::anonymous()).expect("a client");
+    let admin = cluster.lab["members"][0]["spec"]["declared"]["admin"].as_str().expect("a URL");
+    let page =
+        http.get_ok(&format!("{admin}/commands/mntr"), Deadline::after(PATIENCE)).await.expect("an answer");
+    let metrics: serde_json::Value = serde_json::from_slice(&page.body).expect("JSON");
+    let kinds = ["deleted", "children", "changed", "created"].iter();
+    kinds.map(|kind| metrics[format!("sum_node_{kind}_watch_count")].as_u64().expect("a counter")).sum()
 }
 
 /// By the first member.
@@ -198,11 +215,13 @@ fn clients_of_consul_exclude_each_other() {
 
 #[test]
 fn clients_of_zookeeper_exclude_each_other() {
-    let cluster = Cluster::zookeeper(ZOOKEEPER, 3, &[]);
+    let cluster = Cluster::zookeeper(ZOOKEEPER, 3, &["--server-arg=maxClientCnxns=200"]);
     exclude_each_other(&cluster, &[]);
     // A renewal takes longer here than in other systems.
     let short = lock_exec(&cluster, &["--ttl", "6s", "--grace", "2s", "short"], &["true"]).output();
     CommandResult::new("lock exec".into(), &short.expect("quorate starts"))
         .exits(125)
         .says(&["at least 9 s"]);
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    runtime.block_on(wake_one_of_many(&cluster, BackendKind::Zookeeper));
 }

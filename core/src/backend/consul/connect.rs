@@ -127,7 +127,7 @@ impl<'a> ServerApi<'a> {
         require_success(self.get(path, deadline).await?)
     }
 
-    pub(super) async fn get_json<T: DeserializeOwned>(
+    pub(crate) async fn get_json<T: DeserializeOwned>(
         &self,
         path: &str,
         deadline: Deadline,
