@@ -75,7 +75,6 @@ impl Servers {
 /// Hosts and servers of one plan.
 pub struct LiveDriver {
     hosts: BTreeMap<String, Box<dyn Host>>,
-    local: Vec<String>,
     servers: Servers,
     /// How a look at all members is taken.
     look: ObserveOptions,
@@ -98,9 +97,7 @@ impl LiveDriver {
         for (name, spec) in specs.chain([here]) {
             hosts.insert(name, open_host(&spec)?);
         }
-        let local = plan.hosts.iter().filter(|(_, spec)| **spec == HostSpec::Local);
-        let local = local.map(|(name, _)| name.clone()).chain([LOCAL_HOST.to_owned()]).collect();
-        Ok(LiveDriver { hosts, local, servers, look, snapshots: VerifiedSnapshots::default(), limits })
+        Ok(LiveDriver { hosts, servers, look, snapshots: VerifiedSnapshots::default(), limits })
     }
 
     pub(super) fn etcd(&self) -> Result<&Etcd, String> {
@@ -152,7 +149,7 @@ impl LiveDriver {
 
     /// Whether the host's files are this machine's.
     pub(super) fn is_local(&self, host: &str) -> bool {
-        self.local.iter().any(|name| name == host)
+        self.find_host(host).is_ok_and(|host| host.is_local())
     }
 
     pub(super) async fn write_record(
@@ -210,7 +207,7 @@ impl Driver for LiveDriver {
 
     fn wait_for_retry<'a>(&'a self, deadline: Deadline) -> LocalBoxFuture<'a, bool> {
         Box::pin(async move {
-            tokio::time::sleep(EFFECT_POLL_INTERVAL).await;
+            tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
             !deadline.remaining().is_zero()
         })
     }
@@ -230,7 +227,7 @@ pub(super) async fn try_endpoints<T>(
                 Err(error) => why = format!("{endpoint}: {error}"),
             }
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
+        tokio::time::sleep(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
     }
     Err(why)
 }

@@ -282,10 +282,10 @@ impl Executor<'_> {
     }
 
     /// A command outlives the process that gave it: what it does in the end is not to come after what is done here.
-    async fn wait_until_idle(&self, step: &Step) -> Result<(), ExecutionError> {
+    async fn wait_until_idle(&self, step: &Step, action: &AnyOperation) -> Result<(), ExecutionError> {
         let patience = Deadline::after(IDLE_TIMEOUT);
         loop {
-            let why = match self.driver.is_idle(&step.action).await {
+            let why = match self.driver.is_idle(action).await {
                 CheckResult::Yes => return Ok(()),
                 CheckResult::No(why) | CheckResult::Unknown(why) => why,
             };
@@ -321,7 +321,8 @@ impl Executor<'_> {
         let Undo::By { action, pre, effect } = &step.undo else { return Ok(()) };
         let in_doubt = self.journal.step_progress(&step.id) != StepProgress::Done;
         if in_doubt {
-            self.wait_until_idle(step).await?;
+            self.wait_until_idle(step, &step.action).await?;
+            self.wait_until_idle(step, action).await?;
         }
         // A server that runs may all the same be kept from being started again.
         let is_held = in_doubt && matches!(**action, AnyOperation::StartService(_));

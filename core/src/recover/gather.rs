@@ -8,6 +8,7 @@ mod logs;
 mod zookeeper_consul;
 mod server;
 
+pub use consul::read_consul_members;
 pub use logs::find_logs;
 pub use server::find_data_dirs;
 pub use zookeeper_consul::read_server_files;

@@ -23,6 +23,7 @@ mod prelude;
 pub mod rehearse;
 pub mod refusal;
 pub mod reseed;
+mod server_logs;
 mod service;
 mod site;
 pub mod situation;

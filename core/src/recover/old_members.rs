@@ -1,9 +1,13 @@
 //! After a recovery: whether members of the old cluster live again. They cannot join the new one, but clients that find
 //! them would read old data, and write what is lost.
 
-use super::plan::Plan;
+use super::condition::find_open_port;
+use super::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::recovery::is_unreachable;
+use crate::backend::{ObserveOptions, OpenError, open_backend};
+use crate::facts::BackendKind;
+use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use schemars::JsonSchema;
@@ -38,20 +42,66 @@ pub enum OldMemberState {
     Unseen,
     /// It runs without a leader: it serves no write.
     Lives,
+    /// ZooKeeper and Consul: it runs, and the recovered cluster does not list it. It may take writes.
+    Unlisted,
     /// It runs and sees a leader: it takes writes.
     Serves,
 }
 
+impl OldMember {
+    pub fn new(member: &MemberPlan, found: OldMemberState, says: Option<String>) -> OldMember {
+        OldMember { name: member.name.clone(), id: member.id.clone(), found, url: None, says }
+    }
+}
+
+impl Plan {
+    /// Whether lost members that return can make a quorum of their own.
+    pub fn leaves_old_cluster(&self) -> bool {
+        !self.keeps_cluster() || self.members.iter().any(|member| member.becomes == MemberOutcome::Alone)
+    }
+}
+
 /// Looks for every member of the cluster that was lost.
-pub async fn find_old_members(plan: &Plan, etcd: &Etcd) -> Vec<OldMember> {
-    let looks = plan.members.iter().map(|member| async move {
-        let mut worst = OldMember {
-            name: member.name.clone(),
-            id: member.id.clone(),
-            found: OldMemberState::Gone,
-            url: None,
-            says: None,
+pub async fn find_old_members(
+    plan: &Plan,
+    target: Target,
+    options: &ObserveOptions,
+) -> Result<Vec<OldMember>, OpenError> {
+    match target.backend {
+        BackendKind::Etcd => Ok(find_by_cluster_id(plan, &Etcd::open(target)?).await),
+        BackendKind::Zookeeper | BackendKind::Consul => find_by_member_list(plan, target, options).await,
+    }
+}
+
+/// The recovered cluster of ZooKeeper or Consul has the old id. An old member is a server that runs and is not in its list.
+async fn find_by_member_list(
+    plan: &Plan,
+    target: Target,
+    options: &ObserveOptions,
+) -> Result<Vec<OldMember>, OpenError> {
+    let with_outcome = |outcome| plan.members.iter().filter(move |member| member.becomes == outcome);
+    let endpoints =
+        with_outcome(MemberOutcome::Alone).filter_map(|member| member.urls.first().cloned()).collect();
+    let survivor = open_backend(&Target { endpoints, members: Default::default(), ..target })?;
+    let now = survivor.observe(&ObserveOptions { state_dir: None, ..options.clone() }).await.common;
+    let looks = with_outcome(MemberOutcome::LeftOut).map(async |member| {
+        let url = find_open_port(&member.urls).await.cloned();
+        let is_listed =
+            now.members.iter().flat_map(|listed| &listed.peer_urls).any(|url| member.urls.contains(url));
+        let (found, says) = match now.unconfirmed_membership_reason() {
+            _ if url.is_none() => (OldMemberState::Gone, None),
+            Some(why) => (OldMemberState::Unseen, Some(format!("a server runs there, and {why}"))),
+            None if is_listed => (OldMemberState::Gone, None),
+            None => (OldMemberState::Unlisted, None),
         };
+        OldMember { url, ..OldMember::new(member, found, says) }
+    });
+    Ok(join_all(looks).await)
+}
+
+async fn find_by_cluster_id(plan: &Plan, etcd: &Etcd) -> Vec<OldMember> {
+    let looks = plan.members.iter().map(|member| async move {
+        let mut worst = OldMember::new(member, OldMemberState::Gone, None);
         for (url, (found, says)) in member
             .urls
             .iter()

@@ -74,6 +74,21 @@ impl Situation {
         self.now.as_second().unsigned_abs()
     }
 
+    /// Seconds since 2026. A backup does not show how far the cluster came after it, or that it was restored before. So its
+    /// revisions and epochs are raised to a number that grows with the time.
+    pub(super) fn restore_seconds(&self) -> u64 {
+        // An epoch of ZooKeeper has 31 bits, whatever the clock says.
+        self.next_lock_epoch().saturating_sub(1_767_225_600).min(1 << 30)
+    }
+
+    /// By how much the revisions of etcd are raised.
+    pub(super) fn revision_bump(&self) -> u64 {
+        const WRITES_PER_SECOND: u64 = 10_000;
+        let Some(backup) = &self.backup else { return self.bump };
+        let revision = backup.copy.database.as_ref().map_or(0, |database| database.revision.unsigned_abs());
+        (self.restore_seconds() * WRITES_PER_SECOND).saturating_sub(revision).max(self.bump)
+    }
+
     /// A plan with its steps; who makes it adds the members and the words.
     pub(super) fn new_plan(
         &self,

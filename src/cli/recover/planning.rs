@@ -2,6 +2,7 @@
 
 use super::run_dirs::{RunDirs, ScratchDir};
 use super::{PlanningArgs, commands};
+use crate::backend::consul::Consul;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, load_settings};
@@ -295,7 +296,7 @@ async fn observe_situation(
     let run_id = format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), &hex[..4]);
     let run_dir = run_dirs.run_dir(&run_id);
     let mut scratch = None;
-    let (facts, mut sites) = if has_remote_hosts(target) {
+    let (mut facts, mut sites) = if has_remote_hosts(target) {
         // What is on other hosts is copied here to be read: only where there may be something to recover.
         let facts = backend.observe(&ask).await;
         scratch = may_need_recovery(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
@@ -307,6 +308,13 @@ async fn observe_situation(
         // side by side: what the disks hold is read for as long as the members are given to answer
         tokio::join!(backend.observe(&ask), gather::inspect_sites(target.backend, &target.members, None))
     };
+    if target.backend == BackendKind::Consul
+        && facts.common.unconfirmed_membership_reason().is_some()
+        && let Some(members) = gather::read_consul_members(&sites).await
+    {
+        Consul::open(target.clone())?.remember_members(members, &ask);
+        facts = backend.observe(&ask).await;
+    }
     let (members, copies) = (&facts.common.members, scratch.as_ref().map(ScratchDir::path));
     let mut server_files = BTreeMap::new();
     match target.backend {
@@ -387,7 +395,7 @@ fn read_files_backup(path: &Path, backend: BackendKind, context: &Context) -> Re
     Ok(GivenBackup { path: full, files })
 }
 
-fn observe_options(context: &Context) -> ObserveOptions {
+pub(super) fn observe_options(context: &Context) -> ObserveOptions {
     ObserveOptions {
         timeout: QUERY_TIMEOUT,
         deep: false,

@@ -2,13 +2,11 @@
 
 use super::run_dirs::{DamagedRun, RunDirs};
 use super::{StatusArgs, StatusFormat, planning};
-use crate::backend::etcd::Etcd;
 use crate::cli::failure::Failure;
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::recover::Plan;
 use crate::recover::journal::{self, JOURNAL_FILE, JournalLine, JournalRecord, StepProgress, recorded_plan};
 use crate::recover::old_members::{self, OldMember, OldMemberState};
-use crate::recover::plan::MemberPlan;
 use crate::render::{self, Page, escape};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -91,8 +89,8 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         let mut shown = report_run(&run, plan, &lines);
         let left_out =
             if shown.state == "finished" { render::recover::list_commands_to_add(plan) } else { Vec::new() };
-        if args.of.is_some() && shown.state == "finished" && !plan.keeps_cluster() {
-            let old = query_old_members(plan, context)?;
+        if args.of.is_some() && shown.state == "finished" && plan.leaves_old_cluster() {
+            let old = query_old_members(plan, context);
             worst = worst.max(old.iter().map(|member| member.found).max().unwrap_or(OldMemberState::Gone));
             shown.old_members = Some(old);
         }
@@ -130,7 +128,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     Ok(match worst {
         OldMemberState::Gone => 0,
         OldMemberState::Unseen => 3,
-        OldMemberState::Lives | OldMemberState::Serves => 2,
+        OldMemberState::Lives | OldMemberState::Unlisted | OldMemberState::Serves => 2,
     })
 }
 
@@ -155,22 +153,17 @@ fn report_damaged_run(damaged: DamagedRun, output: StatusFormat, report: &mut Ru
 }
 
 /// Whether the old members live again. What cannot be looked at is not taken for gone.
-fn query_old_members(plan: &Plan, context: &Context) -> Result<Vec<OldMember>, Failure> {
+fn query_old_members(plan: &Plan, context: &Context) -> Vec<OldMember> {
     let named = TargetArgs { targets: vec![plan.cluster.clone()], ..TargetArgs::default() };
-    let etcd = planning::resolve_target(&named, context).and_then(|target| Ok(Etcd::open(target)?));
-    match etcd {
-        Ok(etcd) => block_on(old_members::find_old_members(plan, &etcd)),
-        Err(failure) => {
-            let unseen = |member: &MemberPlan| OldMember {
-                name: member.name.clone(),
-                id: member.id.clone(),
-                found: OldMemberState::Unseen,
-                url: None,
-                says: Some(failure.message.clone()),
-            };
-            Ok(plan.members.iter().map(unseen).collect())
-        }
-    }
+    let options = planning::observe_options(context);
+    let found = planning::resolve_target(&named, context)
+        .and_then(|target| Ok(block_on(old_members::find_old_members(plan, target, &options))??));
+    found.unwrap_or_else(|failure| {
+        let members = plan.members.iter();
+        members
+            .map(|member| OldMember::new(member, OldMemberState::Unseen, Some(failure.message.clone())))
+            .collect()
+    })
 }
 
 /// One line for each member of the old cluster; empty if they were not queried.
@@ -189,6 +182,10 @@ fn describe_old_members(run: &RunReport, mark: &str) -> String {
             OldMemberState::Lives => format!(
                 "OLD MEMBER: {name} ({id}) answers at {url} as a member of the old cluster {old}; no successful \
                  write was seen there{says}. Stop it and disable its start."
+            ),
+            OldMemberState::Unlisted => format!(
+                "OLD MEMBER: {name} ({id}) runs at {url}, and is not a member of the recovered cluster. Together with other old \
+                 members, it accepts writes that are lost. Unless you are adding it now, stop it and disable its start."
             ),
             OldMemberState::Gone | OldMemberState::Unseen => {
                 format!("UNKNOWN: cannot check whether {name} ({id}) runs again{says} {url}")

@@ -5,6 +5,8 @@ use super::{Machines, NAMES};
 use crate::cluster::{wait, wait_for_turn};
 use std::process::Command;
 
+const CONSUL_CONFIG: &str = "/etc/consul.d/consul.hcl";
+
 struct System {
     unit: &'static str,
     version: &'static str,
@@ -13,8 +15,8 @@ struct System {
     write: &'static str,
     /// Succeeds if the server of this machine has that write, and there are `$voters` voters.
     verify: &'static str,
-    /// A setting of a new machine with which its server would not join: file, command of sed, and words of the refusal.
-    mistake: [&'static str; 3],
+    /// Settings of a new machine with which its server would not join: file, command of sed, and words of the refusal.
+    mistakes: &'static [[&'static str; 3]],
 }
 
 fn install_machine(machines: &Machines, name: &str) {
@@ -71,10 +73,11 @@ fn recover_twice(machines: &Machines, system: &System) {
     NAMES[1..].iter().for_each(|name| install_machine(machines, name));
     machines.run("m1", "ip neighbour flush all").exits(0);
     let recover = "quorate recover run --yes --config /etc/prepared.toml";
-    let [file, change, refusal] = system.mistake;
-    machines.run("m3", &format!("sed -i.right '{change}' {file}")).exits(0);
-    machines.run("m1", recover).exits(4).says(&[system.lost[1], refusal]);
-    machines.run("m3", &format!("mv {file}.right {file}")).exits(0);
+    for [file, change, refusal] in system.mistakes {
+        machines.run("m3", &format!("sed -i.right '{change}' {file}")).exits(0);
+        machines.run("m1", recover).exits(4).says(&[system.lost[1], refusal]);
+        machines.run("m3", &format!("mv {file}.right {file}")).exits(0);
+    }
     machines.run("m1", recover).exits(0);
     verify_members(machines, system, &NAMES);
 
@@ -97,7 +100,11 @@ fn zookeeper_is_found_and_recovered() {
         lost: ["server.2", "server.3"],
         write: "kazoo ensure_path /kept",
         verify: r#"kazoo get /kept && quorate check --timeout 5s -o json | grep "\"serving\": $voters""#,
-        mistake: ["/etc/zookeeper/zoo.cfg", "/^server/d", "other voters"],
+        mistakes: &[
+            ["/etc/zookeeper/zoo.cfg", "/^server/d", "other voters"],
+            ["/etc/zookeeper/zoo.cfg", "$a digest.enabled=false", "digest.enabled=false"],
+            ["/etc/zookeeper/java.env", "s/=/=-Djute.maxbuffer=4096/", "jute.maxbuffer=4096"],
+        ],
     };
     let machines = Machines::new();
     let _turn = wait_for_turn();
@@ -115,7 +122,13 @@ fn consul_is_found_and_recovered() {
         lost: ["m2", "m3"],
         write: "consul kv put kept 1",
         verify: "consul kv get -stale kept && [ $(consul operator raft list-peers | grep -c true) = $voters ]",
-        mistake: ["/etc/consul.d/consul.hcl", "s/MDEy/MTEy/", "gossip key"],
+        mistakes: &[
+            [CONSUL_CONFIG, "s/MDEy/MTEy/", "gossip key"],
+            [CONSUL_CONFIG, "s/expect = 3/expect = 1/", "bootstrap_expect = 3"],
+            [CONSUL_CONFIG, r#"$a datacenter = "dc2""#, "datacenter dc2"],
+            [CONSUL_CONFIG, r#"$a node_id = "00000000-0000-0000-0000-000000000007""#, "node id"],
+            [CONSUL_CONFIG, "s/cluster-ca/other-ca/", "another CA"],
+        ],
     };
     recover_twice(&Machines::new(), &system);
 }

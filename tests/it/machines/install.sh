@@ -11,12 +11,15 @@ systemd-run --quiet /usr/sbin/sshd -D -f /dev/null -h /opt/share/key -o Authoriz
     -o StrictModes=no -o KexAlgorithms=curve25519-sha256
 
 install -d -o daemon -g daemon /opt/consul
+# Any two will do.
+awk '/BEGIN/ { n++ } n == 1 { print >"/etc/cluster-ca.pem" } n == 2 { print >"/etc/other-ca.pem" }' /etc/ssl/certs/ca-certificates.crt
 cat >/etc/consul.d/consul.hcl <<END
 server = true
 data_dir = "/opt/consul"
 bind_addr = "10.78.0.2$1"
 bootstrap_expect = 3
 encrypt = "MDEyMzQ1Njc4OWFiY2RlZg=="
+tls { internal_rpc { ca_file = "/etc/cluster-ca.pem" } }
 retry_join = ["10.78.0.21", "10.78.0.22", "10.78.0.23"]
 END
 cat >$units/consul.service <<END
@@ -31,6 +34,7 @@ END
 install -d -o bin -g bin /var/lib/zookeeper /var/lib/zookeeper-log
 echo "$1" >/var/lib/zookeeper/myid
 echo '<configuration><root level="OFF"/></configuration>' >/etc/zookeeper/logback.xml
+echo SERVER_JVMFLAGS= >/etc/zookeeper/java.env
 cat >/etc/zookeeper/zoo.cfg <<END
 tickTime=2000
 initLimit=10

@@ -32,7 +32,11 @@ impl KilledRuns {
         command.args(options);
         // cargo's, which would have the loader look in a hundred places
         command.env_remove("LD_LIBRARY_PATH").env("XDG_STATE_HOME", self.cluster.home.path("state"));
-        command.arg(quorate.get_program()).args(["recover", verb, "--yes", "--config", &self.config]);
+        command.arg(quorate.get_program()).arg("recover").args(verb.split(' ')).args([
+            "--yes",
+            "--config",
+            &self.config,
+        ]);
         let ended = command.output().expect("strace is there");
         (ended.status, String::from_utf8_lossy(&ended.stderr).into_owned())
     }

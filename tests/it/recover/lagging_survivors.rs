@@ -2,6 +2,7 @@
 
 use super::oracle::take_disks;
 use super::reseed::{LONG_SESSIONS, Store, take_token};
+use super::tokens::recover_among_jobs;
 use crate::cluster::{Cluster, wait};
 use std::collections::BTreeMap;
 
@@ -74,7 +75,8 @@ fn recover_from_two_of_five(cluster: &Cluster) {
     wait("both answer", || cluster.run(&["recover", "plan"]).code == 0);
     let kept = read_kept_position(cluster);
     assert!((of_better..of_lost).contains(&kept), "{kept} is not from {of_better} to {of_lost}");
-    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    let tokens = recover_among_jobs(cluster, &[]);
+    assert!(tokens[0] > old_token && tokens.is_sorted_by(|a, b| a < b), "{tokens:?} after {old_token:?}");
     cluster.wait_for_quorum_state("healthy");
 
     wait("the client that has seen more writes again", || client.put("after"));
@@ -86,8 +88,6 @@ fn recover_from_two_of_five(cluster: &Cluster) {
             assert_eq!(found.contains(key), *position <= kept, "{key} at {position}, kept up to {kept}");
         }
     }
-    let new_token = take_token(cluster, cluster.endpoints()[0]);
-    assert!(new_token > old_token, "{new_token:?} after {old_token:?}");
 }
 
 #[test]

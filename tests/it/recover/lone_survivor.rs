@@ -35,6 +35,25 @@ fn go_on_without_stopped_servers(backend: &str, version: &str) -> (Cluster, Stor
     (cluster, client)
 }
 
+/// As on machines that quorate could not reach.
+fn return_with_old_disks(cluster: &Cluster) {
+    let status = || cluster.run(&["recover", "status", cluster.lab["name"].as_str().expect("a name")]);
+    status().exits(0);
+    for dir in [1, 2].map(|member| data_dir(cluster, member)) {
+        for file in std::fs::read_dir(&dir).expect("readable").flatten() {
+            let name = file.file_name().into_string().expect("UTF-8");
+            if let Some((old, _)) = name.split_once(".quorate-").filter(|(_, run)| !run.contains('.')) {
+                std::fs::rename(file.path(), dir.join(old)).expect("is put back");
+            }
+        }
+    }
+    cluster.lab("start", &["n2", "n3"]);
+    wait("both are named", || {
+        let shown = status();
+        shown.code > 0 && ["OLD MEMBER: n2", "OLD MEMBER: n3"].iter().all(|line| shown.stdout.contains(line))
+    });
+}
+
 /// With their old data, they would elect a leader while the survivor is down, and overwrite its log.
 #[test]
 fn old_consul_servers_that_return_together_take_the_new_data() {
@@ -47,6 +66,7 @@ fn old_consul_servers_that_return_together_take_the_new_data() {
         cluster.wait_for_quorum_state("healthy").json()["clusters"][0]["quorum"]["voters"] == 3
     });
     has_keys(&cluster, &["after"]);
+    cluster.run(&["recover", "status", cluster.lab["name"].as_str().expect("a name")]).exits(0);
 }
 
 #[test]
@@ -54,16 +74,7 @@ fn old_zookeeper_servers_that_return_together_do_not_start_or_are_reported() {
     let (cluster, client) = go_on_without_stopped_servers("zookeeper", "3.9.5");
     cluster.home.run(&["lab", "start", "n2"]);
     wait("it ends without its id", || cluster.home.run(&["lab", "status", "--member", "n2"]).code != 0);
-    // As on machines that quorate could not reach.
-    for dir in [1, 2].map(|member| data_dir(&cluster, member)) {
-        for file in std::fs::read_dir(&dir).expect("readable").flatten() {
-            let name = file.file_name().into_string().expect("UTF-8");
-            if let Some((old, _)) = name.split_once(".quorate-").filter(|(_, run)| !run.contains('.')) {
-                std::fs::rename(file.path(), dir.join(old)).expect("is put back");
-            }
-        }
-    }
-    cluster.lab("start", &["n2", "n3"]);
+    return_with_old_disks(&cluster);
     wait("check reports them", || {
         let report = cluster.check(&["--only", "split-brain,membership-drift"]).stdout;
         report.matches("is not a member").count() >= 2 || report.contains("accept writes on their own")

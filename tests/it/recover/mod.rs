@@ -1,7 +1,9 @@
 //! Recoveries of real clusters.
 
 mod reseed_refused;
+mod reseed_rollback;
 mod rollback;
+mod tokens;
 mod backup;
 mod copied_database;
 mod damaged;

@@ -137,6 +137,7 @@ pub(super) fn data_dir(cluster: &Cluster, member: usize) -> PathBuf {
 pub(crate) fn take_disks(cluster: &Cluster, members: &[usize]) {
     for member in members {
         let dir = data_dir(cluster, *member);
+        let _ = std::fs::remove_dir_all(dir.with_extension("lost"));
         std::fs::rename(&dir, dir.with_extension("lost")).expect("the disk is taken away");
     }
 }

@@ -2,6 +2,7 @@
 
 use super::kill_helpers::{KilledRuns, Which, is_all, tell};
 use super::oracle::{data_dir, runtime, take_disks};
+use super::reseed_rollback::name_last_run;
 use super::ssh::Ssh;
 use crate::cluster::{Cluster, CommandResult, wait};
 use quorate::target::TlsFiles;
@@ -178,6 +179,8 @@ fn two_lost_disks(backend: &str, version: &str) {
     let report = cluster.wait_for_quorum_state("healthy").json();
     assert_eq!(report["clusters"][0]["quorum"]["voters"], 3);
     wait("the client that stayed writes again", || client.put("after"));
+    let rollback = cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(4);
+    rollback.says(&["a client has written", "after"]);
     has_keys(&cluster, &["after"]);
 }
 
@@ -380,8 +383,17 @@ fn a_consul_server_that_was_restarted_without_a_leader() {
     wait("n1 answers", || {
         cluster.wait_for_quorum_state("lost").json()["clusters"][0]["members"][0]["reachable"] == true
     });
+    // As if quorate had never seen this cluster.
+    for file in std::fs::read_dir(cluster.home.path("state/quorate")).expect("readable").flatten() {
+        if file.file_name().to_string_lossy().starts_with("last-run-") {
+            std::fs::remove_file(file.path()).expect("removed");
+        }
+    }
+    cluster.wait_for_quorum_state("unknown");
     recover(&cluster, "run").exits(0);
     cluster.wait_for_quorum_state("healthy");
+    // What a leader writes for access control is not taken for the write of a client.
+    cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
 }
 
 /// Killed at every rename, and with `QUORATE_SWEEP=all` at every call that writes, it comes to the same end.

@@ -150,7 +150,7 @@ fn add_missing_names(members: &mut ListedMembers, known: &ListedMembers) {
 }
 
 /// A server that was restarted knows lost ones only by id and address. The config file has the name of the one server on a host.
-fn add_declared_names(members: &mut ListedMembers, consul: &Consul) {
+pub(super) fn add_declared_names(members: &mut ListedMembers, consul: &Consul) {
     let declared = consul.connection.target.members.iter();
     let hosts: Vec<(&String, String)> = declared
         .filter_map(|(name, member)| Some((name, parse_address(member.endpoint.as_ref()?).ok()?.host)))

@@ -4,7 +4,9 @@ use super::Consul;
 use super::agent::Agent;
 use super::connect::{ServerApi, ServerConnection, require_success};
 use super::parse::{parse_gossip_servers, parse_json};
-use crate::backend::LOCK_EPOCH_KEY;
+use crate::backend::last_run::LastRun;
+use crate::backend::membership::ListedMembers;
+use crate::backend::{LOCK_EPOCH_KEY, ObserveOptions};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Secret;
@@ -15,20 +17,49 @@ use std::time::Duration;
 /// Pause before a restore is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// Interval between questions for the leader.
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(5);
+
 impl Consul {
+    /// From now on, these are the members while no server reports any.
+    pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
+        super::merge::add_declared_names(&mut members, self);
+        self.connection
+            .save_last_run(options, &LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
+    }
+
+    /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for
+    /// a leader only every 0.4 s: clients could come first.
+    pub async fn write_lock_epoch(
+        &self,
+        _: &Consent,
+        endpoint: &str,
+        epoch: u64,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
+        let server = ServerConnection::open(self, endpoint)?;
+        while server.api().get_json::<String>("status/leader", deadline).await?.is_empty() {
+            if deadline.remaining() < RETRY_PAUSE {
+                return Err(Trouble::new(TroubleKind::ServerError, "no cluster leader"));
+            }
+            tokio::time::sleep(LEADER_POLL_INTERVAL).await;
+        }
+        let path = format!("kv/{LOCK_EPOCH_KEY}");
+        require_success(server.api().put(&path, epoch.to_string().as_bytes(), deadline).await?).map(drop)
+    }
+
     /// Writes the epoch of fencing tokens. Then it ends the sessions whose name begins with `prefix`, and with them their
     /// locks: in this order, no holder is left with the old epoch.
     pub async fn raise_lock_epoch(
         &self,
-        _: &Consent,
+        consent: &Consent,
         endpoint: &str,
         epoch: u64,
         prefix: &str,
         deadline: Deadline,
     ) -> Result<(), Trouble> {
         let server = ServerConnection::open(self, endpoint)?;
-        let (path, epoch) = (format!("kv/{LOCK_EPOCH_KEY}"), epoch.to_string());
-        require_success(server.api().put(&path, epoch.as_bytes(), deadline).await?)?;
+        self.write_lock_epoch(consent, endpoint, epoch, deadline).await?;
         let mut sessions: Vec<serde_json::Value> =
             server.api().get_json("session/list?consistent", deadline).await?;
         sessions.retain(|session| session["Name"].as_str().unwrap_or_default().starts_with(prefix));

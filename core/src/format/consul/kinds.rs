@@ -3,6 +3,7 @@
 
 /// Nodes, services and checks.
 pub(super) const REGISTER: u8 = 0;
+pub(super) const DEREGISTER: u8 = 1;
 /// Keys and their values.
 pub(super) const KEY_VALUE: u8 = 2;
 /// Tokens as they were before 1.4: the id is the secret.
@@ -26,7 +27,7 @@ pub(super) const FIRST_ENTERPRISE_KIND: u8 = 64;
 pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
     Some(match kind {
         REGISTER => "Register",
-        1 => "Deregister",
+        DEREGISTER => "Deregister",
         KEY_VALUE => "KVS",
         3 => "Session",
         LEGACY_ACL => "ACL",
@@ -72,4 +73,21 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
 /// The same, with Consul's label for unknown kinds.
 pub(super) fn kind_label(kind: u8) -> String {
     kind_name(kind).map_or_else(|| format!("Unknown({kind})"), str::to_owned)
+}
+
+/// Whether servers write it by themselves, or it holds no data of a client: what a session locks is a write of a key.
+pub(super) fn is_housekeeping(kind: u8) -> bool {
+    matches!(
+        kind_name(kind),
+        Some(
+            "Session"
+                | "Tombstone"
+                | "CoordinateBatchUpdate"
+                | "Autopilot"
+                | "ConnectCA"
+                | "ConnectCALeaf"
+                | "FederationState"
+                | "SystemMetadata"
+        )
+    )
 }

@@ -22,20 +22,30 @@ const MAX_KEY_BYTES: usize = 4096;
 /// Reads the whole store. `snapshot_index`: the last index in the snapshot that the server would start from. The size of
 /// the file is not filled in.
 pub fn read_log_store(database: &Database<'_>, snapshot_index: u64) -> (ConsulLog, Damages) {
+    read_log_entries(database, snapshot_index, &mut |_| {})
+}
+
+/// The same; `each` sees the entries after the snapshot, in order.
+pub(super) fn read_log_entries(
+    database: &Database<'_>,
+    snapshot_index: u64,
+    each: &mut dyn FnMut(&StoredEntry),
+) -> (ConsulLog, Damages) {
     let mut reader =
-        LogStoreReader { log: ConsulLog::default(), snapshot_index, damages: Damages::default() };
+        LogStoreReader { log: ConsulLog::default(), snapshot_index, damages: Damages::default(), each };
     let walked = database.walk_buckets(&mut reader);
     reader.damages.merge(walked.damages);
     (reader.log, reader.damages)
 }
 
-struct LogStoreReader {
+struct LogStoreReader<'a> {
+    each: &'a mut dyn FnMut(&StoredEntry),
     log: ConsulLog,
     snapshot_index: u64,
     damages: Damages,
 }
 
-impl BucketVisitor for LogStoreReader {
+impl BucketVisitor for LogStoreReader<'_> {
     fn visit_bucket(&mut self, _: &[Vec<u8>]) {}
 
     fn visit_record(&mut self, path: &[Vec<u8>], item: &TreeItem<'_>) {
@@ -47,7 +57,7 @@ impl BucketVisitor for LogStoreReader {
     }
 }
 
-impl LogStoreReader {
+impl LogStoreReader<'_> {
     fn add_setting(&mut self, item: &TreeItem<'_>) {
         let number = item.value.try_into().ok().map(u64::from_be_bytes);
         let length = item.value.len().min(MAX_CANDIDATE_BYTES);
@@ -84,6 +94,7 @@ impl LogStoreReader {
         log.last_term = entry.term;
         if index > self.snapshot_index {
             self.add_entry_after_snapshot(&entry);
+            (self.each)(&entry);
         }
     }
 
@@ -114,7 +125,12 @@ impl LogStoreReader {
 }
 
 /// A key change without the value: `set app/a`.
-fn describe_change(mut request: &[u8]) -> Option<String> {
+fn describe_change(request: &[u8]) -> Option<String> {
+    parse_change(request).map(|(what, key)| format!("{what} {key}"))
+}
+
+/// The operation and the key.
+pub(super) fn parse_change(mut request: &[u8]) -> Option<(String, String)> {
     let (mut what, mut key) = (String::new(), None);
     let read = MsgpackReader::new(&mut request).read_map(&mut |reader, name| {
         match name {
@@ -131,7 +147,7 @@ fn describe_change(mut request: &[u8]) -> Option<String> {
         Ok(true)
     });
     read.ok().flatten()?;
-    Some(format!("{what} {}", printable_key(&key?)))
+    Some((what, printable_key(&key?)))
 }
 
 fn damage_at(item: &TreeItem<'_>, what: impl Into<String>) -> Damage {
@@ -139,15 +155,15 @@ fn damage_at(item: &TreeItem<'_>, what: impl Into<String>) -> Damage {
 }
 
 #[derive(Default)]
-struct StoredEntry {
+pub(super) struct StoredEntry {
     index: Option<u64>,
-    term: Option<u64>,
+    pub(super) term: Option<u64>,
     /// Raft's own type; 0 is a command.
-    kind: u64,
+    pub(super) kind: u64,
     /// Read only for entries after the snapshot.
-    command: Vec<u8>,
+    pub(super) command: Vec<u8>,
     /// Whether it is one part of a command that is too long for one entry.
-    chunk: bool,
+    pub(super) chunk: bool,
 }
 
 impl StoredEntry {

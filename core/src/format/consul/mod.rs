@@ -4,6 +4,7 @@
 mod archive;
 mod keys;
 mod kinds;
+mod log_queries;
 mod log_store;
 mod msgpack;
 mod peers;
@@ -17,6 +18,7 @@ pub use archive::{
     META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_keys,
     read_snapshot_files,
 };
+pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use log_store::{COMMAND_PART, read_log_store};
 pub use peers::parse_peers;
 pub use settings::parse_settings;

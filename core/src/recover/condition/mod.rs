@@ -8,6 +8,7 @@ mod free_space;
 mod in_gossip;
 mod in_use;
 mod log_replayable;
+mod no_client_write;
 mod no_other_run;
 mod not_serving;
 mod path_absent;
@@ -25,13 +26,14 @@ mod unlocked;
 
 pub use self::{
     file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip, in_use::InUse,
-    log_replayable::LogReplayable, no_other_run::NoOtherRun, not_serving::NotServing,
-    path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone,
-    quorum_lost::QuorumLost, quorum_serves::QuorumServes, same_node_count::SameNodeCount,
-    server_seeded::ServerSeeded, service_released::ServiceReleased, service_running::ServiceRunning,
-    service_stopped::ServiceStopped, unlocked::Unlocked,
+    log_replayable::LogReplayable, no_client_write::NoClientWrite, no_other_run::NoOtherRun,
+    not_serving::NotServing, path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed,
+    process_gone::ProcessGone, quorum_lost::QuorumLost, quorum_serves::QuorumServes,
+    same_node_count::SameNodeCount, server_seeded::ServerSeeded, service_released::ServiceReleased,
+    service_running::ServiceRunning, service_stopped::ServiceStopped, unlocked::Unlocked,
 };
 pub use etcd::*;
+pub(super) use ports_closed::find_open_port;
 
 use super::plan::Plan;
 use super::prelude::*;
@@ -54,6 +56,7 @@ variants! {
         QuorumLost(QuorumLost),
         QuorumServes(QuorumServes),
         NotServing(NotServing),
+        NoClientWrite(NoClientWrite),
         InGossip(InGossip),
         PortsClosed(PortsClosed),
         SameNodeCount(SameNodeCount),

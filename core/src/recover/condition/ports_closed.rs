@@ -29,14 +29,19 @@ impl Condition for PortsClosed {
 
     fn check<'a>(&'a self, _: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
-            let attempts = self.addresses.iter().map(async |text| {
-                let address = Address::parse(text, false, 0).ok()?;
-                connect_tcp(&address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
-            });
-            Ok(match join_all(attempts).await.into_iter().flatten().next() {
+            Ok(match find_open_port(&self.addresses).await {
                 Some(open) => CheckResult::No(format!("{open} accepts connections")),
                 None => CheckResult::Yes,
             })
         })
     }
+}
+
+/// The first of the addresses, each as `HOST:PORT`, that accepts a connection.
+pub(in crate::recover) async fn find_open_port(addresses: &[String]) -> Option<&String> {
+    let attempts = addresses.iter().map(async |text| {
+        let address = Address::parse(text, false, 0).ok()?;
+        connect_tcp(&address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
+    });
+    join_all(attempts).await.into_iter().flatten().next()
 }

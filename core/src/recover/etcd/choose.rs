@@ -100,7 +100,7 @@ pub(super) fn choose_recovery<'a>(
             identity::derive_cluster_id(&[identity::derive_member_id(&[], &situation.token)])
         ),
         seed: MemberSite { member: seed, site: seed_site },
-        bump: if can_bump_revision(&tool.1) { situation.bump } else { 0 },
+        bump: if can_bump_revision(&tool.1) { situation.revision_bump() } else { 0 },
         tool,
         kept_programs,
         joiners,

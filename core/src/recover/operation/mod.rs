@@ -6,7 +6,10 @@ mod copy_tree;
 mod etcd;
 mod fetch_tree;
 mod join_gossip;
+mod keep_files;
 mod make_dir;
+mod make_server_dir;
+mod put_files_back;
 mod move_log;
 mod raise_lock_epoch;
 mod release_service;
@@ -26,8 +29,11 @@ pub use self::{
     copy_tree::CopyTree,
     fetch_tree::FetchTree,
     join_gossip::JoinGossip,
+    keep_files::{KeepFiles, KeptDir},
     make_dir::MakeDir,
+    make_server_dir::MakeServerDir,
     move_log::MoveLog,
+    put_files_back::PutFilesBack,
     raise_lock_epoch::RaiseLockEpoch,
     release_service::ReleaseService,
     rename::Rename,
@@ -64,6 +70,9 @@ variants! {
         ReleaseService(ReleaseService),
         SaveBackup(SaveBackup),
         SeedServer(SeedServer),
+        MakeServerDir(MakeServerDir),
+        KeepFiles(KeepFiles),
+        PutFilesBack(PutFilesBack),
         JoinGossip(JoinGossip),
         StartAlone(StartAlone),
         VerifyQuorum(VerifyQuorum),

@@ -1,4 +1,5 @@
 use crate::backend::LOCK_EPOCH_KEY;
+use crate::facts::TroubleKind;
 use crate::recover::prelude::*;
 use crate::trust;
 
@@ -63,6 +64,14 @@ impl RestoreBackup {
             driver.write_record(&begun, &attempt, consent).await?;
         }
         if !was_begun || !consul.has_restored_data(endpoint, self.index, work).await.map_err(error_text)? {
+            // For locks that clients take in the empty cluster. If it refuses our token, it refuses theirs too.
+            let interim = self.lock_epoch.saturating_sub(1);
+            if let Err(trouble) =
+                consul.write_lock_epoch(consent, endpoint, interim, Deadline::after(QUERY_TIMEOUT)).await
+                && !matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
+            {
+                return Err(error_text(trouble));
+            }
             let file = trust::open_regular(&self.from).map_err(error_text)?;
             consul.restore_into_new_cluster(consent, endpoint, file, work).await.map_err(error_text)?;
         }

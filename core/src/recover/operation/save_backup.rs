@@ -1,3 +1,4 @@
+use super::verify_quorum::write_once;
 use crate::backend::snapshots::SnapshotSource;
 use crate::recover::plan::MemberDirs;
 use crate::recover::prelude::*;
@@ -31,7 +32,7 @@ impl Operation for SaveBackup {
         vec![Resource::Member(&self.endpoint), Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
+    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
         Box::pin(async move {
             let dir = self.to.parent().unwrap_or(&self.to);
             remove_abandoned_files(dir);
@@ -43,6 +44,11 @@ impl Operation for SaveBackup {
                     copy_server_files(host, &at, dir, work, &mut |_, _| {}).await
                 }
                 None => {
+                    // Raft takes no snapshot while its last entry changes the members, as when autopilot has added a server again.
+                    if self.complete {
+                        let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
+                        try_endpoints(std::slice::from_ref(&self.endpoint), write).await?;
+                    }
                     let api = driver.backend().snapshots().ok_or("it has no snapshots")?;
                     let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
                     let idle = driver.limits.idle;

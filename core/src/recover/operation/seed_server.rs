@@ -3,7 +3,7 @@ use crate::format::zookeeper::FileName;
 use crate::recover::prelude::*;
 
 /// The file with the highest epoch that a server of ZooKeeper has agreed to.
-const ACCEPTED_EPOCH: &str = "acceptedEpoch";
+pub(super) const ACCEPTED_EPOCH: &str = "acceptedEpoch";
 
 /// Gives a ZooKeeper server the data of another one, with a higher epoch: servers with older data then lose every election
 /// against it.
@@ -104,7 +104,16 @@ pub(super) async fn make_parent(
     if host.stat(dir, deadline).await.map_err(error_text)?.is_some() {
         return Ok(());
     }
+    make_owned_dir(host, consent, dir, owner).await
+}
+
+pub(super) async fn make_owned_dir(
+    host: &dyn Host,
+    consent: &Consent,
+    dir: &Path,
+    owner: Option<Ownership>,
+) -> Result<(), String> {
     let part = new_part_path(dir)?;
-    host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
+    host.make_dir(consent, &part, 0o700, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
     publish_dir(host, consent, &part, dir, owner).await
 }

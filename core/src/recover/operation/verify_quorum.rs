@@ -41,7 +41,11 @@ fn is_committed_refusal(refused: &Trouble, driver: &LiveDriver) -> bool {
     driver.backend().kind() == BackendKind::Zookeeper && refused.kind == TroubleKind::PermissionDenied
 }
 
-async fn write_once(endpoint: &str, driver: &LiveDriver, consent: &Consent) -> Result<String, String> {
+pub(super) async fn write_once(
+    endpoint: &str,
+    driver: &LiveDriver,
+    consent: &Consent,
+) -> Result<String, String> {
     let probe = driver.backend().commit_probe().ok_or("it has no key for such a write")?;
     let deadline = Deadline::after(WRITE_TIMEOUT);
     let mut key = match probe.create_scratch_key(consent, endpoint, deadline).await {

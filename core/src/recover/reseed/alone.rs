@@ -1,13 +1,14 @@
-//! No lost server has a place: the survivor goes on as the only voter. The steps are those of Consul.
+//! No lost server has a place: the survivor goes on as the only voter.
 
-use super::ReseedChoice;
 use super::steps::ReseedSteps;
+use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, Member};
 use crate::recover::earlier_runs::run_path;
 use crate::recover::plan::{
-    AnyCondition, CopyTree, LogReplayable, NotServing, Phase, PortsClosed, QuorumServes, StartAlone,
+    AnyCondition, AnyOperation, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
+use crate::recover::server_logs::CONSUL_LOG;
 use crate::recover::site::{free_space, path_absent, path_exists};
 use crate::recover::situation::Site;
 use std::path::PathBuf;
@@ -23,14 +24,14 @@ impl LoneSurvivor<'_> {
     /// `None` for the log store `wal` of Consul 1.15 and later, which quorate cannot read.
     pub(super) fn log_replayable(&self) -> Option<AnyCondition> {
         let log = LogReplayable { host: self.site.host.clone(), raft_dir: self.site.data_part() };
-        self.site.consul.has_raft_file("raft.db").then(|| log.into())
+        self.site.consul.has_raft_file(CONSUL_LOG).then(|| log.into())
     }
 }
 
 impl ReseedChoice<'_> {
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.
     pub(super) fn lost_ports_closed(&self) -> Vec<AnyCondition> {
-        let lost = self.left_out.iter().filter(|member| self.alone.is_some() && !member.peer_urls.is_empty());
+        let lost = self.left_out.iter().filter(|member| !member.peer_urls.is_empty());
         lost.map(|member| PortsClosed { member: member.label(), addresses: member.peer_urls.clone() }.into())
             .collect()
     }
@@ -94,38 +95,47 @@ impl ReseedSteps<'_> {
         }
     }
 
-    pub(super) fn start_lone_consul(&mut self, survivor: LoneSurvivor<'_>) {
+    pub(super) fn prepare_lone_consul(&mut self, survivor: LoneSurvivor<'_>) {
         let LoneSurvivor { member, site } = survivor;
-        let (name, host, raft) = (member.label(), site.host.as_str(), site.data_part());
+        let (name, raft) = (member.label(), site.data_part());
         self.hold_server(member, site, "Its raft configuration can only be changed while it is stopped.");
         self.require(survivor.log_replayable());
         let Some(aside) = site.set_data_aside(&self.chosen.situation.run_id) else { return };
         let kept = aside.to.clone();
         self.change_name(&format!("aside-data-{name}"), site, &raft, aside);
         self.copy_back(&name, site, &kept);
-        let start = StartAlone {
-            host: host.into(),
-            service: site.service.clone(),
-            raft_dir: raft.clone(),
-            node_id: member.id.clone(),
-            address: member.peer_urls.concat(),
-            owner: self.chosen.owner_at(site),
+    }
+
+    /// The next step waits for the election.
+    pub(super) fn start_alone(&mut self, survivor: LoneSurvivor<'_>, data: &NewData<'_>) {
+        let LoneSurvivor { member, site } = survivor;
+        let (name, host, raft) = (member.label(), site.host.as_str(), site.data_part());
+        let start: AnyOperation = match data {
+            NewData::Zookeeper(_) => site.start_service().into(),
+            NewData::Consul(_) => StartAlone {
+                host: host.into(),
+                service: site.service.clone(),
+                raft_dir: raft.clone(),
+                node_id: member.id.clone(),
+                address: member.peer_urls.concat(),
+                owner: self.chosen.owner_at(site),
+            }
+            .into(),
         };
-        let endpoint = self.chosen.client_url(member);
+        let can_roll_back = self.rollback_condition(data);
         self.steps.add(&format!("start-{name}"), Phase::Start, host, start, |step| {
-            step.what = format!("Start {name} as the only voter, with {}", raft.join("peers.json").display());
-            step.why =
-                "A cluster with one voter has a quorum. The server deletes the file when it has read it."
-                    .into();
-            step.pre = vec![path_exists(host, &raft.join("peers.info")), site.stopped_condition()];
-            step.effect = vec![
-                site.running_condition(),
-                path_absent(host, &raft.join("peers.json")),
-                QuorumServes { voters: 1 }.into(),
-            ];
+            step.what = format!("Start {name} as the only voter");
+            step.why = "A cluster with one voter has a quorum.".into();
+            step.effect = vec![site.running_condition()];
+            if matches!(data, NewData::Consul(_)) {
+                step.what += &format!(", with {}", raft.join("peers.json").display());
+                step.why += " The server deletes the file when it has read it.";
+                step.pre = vec![path_exists(host, &raft.join("peers.info")), site.stopped_condition()];
+                step.effect.push(path_absent(host, &raft.join("peers.json")));
+            }
             step.settle_s = site.start_limit(super::steps::SERVE_TIMEOUT_S);
             step.undo = site.undo_start(Vec::new());
-            step.undo_pre = vec![NotServing { endpoint }.into()];
+            step.undo_pre = vec![can_roll_back];
             step.danger = Some("Once a client has written to it, this cannot be rolled back.".into());
         });
         self.require(self.chosen.lost_ports_closed());

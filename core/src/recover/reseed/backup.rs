@@ -76,7 +76,7 @@ impl GivenBackup {
     }
 
     /// 0 if it is not known.
-    fn raft_index(&self) -> u64 {
+    pub(super) fn raft_index(&self) -> u64 {
         match &self.files {
             FileFacts::Consul(files) => {
                 files.snapshot.as_ref().and_then(|snapshot| snapshot.index).unwrap_or_default()

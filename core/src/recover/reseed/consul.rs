@@ -5,7 +5,9 @@ use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
 use crate::facts::{ConsulFacts, Member};
 use crate::recover::lost_members::refuse_undecided;
-use crate::recover::plan::{InGossip, JoinGossip, LOCAL_HOST, Phase, QuorumServes, SaveBackup, WriteFile};
+use crate::recover::plan::{
+    InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, QuorumServes, SaveBackup, WriteFile,
+};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::{path_absent, path_exists};
 use crate::recover::situation::{GivenBackup, Site};
@@ -140,7 +142,22 @@ impl ReseedSteps<'_> {
         });
     }
 
-    pub(super) fn write_node_id(&mut self, member: &Member, site: &Site) {
+    pub(super) fn prepare_empty_server(&mut self, member: &Member, site: &Site) {
+        self.write_node_id(member, site);
+        let path = site.data_part();
+        let given_up = self.given_up_path(&path);
+        let make =
+            MakeServerDir { host: site.host.clone(), path: path.clone(), owner: self.chosen.owner_at(site) };
+        self.steps.add(&format!("prepare-{}", member.label()), Phase::Restore, &site.host, make, |step| {
+            step.what = format!("Create the empty directory {}", path.display());
+            step.why = "The server stores there what the leader sends. A rollback moves it away.".into();
+            step.pre = site.unused_conditions();
+            step.effect = vec![path_exists(&site.host, &path)];
+            step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
+        });
+    }
+
+    fn write_node_id(&mut self, member: &Member, site: &Site) {
         let (name, path) = (member.label(), site.data_dir.join("node-id"));
         let found = site.identity.known().cloned().flatten();
         // Without the old id, a new server makes one.

@@ -1,5 +1,5 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
-//! has it.
+//! has it, and without a survivor that of the new machines.
 
 use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::{BackendKind, Member, ZookeeperConfig};
@@ -19,7 +19,10 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
         return;
     }
     let config = |member: &Member| sites.get(&member.name)?.server_config.known()?.read_member_list();
-    let Some(list) = members.iter().filter(|member| member.reachable).find_map(config) else { return };
+    let is_all_lost = members.iter().all(|member| !member.reachable);
+    let Some(list) = members.iter().filter(|member| member.reachable || is_all_lost).find_map(config) else {
+        return;
+    };
     if !list.groups.is_empty() || list.servers.len() != members.len() {
         return;
     }

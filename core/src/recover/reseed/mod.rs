@@ -8,6 +8,7 @@ mod choose;
 mod consul;
 mod consul_guards;
 mod listed_ids;
+mod rollback;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -185,9 +186,7 @@ impl ReseedChoice<'_> {
                 alone.member.label()
             )),
         });
-        notes.push(
-            "It can be rolled back until the cluster has a quorum again. After that, clients may have written.".into(),
-        );
+        notes.push(self.describe_rollback(data).into());
         if !self.left_out.is_empty() {
             let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();
             notes.push(format!(

@@ -22,7 +22,9 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
     if let (Some(survivor), NewData::Consul(SentData { sends_snapshot: false, .. })) = (chosen.alone, data) {
         list.require(survivor.log_replayable());
     }
-    list.require(chosen.lost_ports_closed());
+    if chosen.alone.is_some() {
+        list.require(chosen.lost_ports_closed());
+    }
     list.mark_begun();
     match data {
         NewData::Zookeeper(data) => list.copy_server_files(data),
@@ -31,9 +33,11 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
     if let Some(survivor) = chosen.alone {
         list.retire_lost_servers();
         match data {
-            NewData::Zookeeper(data) => list.start_lone_zookeeper(survivor, data),
-            NewData::Consul(_) => list.start_lone_consul(survivor),
+            NewData::Zookeeper(data) => list.prepare_lone_zookeeper(survivor, data),
+            NewData::Consul(_) => list.prepare_lone_consul(survivor),
         }
+        list.prepare_rollback(data);
+        list.start_alone(survivor, data);
         list.verify_quorum(data, 1);
         list.finish_recovery(data);
         return list.steps.0;
@@ -43,6 +47,13 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
         list.hold_server(member, site, why);
         list.set_old_data_aside(member, site);
     }
+    for (member, site) in &chosen.joiners {
+        match data {
+            NewData::Zookeeper(data) => list.seed_server(member, site, data),
+            NewData::Consul(_) => list.prepare_empty_server(member, site),
+        }
+    }
+    list.prepare_rollback(data);
     let (first, later) = chosen.joiners.split_at(match data {
         // With equal data, any of them can lead: all start at once.
         NewData::Zookeeper(_) => chosen.joiners.len(),
@@ -206,10 +217,7 @@ impl ReseedSteps<'_> {
 
     /// `voters`: how many serve once it has joined; `None` while there is no quorum.
     fn start_member(&mut self, member: &Member, site: &Site, data: &NewData<'_>, voters: Option<usize>) {
-        match data {
-            NewData::Zookeeper(data) => self.seed_server(member, site, data),
-            NewData::Consul(_) => self.write_node_id(member, site),
-        }
+        let can_roll_back = self.rollback_condition(data);
         let name = member.label();
         self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, site.start_service(), |step| {
             step.what = format!("Start {name}");
@@ -224,7 +232,7 @@ impl ReseedSteps<'_> {
             }
             step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
             step.undo = site.undo_start(Vec::new());
-            step.undo_pre = vec![QuorumLost {}.into()];
+            step.undo_pre = vec![can_roll_back];
         });
         if let NewData::Consul(data) = data {
             self.join_server(member, data, voters);
@@ -236,7 +244,8 @@ impl ReseedSteps<'_> {
         let first = c.joiners.iter().take(c.first_joiners()).map(|(member, _)| *member);
         let members = std::iter::once(data.source()).chain(first);
         let endpoints: Vec<String> = members.map(|member| c.client_url(member)).collect();
-        let verify = VerifyQuorum { endpoints: endpoints.clone(), record: record.clone() };
+        self.raise_lock_epoch(data, endpoints.clone());
+        let verify = VerifyQuorum { endpoints, record: record.clone() };
         self.steps.add("verify-online", Phase::Start, LOCAL_HOST, verify, |step| {
             step.what = "Wait for a leader, and write a key that no client uses".into();
             step.why = "A server that answers may still refuse writes. The first write also closes the cluster to servers \
@@ -247,24 +256,30 @@ impl ReseedSteps<'_> {
                 step.effect.push(SameNodeCount { servers: voters }.into());
             }
             step.settle_s = SERVE_TIMEOUT_S;
-            step.undo = Undo::Impossible("the cluster has a quorum again, and clients may have written".into());
-            // Where no quorum came about, there is nothing to lose.
-            step.undo_pre = vec![QuorumLost {}.into()];
+            if c.list_restorable_servers(data).is_some() {
+                // A server that has joined since has no old files to return to.
+                step.undo_pre = c.lost_ports_closed();
+                step.undo_pre.push(c.no_other_run());
+            } else {
+                step.undo = Undo::Impossible("the cluster has a quorum again, and clients may have written".into());
+                // Where no quorum came about, there is nothing to lose.
+                step.undo_pre = vec![QuorumLost {}.into()];
+            }
         });
-        self.raise_lock_epoch(data, endpoints);
     }
 
-    /// Where the cluster may give numbers again that clients have as fencing tokens. Consul's restore does it itself.
+    /// Where the cluster may give numbers again that clients have as fencing tokens. It is the first write, because
+    /// clients take locks as soon as there is a leader. Consul's restore does it itself.
     fn raise_lock_epoch(&mut self, data: &NewData<'_>, endpoints: Vec<String>) {
         let (c, record) = (self.chosen, self.record_path("locks"));
         let (what, why) = match (data, data.backup()) {
             (NewData::Consul(_), None) if !c.is_lossless() => (
-                "Raise the epoch of fencing tokens, and end the locks of quorate",
+                "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
                 "The lost servers may have given higher indexes as tokens than the survivor has.",
             ),
             (NewData::Zookeeper(_), Some(_)) => (
-                "Raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
-                "A backup that was restored before gives the same zxids again.",
+                "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
+                "Tokens then grow even if the lost servers had a higher epoch than this plan expects.",
             ),
             _ => return,
         };

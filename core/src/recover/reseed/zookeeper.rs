@@ -25,7 +25,7 @@ pub(super) struct CopiedData<'a> {
     /// The end of its log, one line for each transaction.
     pub(super) last_transactions: Vec<String>,
     bytes: u64,
-    accepted_epoch: u64,
+    pub(super) accepted_epoch: u64,
     /// Where the files are from, if no server is left.
     pub(super) backup: Option<&'a GivenBackup>,
 }
@@ -91,7 +91,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         position,
         last_transactions: files.logs.last().map(|log| log.last_transactions.clone()).unwrap_or_default(),
         bytes: sizes.sum(),
-        accepted_epoch: accepted.max(epoch) + EPOCH_JUMP,
+        accepted_epoch: (accepted.max(epoch) + EPOCH_JUMP).max(chosen.situation.restore_seconds()),
         backup: Some(backup),
     }))
 }

@@ -3,11 +3,11 @@
 
 use super::ReseedChoice;
 use super::alone::LoneSurvivor;
-use super::steps::{ReseedSteps, SERVE_TIMEOUT_S};
+use super::steps::ReseedSteps;
 use super::zookeeper::CopiedData;
 use crate::quote::shell_join;
 use crate::recover::earlier_runs::run_path;
-use crate::recover::plan::{NotServing, Phase, QuorumServes, WriteFile};
+use crate::recover::plan::{Phase, WriteFile};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::{path_absent, path_exists};
 use crate::recover::situation::{ServerConfig, Site};
@@ -78,30 +78,13 @@ fn check_writable(config: &ServerConfig, survivor: &LoneSurvivor<'_>) -> Result<
 }
 
 impl ReseedSteps<'_> {
-    pub(super) fn start_lone_zookeeper(&mut self, survivor: LoneSurvivor<'_>, data: &CopiedData<'_>) {
+    pub(super) fn prepare_lone_zookeeper(&mut self, survivor: LoneSurvivor<'_>, data: &CopiedData<'_>) {
         let LoneSurvivor { member, site } = survivor;
         let Some(config) = site.server_config.known() else { return };
         self.hold_server(member, site, "It reads its list of members only when it starts.");
         self.set_old_data_aside(member, site);
         self.seed_server(member, site, data);
         self.exchange_config(&member.label(), &member.id, site, config);
-        let endpoint = self.chosen.client_url(member);
-        self.steps.add(
-            &format!("start-{}", member.label()),
-            Phase::Start,
-            &site.host,
-            site.start_service(),
-            |step| {
-                step.what = format!("Start {} as the only voter", member.label());
-                step.why = "An ensemble with one voter has a quorum.".into();
-                step.effect = vec![site.running_condition(), QuorumServes { voters: 1 }.into()];
-                step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
-                step.undo = site.undo_start(Vec::new());
-                step.undo_pre = vec![NotServing { endpoint }.into()];
-                step.danger = Some("Once a client has written to it, this cannot be rolled back.".into());
-            },
-        );
-        self.require(self.chosen.lost_ports_closed());
     }
 
     fn exchange_config(&mut self, name: &str, id: &str, site: &Site, config: &ServerConfig) {

@@ -1,0 +1,113 @@
+//! What lets a recovery be rolled back after the cluster has a quorum again, until a client writes.
+
+use super::steps::ReseedSteps;
+use super::{NewData, ReseedChoice};
+use crate::facts::{BackendKind, Member};
+use crate::recover::earlier_runs::run_path;
+use crate::recover::plan::{
+    AnyCondition, KeepFiles, KeptDir, LOCAL_HOST, MemberDirs, NoClientWrite, NotServing, Phase, PutFilesBack,
+    QuorumLost, Undo,
+};
+use crate::recover::server_logs::CONSUL_LOG;
+use crate::recover::site::path_exists;
+use crate::recover::situation::Site;
+
+impl ReseedChoice<'_> {
+    /// The servers that are left, the source first. `None` if quorate cannot give one of them its old files back.
+    pub(super) fn list_restorable_servers(&self, data: &NewData<'_>) -> Option<Vec<(&Member, &Site)>> {
+        let mut left: Vec<&Member> = self.common.members.iter().filter(|member| member.reachable).collect();
+        left.sort_by_key(|member| member.id != data.source().id);
+        if self.alone.is_some() {
+            left.truncate(1);
+        }
+        let is_restorable = |site: &&Site| {
+            site.running.known() == Some(&true)
+                && site.service.standing.prevents_start().is_none()
+                && matches!(site.disk.known(), Some(Some(_)))
+                && (site.backend != BackendKind::Consul || site.consul.has_raft_file(CONSUL_LOG))
+        };
+        let sites = &self.situation.sites;
+        left.into_iter()
+            .map(|member| Some((member, sites.get(&member.name).filter(is_restorable)?)))
+            .collect()
+    }
+
+    pub(super) fn describe_rollback(&self, data: &NewData<'_>) -> &'static str {
+        match self.list_restorable_servers(data) {
+            None => "It can be rolled back until the cluster has a quorum again.",
+            Some(_) => "It can be rolled back until a client writes.",
+        }
+    }
+}
+
+impl ReseedSteps<'_> {
+    /// What must be so before a server that the recovery has started is stopped again.
+    pub(super) fn rollback_condition(&self, data: &NewData<'_>) -> AnyCondition {
+        let c = self.chosen;
+        let Some(left) = c.list_restorable_servers(data) else {
+            return match c.alone {
+                Some(alone) => NotServing { endpoint: c.client_url(alone.member) }.into(),
+                None => QuorumLost {}.into(),
+            };
+        };
+        let sites = left.iter().chain(&c.joiners).map(|(_, site)| site);
+        NoClientWrite {
+            servers: sites.map(|site| MemberDirs { dir: site.data_part(), ..site.dirs() }).collect(),
+            members: c.common.members.iter().map(|member| member.name.clone()).collect(),
+            kept: left.iter().flat_map(|(_, site)| self.list_kept_dirs(site)).collect(),
+            after: match data {
+                NewData::Zookeeper(data) => (data.accepted_epoch + 1) << 32,
+                NewData::Consul(data) => data.backup.map_or(0, |backup| backup.raft_index()),
+            },
+            served: self.record_path("serving"),
+        }
+        .into()
+    }
+
+    fn list_kept_dirs(&self, site: &Site) -> Vec<KeptDir> {
+        // A lone survivor starts with a copy, and its own files are set aside.
+        let suffix = if self.chosen.alone.is_some() { "" } else { "before" };
+        let dirs = std::iter::once(site.data_part()).chain(site.wal_dir.clone());
+        dirs.map(|dir| KeptDir {
+            host: site.host.clone(),
+            kept: run_path(&dir, &self.chosen.situation.run_id, suffix),
+            given_up: self.given_up_path(&dir),
+            dir,
+        })
+        .collect()
+    }
+
+    /// The last steps before a server starts. A rollback comes to them when those servers are stopped again, and checks once more:
+    /// a client may have written until then.
+    pub(super) fn prepare_rollback(&mut self, data: &NewData<'_>) {
+        let Some(left) = self.chosen.list_restorable_servers(data) else { return };
+        if self.chosen.alone.is_none() {
+            left.iter().for_each(|(member, site)| self.keep_files(member, site));
+        }
+        let condition = self.rollback_condition(data);
+        if let Some(step) = self.steps.0.last_mut() {
+            step.undo_pre.push(condition);
+        }
+    }
+
+    fn keep_files(&mut self, member: &Member, site: &Site) {
+        let name = member.label();
+        let dirs = self.list_kept_dirs(site);
+        let [kept, restored] = ["kept", "put-back"].map(|what| self.record_path(&format!("{what}-{name}")));
+        let keep = KeepFiles { dirs: dirs.clone(), record: kept.clone() };
+        let put_back = PutFilesBack {
+            host: site.host.clone(),
+            service: site.service.clone(),
+            dirs,
+            record: restored.clone(),
+        };
+        self.steps.add(&format!("keep-files-{name}"), Phase::Restore, &site.host, keep, |step| {
+            step.what = format!("Keep the files of {name} for a rollback");
+            step.why = "The server changes them once there is a quorum. If they are too large to be kept, a rollback is \
+                        possible only until then."
+                .into();
+            step.effect = vec![path_exists(LOCAL_HOST, &kept)];
+            step.undo = Undo::by(put_back, Vec::new(), path_exists(LOCAL_HOST, &restored));
+        });
+    }
+}

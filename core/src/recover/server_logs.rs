@@ -1,0 +1,63 @@
+//! Logs of ZooKeeper and Consul servers, read on any host, also while the server runs.
+
+use super::prelude::*;
+use crate::facts::ConsulLog;
+use crate::files::FileSource;
+use crate::format::bbolt::Database;
+use crate::format::consul::{ConsulWrite, SnapshotName, read_log_writes};
+use crate::host::HostError;
+
+/// Consul's log, in its directory `raft`. The log store `wal` of 1.15 and later has none, and quorate cannot read that.
+pub(super) const CONSUL_LOG: &str = "raft.db";
+
+/// A file of another host is read in a copy.
+pub(super) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileSource, String> {
+    if host.is_local() {
+        return FileSource::open(path).map_err(error_text);
+    }
+    let copy = tempfile::tempfile().map_err(error_text)?;
+    host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
+    FileSource::from_open_file(copy).map_err(error_text)
+}
+
+pub(super) async fn is_present(host: &dyn Host, path: &Path) -> Result<bool, String> {
+    Ok(host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?.is_some())
+}
+
+/// Empty if the directory does not exist. Servers write no name that is not UTF-8.
+pub(super) async fn list_names(host: &dyn Host, dir: &Path) -> Result<Vec<String>, String> {
+    match host.list_dir(dir, Deadline::after(QUERY_TIMEOUT)).await {
+        Ok(names) => Ok(names.into_iter().filter_map(|name| name.into_string().ok()).collect()),
+        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+        Err(error) => Err(error_text(error)),
+    }
+}
+
+/// The index and the directory of the snapshot from which a Consul server starts.
+pub(super) async fn find_consul_snapshot(
+    host: &dyn Host,
+    raft_dir: &Path,
+) -> Result<Option<(u64, PathBuf)>, String> {
+    let dir = raft_dir.join("snapshots");
+    let names = list_names(host, &dir).await?;
+    let newest = names.iter().filter_map(|name| Some((SnapshotName::parse(name)?, name))).max();
+    Ok(newest.map(|(parsed, name)| (parsed.index, dir.join(name))))
+}
+
+/// `each` sees the writes after the index, with their terms. A running server may change the file meanwhile: after an error,
+/// read it again.
+pub(super) async fn read_consul_log(
+    host: &dyn Host,
+    raft_dir: &Path,
+    after: u64,
+    each: &mut dyn FnMut(u64, ConsulWrite),
+) -> Result<ConsulLog, String> {
+    let source = open_host_file(host, &raft_dir.join(CONSUL_LOG)).await?;
+    read_log_writes(&Database::open(&source).map_err(error_text)?, after, each)
+}
+
+/// Index and term of the last entry; zeros for an empty log.
+pub(super) async fn read_consul_log_end(host: &dyn Host, raft_dir: &Path) -> Result<(u64, u64), String> {
+    let log = read_consul_log(host, raft_dir, u64::MAX, &mut |_, _| {}).await?;
+    Ok(log.last.zip(log.last_term).unwrap_or_default())
+}

@@ -1,0 +1,83 @@
+//! ZooKeeper and Consul: a finished recovery is rolled back, because the lost disks turn out to have newer data.
+
+use super::helpers::{config_with_command, with};
+use super::kill_helpers::KilledRuns;
+use super::oracle::{data_dir, files};
+use super::reseed::{Store, filled, has_keys, lose_two};
+use crate::cluster::{Cluster, wait};
+
+/// The option that names the last run.
+pub(super) fn name_last_run(cluster: &Cluster) -> String {
+    let status = cluster.run(&["recover", "status", "-o", "json"]).exits(0).json();
+    let last = status["runs"].as_array().and_then(|runs| runs.last()).expect("a run");
+    format!("--run={}", last["run"].as_str().expect("an id"))
+}
+
+fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str) {
+    let (cluster, _) = filled(backend, version);
+    cluster.lab("kill", &["n1"]);
+    wait("the others go on", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
+    let client = Store::open(cluster.endpoints()[1]);
+    wait("they take a write", || client.put("newer"));
+    cluster.lab("kill", &["n2", "n3"]);
+    cluster.lab("start", &["n1"]);
+    let runs = KilledRuns { config: cluster.config().to_owned(), cluster };
+    let cluster = &runs.cluster;
+    let dead = ["--assume-dead=n2", "--assume-dead=n3"];
+    // A running Consul server notes each election in its log.
+    let compared = usize::from(backend == "consul")..3;
+    let read_disks =
+        || compared.clone().map(|at| files(&data_dir(cluster, at).join(part))).collect::<Vec<_>>();
+    for way in [&["--yes"][..], &["--yes", "--alone"]] {
+        wait("n1 answers", || cluster.run(&[&["recover", "plan"][..], &dead].concat()).code == 0);
+        let before = read_disks();
+        cluster.run(&[&["recover", "run"], way, &dead].concat()).exits(0);
+        assert!(!Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned()));
+        roll_back_with_kills(&runs);
+        assert!(read_disks() == before, "{way:?}: the files are the old ones");
+    }
+    cluster.lab("start", &["n2"]);
+    wait("n1 votes for n2", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
+    cluster.lab("start", &["n3"]);
+    cluster.wait_for_quorum_state("healthy");
+    has_keys(cluster, &["newer"]);
+}
+
+/// Each attempt is killed before its second rename.
+fn roll_back_with_kills(runs: &KilledRuns) {
+    let rollback = format!("rollback {}", name_last_run(&runs.cluster));
+    for kills in 0..100 {
+        let (status, said) = runs.recover(&rollback, Some(("renameat2", 2)));
+        if status.code().is_some() {
+            return assert!(status.success() && kills > 0, "after {kills} kills: {said}");
+        }
+    }
+    unreachable!("the rollback makes no progress");
+}
+
+#[test]
+fn zookeeper_returns_to_its_old_disks() {
+    roll_back_to_newer_disks("zookeeper", "3.9.5", "version-2");
+}
+
+#[test]
+fn consul_returns_to_its_old_disks() {
+    roll_back_to_newer_disks("consul", "1.14.11", "raft");
+}
+
+#[test]
+fn a_write_during_the_rollback_ends_it_and_is_kept() {
+    let (cluster, _) = filled("consul", "1.14.11");
+    lose_two(&cluster);
+    let armed = cluster.home.path("armed");
+    let put = format!("{} kv put -http-addr={} late 1", cluster.program(), cluster.endpoints()[0]);
+    let stop = format!("if [ -e {} ]; then {put}; fi; {{}}", armed.display());
+    let config = config_with_command(&cluster, "late.toml", "n3", "stop", &stop);
+    with(&cluster, &config, &["recover", "run", "--yes"]).exits(0);
+    std::fs::write(armed, "").expect("written");
+    let run = name_last_run(&cluster);
+    let refused = with(&cluster, &config, &["recover", "rollback", "--yes", &run]).exits(4);
+    refused.says(&["a client has written late", "recover resume"]);
+    with(&cluster, &config, &["recover", "resume", "--yes", &run]).exits(0);
+    has_keys(&cluster, &["late"]);
+}
