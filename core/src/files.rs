@@ -39,6 +39,13 @@ impl Source for FileSource {
     fn read_at(&self, offset: u64, into: &mut [u8]) -> io::Result<usize> {
         self.file.read_at(into, offset)
     }
+
+    fn skip_hole(&self, offset: u64) -> u64 {
+        match rustix::fs::seek(&self.file, rustix::fs::SeekFrom::Data(offset)) {
+            Err(rustix::io::Errno::NXIO) => self.length.max(offset),
+            found => found.unwrap_or(offset),
+        }
+    }
 }
 
 /// Finds out who can read a file, from its mode and the modes of all directories above it.

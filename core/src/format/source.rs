@@ -12,6 +12,10 @@ pub trait Source {
     fn len(&self) -> u64;
     /// Reads at `offset` into `into`; returns how many bytes were read, 0 at the end.
     fn read_at(&self, offset: u64, into: &mut [u8]) -> io::Result<usize>;
+    /// An offset from `offset` on, up to which there are only zeros.
+    fn skip_hole(&self, offset: u64) -> u64 {
+        offset
+    }
     fn is_empty(&self) -> bool {
         self.len() == 0
     }

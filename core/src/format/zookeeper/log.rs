@@ -277,7 +277,8 @@ impl<'a> LogReader<'a> {
             if read < window.len() {
                 at += read as u64;
             } else {
-                at += (read - RECORD_HEADER_BYTES) as u64;
+                at = self.source.skip_hole(at + (read - RECORD_HEADER_BYTES) as u64)
+                    - RECORD_HEADER_BYTES as u64;
             }
         }
     }
