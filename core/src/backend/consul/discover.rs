@@ -5,9 +5,11 @@
 
 use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::merge::{self, Responses};
-use super::query::{self, MemberStatus, SharedQueries};
+use super::query::{self, MemberStatus};
+use super::shared_queries::SharedQueries;
 use super::{Consul, listeners, local, parse_address, rpc_port};
 use crate::backend::ObserveOptions;
+use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
 use crate::quorum;
 use crate::transport::Deadline;
@@ -56,9 +58,10 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                 let status = Rc::new(status);
                 responses.statuses.push(status.clone());
                 if status.is_consul {
-                    let guessed = guess_http_addresses(consul, &status, &responses.statuses).into_iter();
+                    let listed = list_servers(&status, last.as_ref());
+                    let guessed = guess_http_addresses(consul, &status, &listed, &responses.statuses).into_iter();
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
-                    for address in listed_rpc_addresses(&status) {
+                    for address in listed.iter().filter_map(|(_, text)| Address::parse(text, false, 8300).ok()) {
                         if tried_rpc.len() < MAX_ADDRESSES && tried_rpc.insert(address.authority()) {
                             rpc_ports.push(rpc_port::probe_rpc_port(address, deadline));
                         }
@@ -104,6 +107,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
 fn guess_http_addresses(
     consul: &Consul,
     status: &MemberStatus,
+    listed: &[(&String, &String)],
     answered: &[Rc<MemberStatus>],
 ) -> Vec<Address> {
     let members = consul.connection.target.members.values();
@@ -113,9 +117,8 @@ fn guess_http_addresses(
         return declared;
     }
     // Raft's configuration lacks a server that has not joined, and has the old address of one that has moved.
-    let listed = status.configuration.iter().flatten().map(|server| (&server.id, &server.address));
     let alive = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
-    let servers = listed.chain(alive.map(|server| (&server.id, &server.address)));
+    let servers = listed.iter().copied().chain(alive.map(|server| (&server.id, &server.address)));
     let is_known =
         |id: &str| answered.iter().any(|other| other.address.is_loopback() && other.node_id() == Some(id));
     let addresses: BTreeSet<&String> =
@@ -129,9 +132,14 @@ fn guess_http_addresses(
         .collect()
 }
 
-fn listed_rpc_addresses(status: &MemberStatus) -> Vec<Address> {
-    let servers = status.configuration.iter().flatten();
-    servers.filter_map(|server| Address::parse(&server.address, false, 8300).ok()).collect()
+/// Ids and RPC addresses: in its configuration, or the remembered ones if it cannot report that.
+fn list_servers<'a>(status: &'a MemberStatus, last: Option<&'a LastRun>) -> Vec<(&'a String, &'a String)> {
+    match last.filter(|_| merge::refuses_token_without_leader(status)) {
+        Some(last) => {
+            last.members.iter().filter_map(|(id, member)| Some((id, member.peer_urls.first()?))).collect()
+        }
+        None => status.configuration.iter().flatten().map(|server| (&server.id, &server.address)).collect(),
+    }
 }
 
 /// Whether too few voters answered for any quorum, by the configuration that most servers have.

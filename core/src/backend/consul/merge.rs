@@ -129,7 +129,7 @@ fn choose_membership(
 }
 
 /// With access control, a server that was restarted without a leader knows no token.
-fn refuses_token_without_leader(status: &MemberStatus) -> bool {
+pub(super) fn refuses_token_without_leader(status: &MemberStatus) -> bool {
     status.agent.as_ref().is_err_and(is_token_refusal)
         && status.leader_address.known().is_some_and(Option::is_none)
 }

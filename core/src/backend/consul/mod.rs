@@ -19,6 +19,7 @@ mod parse;
 mod query;
 mod recovery;
 mod rpc_port;
+mod shared_queries;
 mod snapshots;
 mod unlisted;
 mod zones;

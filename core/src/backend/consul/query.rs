@@ -3,6 +3,7 @@
 use super::agent::Agent;
 use super::connect::{self, ServerApi, is_consul_response, is_token_refusal};
 use super::parse::{self, CaRoots};
+use super::shared_queries::SharedQueries;
 use super::{Consul, metrics, zones};
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::{ObserveOptions, clock};
@@ -12,7 +13,6 @@ use crate::transport::address::Address;
 use crate::transport::diagnose::CONSUL;
 use crate::transport::http::HttpClient;
 use jiff::Timestamp;
-use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -64,27 +64,6 @@ pub(super) struct MemberDetails {
     pub(super) gossip_keys: BTreeSet<String>,
     pub(super) zones: Option<Observed<RedundancyZones>>,
     pub(super) denied: BTreeMap<String, String>,
-}
-
-/// Queries that one server answers for all.
-#[derive(Default)]
-pub(super) struct SharedQueries {
-    leader_asked: Cell<bool>,
-    /// RPC addresses of the servers whose gossip pool was queried.
-    pools_asked: RefCell<BTreeSet<String>>,
-}
-
-impl SharedQueries {
-    /// Whether no server of this one's gossip pool was queried before.
-    fn is_new_pool(&self, status: &MemberStatus) -> bool {
-        let mut asked = self.pools_asked.borrow_mut();
-        let own = status.rpc_address().unwrap_or_default();
-        // Without the list of its pool, one query must do.
-        let known = asked.contains(&own) || status.gossip.is_err() && !asked.is_empty();
-        let alive = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
-        asked.extend(alive.map(|server| server.address.clone()).chain([own]));
-        !known
-    }
 }
 
 impl MemberStatus {
@@ -229,6 +208,12 @@ async fn query_raft(
 ) -> (Result<Vec<RaftServer>, Trouble>, Result<CaRoots, Trouble>) {
     if !serves_stale_reads(agent) {
         return (Err(stale_read_trouble()), Err(stale_read_trouble()));
+    }
+    // Without a leader, the same refusal takes seconds, and no time would be left for the other servers.
+    if let Err(refusal @ Trouble { kind: TroubleKind::Unauthenticated, .. }) = agent
+        && api.get_json::<String>("status/leader", deadline).await.is_ok_and(|leader| leader.is_empty())
+    {
+        return (Err(refusal.clone()), Err(refusal.clone()));
     }
     let configuration = api.get_ok("operator/raft/configuration?stale", deadline).await;
     let configuration = configuration.and_then(|answer| parse::parse_raft_configuration(&answer.body));
