@@ -251,8 +251,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
 
 /// State and duration of the run, as a sentence.
 fn summarize_run(lines: &[JournalLine]) -> String {
-    let end =
-        lines.iter().rfind(|line| matches!(line.record, JournalRecord::Finished | JournalRecord::RolledBack));
+    let end = crate::recover::journal::find_end(lines);
     let begun = lines.iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
     let took = |end: &JournalLine| {
         let began = lines.first().map_or(end.time, |first| first.time);

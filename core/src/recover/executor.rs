@@ -275,7 +275,7 @@ impl Executor<'_> {
         for step in steps {
             self.check_runs_again(step).await?;
         }
-        if !self.journal.lines().iter().any(|line| line.record == JournalRecord::RolledBack) {
+        if journal::find_end(self.journal.lines()).is_none_or(|end| end.record != JournalRecord::RolledBack) {
             self.append_record(JournalRecord::RolledBack)?;
         }
         Ok(())

@@ -286,7 +286,16 @@ pub fn is_rolled_back(lines: &[JournalLine]) -> bool {
 
 /// Whether nothing is left to do.
 pub fn is_over(lines: &[JournalLine]) -> bool {
-    lines.iter().any(|line| matches!(line.record, JournalRecord::Finished | JournalRecord::RolledBack))
+    find_end(lines).is_some()
+}
+
+/// The record `Finished` or `RolledBack` that counts. A rollback opens a finished run again.
+pub fn find_end(lines: &[JournalLine]) -> Option<&JournalLine> {
+    let is_undo = |line: &JournalLine| {
+        matches!(line.record, JournalRecord::Undoing { .. } | JournalRecord::Undone { .. })
+    };
+    let mut since = lines.iter().rev().take_while(|line| !is_undo(line));
+    since.find(|line| matches!(line.record, JournalRecord::Finished | JournalRecord::RolledBack))
 }
 
 fn parse_lines(bytes: &[u8]) -> Result<(Vec<JournalLine>, String), JournalError> {

@@ -90,7 +90,10 @@ async fn find_by_member_list(
             now.members.iter().flat_map(|listed| &listed.peer_urls).any(|url| member.urls.contains(url));
         let (found, says) = match now.unconfirmed_membership_reason() {
             _ if url.is_none() => (OldMemberState::Gone, None),
-            Some(why) => (OldMemberState::Unseen, Some(format!("a server runs there, and {why}"))),
+            Some(_) => (
+                OldMemberState::Unseen,
+                Some("the recovered server reports no members, and a server runs at".into()),
+            ),
             None if is_listed => (OldMemberState::Gone, None),
             None => (OldMemberState::Unlisted, None),
         };

@@ -31,6 +31,8 @@ impl RunOutline {
             cluster: records.iter().find_map(|record| parse_cluster(&record["plan"])).or_else(plan_file),
             is_over: records
                 .iter()
+                .rev()
+                .take_while(|record| record["kind"] != "undoing" && record["kind"] != "undone")
                 .any(|record| record["kind"] == "finished" || record["kind"] == "rolled-back"),
         }
     }

@@ -7,6 +7,7 @@ use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::recover::Plan;
 use crate::recover::journal::{self, JOURNAL_FILE, JournalLine, JournalRecord, StepProgress, recorded_plan};
 use crate::recover::old_members::{self, OldMember, OldMemberState};
+use crate::recover::plan::MemberOutcome;
 use crate::render::{self, Page, escape};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -157,9 +158,14 @@ fn query_old_members(plan: &Plan, context: &Context) -> Vec<OldMember> {
     let named = TargetArgs { targets: vec![plan.cluster.clone()], ..TargetArgs::default() };
     let options = planning::observe_options(context);
     let found = planning::resolve_target(&named, context)
+        // The run may have found its cluster on this machine.
+        .or_else(|unnamed| {
+            let local = planning::resolve_target(&TargetArgs::default(), context).ok();
+            local.filter(|target| target.name == plan.cluster).ok_or(unnamed)
+        })
         .and_then(|target| Ok(block_on(old_members::find_old_members(plan, target, &options))??));
     found.unwrap_or_else(|failure| {
-        let members = plan.members.iter();
+        let members = plan.members.iter().filter(|member| member.becomes != MemberOutcome::Alone);
         members
             .map(|member| OldMember::new(member, OldMemberState::Unseen, Some(failure.message.clone())))
             .collect()
@@ -188,7 +194,7 @@ fn describe_old_members(run: &RunReport, mark: &str) -> String {
                  members, it accepts writes that are lost. Unless you are adding it now, stop it and disable its start."
             ),
             OldMemberState::Gone | OldMemberState::Unseen => {
-                format!("UNKNOWN: cannot check whether {name} ({id}) runs again{says} {url}")
+                format!("UNKNOWN: cannot check whether {name} ({id}) runs with its old data{says} {url}")
             }
         };
         text.push_str(&format!("{mark}{}\n", line.trim_end()));
@@ -205,10 +211,10 @@ fn is_plan_of(plan: &Plan, of: &str) -> bool {
 }
 
 fn report_run(run: &str, plan: &Plan, lines: &[JournalLine]) -> RunReport {
-    let state = match () {
-        () if lines.iter().any(|line| line.record == JournalRecord::Finished) => "finished",
-        () if lines.iter().any(|line| line.record == JournalRecord::RolledBack) => "rolled back",
-        () => "unfinished",
+    let state = match journal::find_end(lines).map(|end| &end.record) {
+        Some(JournalRecord::Finished) => "finished",
+        Some(_) => "rolled back",
+        None => "unfinished",
     };
     let steps = plan.steps.iter().map(|step| StepReport {
         id: step.id.clone(),
