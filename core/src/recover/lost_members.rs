@@ -3,7 +3,7 @@
 use super::plan::Statement;
 use super::refusal::{Refusal, RefusalRule};
 use super::situation::{Site, Situation};
-use crate::facts::{CommonFacts, Member};
+use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::quorum::{Quorum, QuorumState};
 use crate::quote;
 
@@ -90,7 +90,13 @@ pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
     let Some((site, lost)) = site.zip(lost) else {
         let instead =
             "Check its network, its certificates and its disk. If it answers again, no data is lost.";
-        return Refusal::new(RefusalRule::RunsSilent, is, instead);
+        let loopback = match site.map(|site| site.backend) {
+            Some(BackendKind::Consul) => {
+                " If it serves HTTP on loopback only, which is the default, run quorate on its machine."
+            }
+            _ => "",
+        };
+        return Refusal::new(RefusalRule::RunsSilent, is, format!("{instead}{loopback}"));
     };
     let stop = site.service.stop_command();
     let instead = format!("Stop it first: `{stop}` on {}. Then make the plan again.", site.host);
@@ -112,7 +118,15 @@ pub(super) fn refuse_starting_server(name: &str, site: &Site, booted_s: u64) -> 
             "the machine of {name} started {booted_s} s ago, and {} starts by itself: its server may be about to start",
             site.service.describe()
         ),
-        "Wait until its server runs, and make the plan again. If it does not start, its log says why.",
+        if site.backend == BackendKind::Zookeeper && matches!(site.disk.known(), Some(None)) {
+            format!(
+                "It has no data, and empty servers can elect each other. If its disk is lost, add `--assume-dead {name}`: the \
+                 recovery keeps it stopped until it has data."
+            )
+        } else {
+            "Wait until its server runs, and make the plan again. If it does not start, its log says why."
+                .to_owned()
+        },
     )
 }
 

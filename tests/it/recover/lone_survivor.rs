@@ -2,6 +2,7 @@
 
 use super::oracle::{data_dir, take_disks};
 use super::reseed::{KEYS, LONG_SESSIONS, Store, filled, has_keys, take_token};
+use super::reseed_rollback::name_last_run;
 use crate::cluster::{Cluster, wait};
 
 /// Without a place for a lost server, the survivor goes on alone.
@@ -132,6 +133,10 @@ fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
     cluster.lab("kill", &["n1"]);
     recover(&["plan"]).exits(4).says(&["n1"]);
     take_disks(&cluster, &[0]);
+    if holds_lock {
+        recover(&["run", "--yes"]).exits(0);
+        cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
+    }
     recover(&["run", "--yes"]).exits(0);
     let report = cluster.wait_for_quorum_state("healthy").json();
     assert_eq!(report["clusters"][0]["quorum"]["voters"], 3);

@@ -34,6 +34,7 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str) {
         cluster.run(&[&["recover", "run"], way, &dead].concat()).exits(0);
         assert!(!Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned()));
         roll_back_with_kills(&runs);
+        assert!(!cluster.run(&["recover", "status"]).stdout.contains("finished"));
         assert!(read_disks() == before, "{way:?}: the files are the old ones");
     }
     cluster.lab("start", &["n2"]);
@@ -78,6 +79,22 @@ fn a_write_during_the_rollback_ends_it_and_is_kept() {
     let run = name_last_run(&cluster);
     let refused = with(&cluster, &config, &["recover", "rollback", "--yes", &run]).exits(4);
     refused.says(&["a client has written late", "recover resume"]);
-    with(&cluster, &config, &["recover", "resume", "--yes", &run]).exits(0);
+    with(&cluster, &config, &["recover", "resume", "--yes"]).exits(0);
     has_keys(&cluster, &["late"]);
+}
+
+#[test]
+fn services_and_settings_of_consul_are_writes_too() {
+    let (cluster, client) = filled("consul", "1.14.11");
+    let service = r#"{"Node": "n1", "SkipNodeUpdate": true, "Service": {"Service": "db"}}"#;
+    let authority = r#"{"Provider": "consul", "Config": {"LeafCertTTL": "99h"}}"#;
+    for (path, body, named) in [
+        ("catalog/register", service, "a service or check of n1"),
+        ("connect/ca/configuration", authority, "ConnectCA"),
+    ] {
+        lose_two(&cluster);
+        cluster.run(&["recover", "run", "--yes"]).exits(0);
+        client.ask_consul(path, Some(body.as_bytes()));
+        cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(4).says(&[named]);
+    }
 }

@@ -8,6 +8,7 @@ pub(super) const DEREGISTER: u8 = 1;
 pub(super) const KEY_VALUE: u8 = 2;
 /// Tokens as they were before 1.4: the id is the secret.
 pub(super) const LEGACY_ACL: u8 = 4;
+pub(super) const INTENTION: u8 = 12;
 /// Root certificates of the mesh's CA.
 pub(super) const CA_ROOT: u8 = 13;
 /// What the provider of the mesh's CA keeps: for the built-in one its private key.
@@ -38,7 +39,7 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
         9 => "Autopilot",
         10 => "Area",
         11 => "ACLBootstrap",
-        12 => "Intention",
+        INTENTION => "Intention",
         CA_ROOT => "ConnectCA",
         CA_PROVIDER_STATE => "ConnectCAProviderState",
         CA_CONFIG => "ConnectCAConfig",
@@ -83,8 +84,6 @@ pub(super) fn is_housekeeping(kind: u8) -> bool {
             "Session"
                 | "Tombstone"
                 | "CoordinateBatchUpdate"
-                | "Autopilot"
-                | "ConnectCA"
                 | "ConnectCALeaf"
                 | "FederationState"
                 | "SystemMetadata"

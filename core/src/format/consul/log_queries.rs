@@ -1,6 +1,6 @@
 //! What a recovery asks of a `raft.db`: which servers the cluster has, and whether a client has written.
 
-use super::kinds::{DEREGISTER, KEY_VALUE, REGISTER, is_housekeeping, kind_label};
+use super::kinds::{CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, is_housekeeping, kind_label};
 use super::log_store::{StoredEntry, parse_change, read_log_entries};
 use super::msgpack::{MsgpackError, MsgpackReader};
 use crate::facts::{ConsulLog, ConsulStoredServer};
@@ -19,12 +19,12 @@ const MAX_SERVERS: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConsulWrite {
     Key(String),
-    /// In the catalog: the node, its services or its checks.
+    /// A node in the catalog, with at most the service and the check that a leader gives to servers.
     Node {
         name: String,
         id: String,
     },
-    /// The name of its type.
+    /// Its type, or what it changes.
     Other(String),
 }
 
@@ -79,24 +79,56 @@ fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
         _ if entry.chunk => Some(ConsulWrite::Other("a large value".to_owned())),
         _ if is_housekeeping(kind) => return None,
         KEY_VALUE => parse_change(request).map(|(_, key)| ConsulWrite::Key(key)),
+        // For each certificate that the built-in CA signs, and when a leader has migrated the intentions.
+        CA_ROOT if has_operation(request, "increment-provider-serial") => return None,
+        INTENTION if has_operation(request, "delete-all") => return None,
         REGISTER | DEREGISTER => parse_node(request).ok(),
         _ => None,
     };
     known.or_else(|| Some(ConsulWrite::Other(kind_label(kind))))
 }
 
+fn has_operation(mut request: &[u8], wanted: &str) -> bool {
+    read_field(&mut MsgpackReader::new(&mut request), b"Op").is_ok_and(|operation| operation == wanted)
+}
+
 fn parse_node(mut request: &[u8]) -> Result<ConsulWrite, MsgpackError> {
     let mut name = String::new();
     let mut id = String::new();
+    let mut is_plain = true;
+    let is_built_in = |id: String| ["", "consul", "serfHealth"].contains(&id.as_str());
     MsgpackReader::new(&mut request).read_map(&mut |reader, field| {
         match field {
             b"Node" => name = reader.read_text(MAX_NAME_BYTES)?,
             b"ID" => id = reader.read_text(MAX_NAME_BYTES)?,
+            b"Service" => is_plain &= is_built_in(read_field(reader, b"Service")?),
+            b"Check" => is_plain &= is_built_in(read_field(reader, b"CheckID")?),
+            b"Checks" => reader.read_array(&mut |reader| {
+                is_plain &= is_built_in(read_field(reader, b"CheckID")?);
+                Ok(())
+            })?,
+            b"ServiceID" | b"CheckID" => is_plain &= is_built_in(reader.read_text(MAX_NAME_BYTES)?),
             _ => return Ok(false),
         }
         Ok(true)
     })?;
-    Ok(ConsulWrite::Node { name, id })
+    Ok(if is_plain {
+        ConsulWrite::Node { name, id }
+    } else {
+        ConsulWrite::Other(format!("a service or check of {name}"))
+    })
+}
+
+/// One text of the next map; empty if there is no such text.
+fn read_field(reader: &mut MsgpackReader<'_>, wanted: &[u8]) -> Result<String, MsgpackError> {
+    let mut text = String::new();
+    reader.read_map(&mut |reader, field| {
+        if field == wanted {
+            text = reader.read_text(MAX_NAME_BYTES)?;
+        }
+        Ok(field == wanted)
+    })?;
+    Ok(text)
 }
 
 fn parse_configuration(mut data: &[u8]) -> Result<Vec<ConsulStoredServer>, MsgpackError> {

@@ -97,14 +97,23 @@ impl NoClientWrite {
             if !is_present(host, &server.dir.join(CONSUL_LOG)).await? {
                 continue;
             }
+            let log = read_consul_log(host, &server.dir, u64::MAX, &mut |_, _| {}).await?;
+            let holes: Vec<u64> =
+                log.holes.iter().map(|(_, last)| *last).filter(|last| *last > after).collect();
+            complete.extend(log.first.map(|first| first <= after + 1 && holes.len() <= restores));
+            // Before the restore, the first leader sets up the empty cluster.
+            let is_empty_cluster = restores > holes.len() && complete.last() == Some(&true);
+            // After it, the leader sets up the CA again, and then the recovery writes the epoch.
+            let mut is_restoring = restores > 0;
             let mut judge = |term, write| {
-                if found.is_none() && term > old_term {
+                is_restoring &= !matches!(write, ConsulWrite::Key(_));
+                let is_setup = matches!(&write, ConsulWrite::Other(kind) if is_empty_cluster || is_restoring && kind == "ConnectCA");
+                if found.is_none() && term > old_term && !is_setup {
                     found = self.describe_consul_write(write, driver);
                 }
             };
-            let log = read_consul_log(host, &server.dir, after, &mut judge).await?;
-            let holes = log.holes.iter().filter(|(_, last)| *last > after).count();
-            complete.extend(log.first.map(|first| first <= after + 1 && holes <= restores));
+            let restored = holes.first().filter(|_| restores > 0);
+            read_consul_log(host, &server.dir, restored.copied().unwrap_or(after), &mut judge).await?;
         }
         let is_complete = complete.is_empty() || complete.contains(&true);
         Ok(found.or_else(|| (!is_complete).then(|| LOG_IS_INCOMPLETE.to_owned())))
@@ -115,7 +124,7 @@ impl NoClientWrite {
             ConsulWrite::Key(key) => describe_written_key(&key, driver),
             ConsulWrite::Node { name, .. } if self.members.contains(&name) => None,
             ConsulWrite::Node { name, .. } => Some(format!("the node {name} was changed in the catalog")),
-            ConsulWrite::Other(kind) => Some(format!("a client has written ({kind})")),
+            ConsulWrite::Other(kind) => Some(format!("a client may have written ({kind})")),
         }
     }
 

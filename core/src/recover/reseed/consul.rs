@@ -81,7 +81,7 @@ impl SentData<'_> {
         let mut notes = vec![self.describe_uncommitted_entries()];
         if is_alone {
             notes.push(
-                "First detach the disks of lost servers that quorate cannot reach. Two of them that start again serve old \
+                "First detach the disks of lost servers that quorate cannot reach. If a majority starts again, they serve old \
                  data, and can overwrite the survivor's. A new gossip key does not prevent that. Sessions and locks of the lost \
                  servers end."
                     .to_owned(),

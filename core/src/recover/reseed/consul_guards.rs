@@ -127,7 +127,7 @@ fn check_can_join(member: &Member, site: &Site, survivor: &Site) -> Result<(), R
 
 /// A leader panics when it restores a type of record that it does not know.
 fn check_record_types(member: &Member, site: &Site, snapshot: &ConsulSnapshot) -> Result<(), Refusal> {
-    let Some((_, version)) = site.program.known() else { return Ok(()) };
+    let version = site.program.known().map_or("", |(_, version)| version);
     let numbers: Vec<u64> = version.split('.').map_while(|number| number.parse().ok()).take(2).collect();
     let writer = if !snapshot.enterprise.is_empty() && !version.contains("+ent") {
         "Consul Enterprise"
@@ -136,6 +136,17 @@ fn check_record_types(member: &Member, site: &Site, snapshot: &ConsulSnapshot) -
     } else {
         return Ok(());
     };
+    if version.is_empty() {
+        let why = format!(
+            "the snapshot contains records of {writer}, and the version of {} is not known",
+            member.label()
+        );
+        return refuse_start(
+            why,
+            "In the config file, set `program` of that member to the path of Consul",
+            site,
+        );
+    }
     let why = format!(
         "the snapshot contains records of {writer}: {} has {version}, which crashes on them",
         member.label()

@@ -237,12 +237,14 @@ fn a_snapshot_of_consul_is_not_given_to_a_server_that_crashes_on_it() {
         let files = ConsulFiles { snapshot: Some(snapshot.clone()), ..Default::default() };
         keep_only_backup(&mut situation, FileFacts::Consul(Box::new(files)));
         for site in situation.sites.values_mut() {
-            site.program = Observed::Known(("/bin/consul".into(), version.into()));
+            let program = (!version.is_empty()).then(|| ("/bin/consul".into(), version.into()));
+            site.program = Observed::from_option(program, "it is not on the PATH");
         }
         plan_recovery(&situation).is_ok()
     };
     let enterprise = ConsulSnapshot { enterprise: [(64, 1)].into(), ..Default::default() };
     assert!(is_planned(&enterprise, "1.14.11+ent") && !is_planned(&enterprise, "1.20.0"));
+    assert!(!is_planned(&enterprise, "") && is_planned(&ConsulSnapshot::default(), ""));
     let newer = ConsulSnapshot { unknown: [(42, 1)].into(), ..Default::default() };
     assert!(is_planned(&newer, "1.20.0") && !is_planned(&newer, "1.14.11"));
 }

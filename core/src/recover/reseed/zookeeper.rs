@@ -149,7 +149,7 @@ impl CopiedData<'_> {
         };
         let epoch = format!(
             "The next epoch is {}: lost servers that start again with old data lose every election against the \
-             members that are left. Two of them that reach only each other can still serve old data: keep them off.",
+             members that are left. A majority of them that reach only each other can still serve old data: keep them off.",
             self.accepted_epoch + 1
         );
         let counters = "If writes are lost, versions of nodes and numbers of sequential nodes can repeat: tell the owners of \
