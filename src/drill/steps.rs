@@ -23,6 +23,9 @@ const MIN_WRITES_BEFORE_FAULT: usize = 200;
 /// Members that have just joined may not answer at once.
 const READ_BACK_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// After a partition, Consul's gossip tries a failed member again only every 30 s (serf's `ReconnectInterval`).
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(100);
+
 const RECOVERY_COMPLETES: &str = "the recovery completes";
 const NO_WRITE_LOST: &str = "no acknowledged write is lost, and no deleted key reappears";
 
@@ -297,7 +300,7 @@ impl DrillContext<'_> {
 
     /// At the end `check` must find no new critical problem. Members that just returned may need a moment.
     pub(super) async fn check_no_new_critical(&self) {
-        let deadline = Deadline::after(READ_BACK_TIMEOUT);
+        let deadline = Deadline::after(SETTLE_TIMEOUT);
         let new = loop {
             let now = self.critical_findings(&self.observe(None).await);
             let new: Vec<String> = now.difference(&self.results.borrow().critical_before).cloned().collect();

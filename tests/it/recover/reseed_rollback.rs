@@ -85,13 +85,13 @@ fn a_write_during_the_rollback_ends_it_and_is_kept() {
 
 #[test]
 fn services_and_settings_of_consul_are_writes_too() {
-    let (cluster, client) = filled("consul", "1.14.11");
     let service = r#"{"Node": "n1", "SkipNodeUpdate": true, "Service": {"Service": "db"}}"#;
     let authority = r#"{"Provider": "consul", "Config": {"LeafCertTTL": "99h"}}"#;
     for (path, body, named) in [
         ("catalog/register", service, "a service or check of n1"),
         ("connect/ca/configuration", authority, "ConnectCA"),
     ] {
+        let (cluster, client) = filled("consul", "1.14.11");
         lose_two(&cluster);
         cluster.run(&["recover", "run", "--yes"]).exits(0);
         client.ask_consul(path, Some(body.as_bytes()));
