@@ -5,7 +5,7 @@ use super::page::{BucketRoot, LeafElement, PageKind, TreePage, parse_bucket_root
 use crate::format::source::{Damage, Location};
 
 /// Pages from the root to a leaf. A full tree of 2-element branches would hold 2³² leaves at this depth.
-const MAX_DEPTH: usize = 32;
+pub(super) const MAX_DEPTH: usize = 32;
 
 /// An element of a tree.
 #[derive(Debug, Clone, Copy)]
@@ -205,7 +205,7 @@ impl<'d, 's> Cursor<'d, 's> {
 }
 
 /// How many keys from the start of a page satisfy `before`, which is true for a prefix of them.
-fn partition_point(page: &TreePage, before: impl Fn(&[u8]) -> bool) -> usize {
+pub(super) fn partition_point(page: &TreePage, before: impl Fn(&[u8]) -> bool) -> usize {
     let (mut low, mut high) = (0, page.count);
     while low < high {
         let middle = low + (high - low) / 2;

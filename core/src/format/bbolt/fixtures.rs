@@ -1,7 +1,6 @@
 //! Small files made by hand for the tests, as bbolt lays them out.
 
-use super::meta::PAGE_HEADER_BYTES;
-use super::writer::{self, freelist_page, meta_pages, page_header};
+use super::writer::{self, branch_page, freelist_page, meta_pages};
 
 pub(in crate::format) use super::writer::{Pair, leaf_page};
 
@@ -24,9 +23,9 @@ pub(in crate::format) fn build_tree_file(records: usize) -> Vec<u8> {
         leaves.iter().enumerate().map(|(at, keys)| (keys[0].as_bytes(), 6 + at as u64)).collect();
     let high = 6 + leaves.len() as u64;
     let mut file =
-        [meta_pages(PAGE, 4, 3, high), vec![0; PAGE], pad_page(freelist_page(3, &[2])), pad_page(root)]
+        [meta_pages(PAGE, 4, 3, high), vec![0; PAGE], pad_page(freelist_page(3, &[2], 0)), pad_page(root)]
             .concat();
-    file.extend(pad_page(branch_page(5, &children)));
+    file.extend(pad_page(branch_page(5, &children, 0)));
     for (at, keys) in leaves.iter().enumerate() {
         let pairs: Vec<(u32, &[u8], &[u8])> =
             keys.iter().map(|key| (0, key.as_bytes(), &b"some value"[..])).collect();
@@ -37,16 +36,4 @@ pub(in crate::format) fn build_tree_file(records: usize) -> Vec<u8> {
 
 fn pad_page(bytes: Vec<u8>) -> Vec<u8> {
     writer::pad_to_page(PAGE, bytes)
-}
-
-fn branch_page(id: u64, children: &[(&[u8], u64)]) -> Vec<u8> {
-    let mut table = page_header(id, 1, children.len(), 0);
-    let mut data = Vec::new();
-    for (at, (key, child)) in children.iter().enumerate() {
-        let position = PAGE_HEADER_BYTES * (children.len() - at) + data.len();
-        table.extend([position as u32, key.len() as u32].map(u32::to_le_bytes).concat());
-        table.extend(child.to_le_bytes());
-        data.extend(*key);
-    }
-    [table, data].concat()
 }

@@ -6,7 +6,7 @@ use crate::format::source::{Damage, Damages, Location, read_exact, u16_at, u32_a
 /// Marks a freelist page.
 pub(super) const FREELIST_FLAG: u16 = 0x10;
 /// In a freelist's count: the real count is the first entry.
-const COUNT_IS_FIRST: u16 = 0xffff;
+pub(super) const COUNT_IS_FIRST: u16 = 0xffff;
 /// Bytes of the freelist read at once.
 const CHUNK: usize = 64 << 10;
 
@@ -60,6 +60,13 @@ impl PageUsage {
     /// Pages that a tree, the metas or the freelist take.
     pub(super) fn reached_count(&self) -> u64 {
         self.reached.iter().map(|word| u64::from(word.count_ones())).sum()
+    }
+
+    /// Ascending, with the freelist's own pages and without the metas.
+    pub(super) fn list_free_or_claimed(&self) -> Vec<u64> {
+        (2..self.high_water)
+            .filter(|page| get_bit(&self.free, *page) || get_bit(&self.reached, *page))
+            .collect()
     }
 
     /// With a stored freelist every page is either reached or free. What is neither is told in ranges.

@@ -11,7 +11,7 @@ pub(super) const MAGIC: u32 = 0xED0C_DAED;
 /// The only version there is.
 pub(super) const VERSION: u32 = 2;
 /// In a meta's freelist field: the freelist is not stored, free pages are those that nothing reaches.
-const FREELIST_NOT_STORED: u64 = u64::MAX;
+pub(super) const FREELIST_NOT_STORED: u64 = u64::MAX;
 /// Pages that a file may have before this reader refuses it: 512 GiB of 4 KiB pages. It bounds the page bitmaps to
 /// 16 MiB each; etcd's own advice is 8 GiB.
 const MAX_PAGES: u64 = 1 << 27;

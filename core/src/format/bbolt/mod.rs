@@ -10,10 +10,12 @@ mod page;
 mod cursor;
 mod freelist;
 mod walk;
+mod edit;
 #[cfg(test)]
 pub(in crate::format) mod fixtures;
 
 pub use cursor::{Cursor, TreeItem};
+pub use edit::EditedDatabase;
 pub use meta::{Database, MetaPage};
 pub use walk::{BucketVisitor, WalkReport};
 pub use writer::build_database_file;

@@ -1,7 +1,7 @@
 //! A small bbolt file from its first byte: all buckets inline on one leaf, as bbolt itself lays out what is small.
 //! bbolt `db.go` `init`, `bucket.go` `write`.
 
-use super::freelist::FREELIST_FLAG;
+use super::freelist::{COUNT_IS_FIRST, FREELIST_FLAG};
 use super::meta::{MAGIC, META_FLAG, PAGE_HEADER_BYTES, VERSION, fnv1a};
 use super::page::{BUCKET_FLAG, LEAF_FLAG};
 
@@ -25,7 +25,7 @@ pub fn build_database_file(page_size: usize, buckets: &[(&[u8], &[Pair<'_>])]) -
     let overflow = (leaf_page(3, &root, 0).len().div_ceil(page_size) - 1) as u32;
     let page = |bytes| pad_to_page(page_size, bytes);
     let metas = meta_pages(page_size, 3, 2, 4 + u64::from(overflow));
-    [metas, page(freelist_page(2, &[])), page(leaf_page(3, &root, overflow))].concat()
+    [metas, page(freelist_page(2, &[], 0)), page(leaf_page(3, &root, overflow))].concat()
 }
 
 fn leaf_elements<'a>(pairs: &[Pair<'a>]) -> Vec<(u32, &'a [u8], &'a [u8])> {
@@ -57,9 +57,11 @@ pub(super) fn meta_pages(page_size: usize, root: u64, freelist: u64, high: u64) 
     [meta(0), meta(1)].concat()
 }
 
-pub(super) fn freelist_page(id: u64, free: &[u64]) -> Vec<u8> {
-    let pages = free.iter().flat_map(|page| page.to_le_bytes()).collect();
-    [page_header(id, FREELIST_FLAG, free.len(), 0), pages].concat()
+pub(super) fn freelist_page(id: u64, free: &[u64], overflow: u32) -> Vec<u8> {
+    let count = free.len().min(COUNT_IS_FIRST.into());
+    let long_count = (count == usize::from(COUNT_IS_FIRST)).then_some(free.len() as u64);
+    let pages = long_count.iter().chain(free).flat_map(|page| page.to_le_bytes()).collect();
+    [page_header(id, FREELIST_FLAG, count, overflow), pages].concat()
 }
 
 /// A leaf with elements (flags, key, value).
@@ -71,6 +73,19 @@ pub(in crate::format) fn leaf_page(id: u64, elements: &[(u32, &[u8], &[u8])], ov
         let words = [*flags, position as u32, key.len() as u32, value.len() as u32];
         table.extend(words.map(u32::to_le_bytes).concat());
         data.extend([*key, *value].concat());
+    }
+    [table, data].concat()
+}
+
+/// A branch with elements (key, child).
+pub(super) fn branch_page(id: u64, children: &[(&[u8], u64)], overflow: u32) -> Vec<u8> {
+    let mut table = page_header(id, 1, children.len(), overflow);
+    let mut data = Vec::new();
+    for (at, (key, child)) in children.iter().enumerate() {
+        let position = PAGE_HEADER_BYTES * (children.len() - at) + data.len();
+        table.extend([position as u32, key.len() as u32].map(u32::to_le_bytes).concat());
+        table.extend(child.to_le_bytes());
+        data.extend(*key);
     }
     [table, data].concat()
 }
