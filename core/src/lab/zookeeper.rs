@@ -65,6 +65,9 @@ impl LabServer for ZookeeperServer {
             // In a server that runs for a minute, the JIT compilers use most of the CPU time.
             "-XX:TieredStopAtLevel=1".to_owned(),
             "-XX:CompileThresholdScaling=10".to_owned(),
+            // Fewer pages are touched, and no file is left in /tmp by a killed server.
+            "-Xmn8m".to_owned(),
+            "-XX:-UsePerfData".to_owned(),
             format!("-Dlogback.configurationFile={}", location.member_dir().join(LOGBACK).display()),
             format!("-Dlog4j.configuration=file:{}", location.member_dir().join(LOG4J).display()),
         ];
