@@ -143,6 +143,18 @@ impl LiveDriver {
         self.backend().observe(&options).await
     }
 
+    /// The same for servers that are starting: they are asked no more than the verdict on the quorum needs.
+    pub(super) async fn observe_starting_members(&self) -> Facts {
+        if let Ok(zookeeper) = self.zookeeper() {
+            let options = ObserveOptions { timeout: QUORUM_TIMEOUT, ..self.look.clone() };
+            let facts = zookeeper.observe_client_ports(&options).await;
+            if quorum::assess_quorum(&facts.common).state != quorum::QuorumState::Unknown {
+                return facts;
+            }
+        }
+        self.observe_members().await
+    }
+
     pub(super) async fn assess_quorum(&self) -> Quorum {
         quorum::assess_quorum(&self.observe_members().await.common)
     }

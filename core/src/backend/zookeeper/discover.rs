@@ -25,8 +25,25 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 pub(super) async fn observe_cluster(zookeeper: &Zookeeper, options: &ObserveOptions) -> Facts {
+    observe_through(zookeeper, HttpClient::with_credentials(&zookeeper.connection.credentials).ok(), options)
+        .await
+}
+
+impl Zookeeper {
+    /// Leaves out the AdminServer, whose first answer takes half as much CPU time as the start of the server.
+    pub async fn observe_client_ports(&self, options: &ObserveOptions) -> Facts {
+        observe_through(self, None, options).await
+    }
+
+    /// Whether the server answers that it does not serve. That costs it less than to refuse a session.
+    pub async fn reports_no_service(&self, endpoint: &str, deadline: Deadline) -> bool {
+        let Ok(address) = self.member_address(endpoint) else { return false };
+        matches!(query::query_srvr(self, &address, deadline).await, Ok(query::ServingState::NotServing))
+    }
+}
+
+async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, options: &ObserveOptions) -> Facts {
     let deadline = Deadline::after(options.timeout);
-    let http = HttpClient::with_credentials(&zookeeper.connection.credentials).ok();
     let last = zookeeper.connection.load_last_run(options);
     let (mut servers, port_probe) =
         query_all_addresses(zookeeper, http.as_ref(), options, last.as_ref(), deadline).await;

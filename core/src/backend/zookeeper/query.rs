@@ -292,7 +292,7 @@ fn choose_metrics(
 const WORD_TIME_SHARE: f64 = 0.8;
 
 /// Asks `srvr`; the trouble names the service that answers instead of a server.
-async fn query_srvr(
+pub(super) async fn query_srvr(
     zookeeper: &Zookeeper,
     address: &Address,
     deadline: Deadline,

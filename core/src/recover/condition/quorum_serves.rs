@@ -21,7 +21,7 @@ impl Condition for QuorumServes {
 
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
-            let facts = driver.observe_members().await;
+            let facts = driver.observe_starting_members().await;
             let quorum = quorum::assess_quorum(&facts.common);
             let serving = quorum.serving + count_voters_seen_by_leader(&facts);
             Ok(match quorum.state {

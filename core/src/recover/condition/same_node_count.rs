@@ -25,7 +25,7 @@ impl Condition for SameNodeCount {
 
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
-            let facts = driver.observe_members().await;
+            let facts = driver.observe_starting_members().await;
             let serving = facts.native.zookeeper().into_iter().flat_map(|native| native.serving_members());
             let counts = serving.filter_map(|(member, srvr)| {
                 Some(NodeCount { server: &member.endpoint, zxid: srvr.zxid, nodes: srvr.nodes? })

@@ -48,6 +48,11 @@ pub(super) async fn write_once(
 ) -> Result<String, String> {
     let probe = driver.backend().commit_probe().ok_or("it has no key for such a write")?;
     let deadline = Deadline::after(WRITE_TIMEOUT);
+    if let Ok(zookeeper) = driver.zookeeper()
+        && zookeeper.reports_no_service(endpoint, deadline).await
+    {
+        return Err("it is not currently serving requests".to_owned());
+    }
     let mut key = match probe.create_scratch_key(consent, endpoint, deadline).await {
         Ok(key) => key,
         // The leader of an ensemble has its refusal committed as it has a write.
