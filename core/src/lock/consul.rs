@@ -153,7 +153,7 @@ impl LockService for ConsulLocks {
     ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
         Box::pin(async move {
             self.wait_out_outage(deadline).await?;
-            let deadline = deadline.extended_by(super::RECOVERY_PAUSE);
+            let deadline = deadline.extended_by(outage::RECOVERY_PAUSE);
             let key = lock_key(&request.name);
             let ttl = Duration::from_secs(request.ttl.as_secs_f64().ceil() as u64);
             // It does not depend on a node's health. If it is destroyed early, the lock-delay covers the time until we notice.

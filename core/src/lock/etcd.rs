@@ -44,21 +44,13 @@ pub(super) struct EtcdLocks {
     failover: Failover,
     /// By position of the endpoint. The lock is held during a login: one is enough for several requests.
     clients: Mutex<BTreeMap<usize, Client>>,
-    /// Whether this client has left a recovery its time.
-    has_paused: Cell<bool>,
 }
 
 impl EtcdLocks {
     pub(super) fn open(target: &Target) -> Result<EtcdLocks, OpenError> {
         let endpoints = target.endpoints.clone();
         let failover = Failover::new(endpoints.len());
-        Ok(EtcdLocks {
-            etcd: Etcd::open(target.clone())?,
-            endpoints,
-            failover,
-            clients: Mutex::default(),
-            has_paused: Cell::default(),
-        })
+        Ok(EtcdLocks { etcd: Etcd::open(target.clone())?, endpoints, failover, clients: Mutex::default() })
     }
 
     async fn request<T>(
@@ -199,9 +191,9 @@ impl LockService for EtcdLocks {
                 let sent = boot_time();
                 let lease = await_response(deadline, client.lease_client().grant(seconds, None)).await?;
                 let renewal = Renewal { sent, ttl: Duration::from_secs(lease.ttl().unsigned_abs()) };
-                Ok((lease.id(), renewal, lease.header().map(|header| header.raft_term())))
+                Ok((lease.id(), renewal))
             };
-            let (lease, renewal, term) = self.request(deadline, grant).await?;
+            let (lease, renewal) = self.request(deadline, grant).await?;
             let prefix = queue_prefix(&request.name);
             let entry = EtcdEntry {
                 locks: self,
@@ -213,7 +205,6 @@ impl LockService for EtcdLocks {
                 prefix,
                 created: Cell::new(0),
                 epoch: Cell::new(None),
-                is_first_term: term == Some(join::FIRST_TERM),
             };
             let entry: Box<dyn LockSession + 'a> = Box::new(entry);
             Ok((entry, renewal))
@@ -313,7 +304,6 @@ struct EtcdEntry<'a> {
     created: Cell<i64>,
     /// As it was read with the token, if the lock was free.
     epoch: Cell<Option<u64>>,
-    is_first_term: bool,
 }
 
 impl EtcdEntry<'_> {

@@ -166,9 +166,6 @@ pub fn open_locks(target: &Target) -> Result<Box<dyn LockService>, OpenError> {
     }
 }
 
-/// A recovery can raise the epoch only when there is a leader. A client that finds signs of one leaves it this time.
-const RECOVERY_PAUSE: Duration = Duration::from_secs(2);
-
 /// Keys of quorate's own, in etcd and Consul; a znode in ZooKeeper.
 const OWN_PREFIX: &str = "quorate.lock";
 

@@ -58,6 +58,8 @@ pub struct Situation {
     pub files_backup: Option<GivenBackup>,
     /// By how much revisions are to be raised.
     pub bump: u64,
+    /// Whether the plan must do without what only quorate can do.
+    pub for_scripts: bool,
 }
 
 /// A backup of ZooKeeper or Consul that was read completely.
@@ -72,21 +74,6 @@ impl Situation {
     /// set, also if the data that is left does not contain that one.
     pub(super) fn next_lock_epoch(&self) -> u64 {
         self.now.as_second().unsigned_abs()
-    }
-
-    /// Seconds since 2026. A backup does not show how far the cluster came after it, or that it was restored before. So its
-    /// revisions and epochs are raised to a number that grows with the time.
-    pub(super) fn restore_seconds(&self) -> u64 {
-        // An epoch of ZooKeeper has 31 bits, whatever the clock says.
-        self.next_lock_epoch().saturating_sub(1_767_225_600).min(1 << 30)
-    }
-
-    /// By how much the revisions of etcd are raised.
-    pub(super) fn revision_bump(&self) -> u64 {
-        const WRITES_PER_SECOND: u64 = 10_000;
-        let Some(backup) = &self.backup else { return self.bump };
-        let revision = backup.copy.database.as_ref().map_or(0, |database| database.revision.unsigned_abs());
-        (self.restore_seconds() * WRITES_PER_SECOND).saturating_sub(revision).max(self.bump)
     }
 
     /// A plan with its steps; who makes it adds the members and the words.

@@ -19,6 +19,7 @@ use crate::recover::{Plan, rehearse};
 use crate::render;
 use crate::target::Target;
 use clap::{Args, Subcommand, ValueEnum};
+use planning::PlanPurpose;
 pub(super) use planning::{OperatorInput, open_driver, plan_recovery};
 pub(super) use run_dirs::RunDirs;
 pub(super) use status::RunsReport;
@@ -223,7 +224,9 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
         return Err(Failure::usage("--to is for scripts").hint("add `-o script`"));
     }
     let target = planning::resolve_target(&args.what.target, context)?;
-    let made = planning::make_plan(target, &args.what, false, context)?;
+    let purpose =
+        if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
+    let made = planning::make_plan(target, &args.what, purpose, context)?;
     warn_about_damaged_run(&RunDirs::in_state_dir(context)?, &made, context)?;
     match (args.output, &args.to) {
         (PlanFormat::Table, _) => context.print_page(|page| render::recover::write_plan(&made.plan, page)),
@@ -242,7 +245,8 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let target = planning::resolve_target(&args.what.target, context)?;
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
     refuse_unfinished_run(&run_dirs, &target, None, args.dry_run)?;
-    let made = planning::make_plan(target, &args.what, !args.yes, context)?;
+    let purpose = if args.yes { PlanPurpose::Unattended } else { PlanPurpose::Interactive };
+    let made = planning::make_plan(target, &args.what, purpose, context)?;
     if args.dry_run {
         warn_about_damaged_run(&run_dirs, &made, context)?;
         return rehearse_plan(&made, context);

@@ -95,11 +95,18 @@ fn is_same_port(given: &str, found: &str) -> bool {
     given.port == found.port && (is_loopback || given.host == found.host)
 }
 
-/// `ask`: whether the operator may be asked about members that cannot be seen.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PlanPurpose {
+    /// The operator may be asked about members that cannot be seen.
+    Interactive,
+    Unattended,
+    Scripts,
+}
+
 pub(super) fn make_plan(
     mut target: Target,
     args: &PlanningArgs,
-    ask: bool,
+    purpose: PlanPurpose,
     context: &Context,
 ) -> Result<PlannedRecovery, Failure> {
     let run_dirs = RunDirs::in_state_dir(context)?;
@@ -116,12 +123,15 @@ pub(super) fn make_plan(
             snapshot: args.snapshot.as_deref(),
             replacements: &replacements,
             alone: args.alone,
+            for_scripts: purpose == PlanPurpose::Scripts,
         };
         block_on(plan_recovery(&target, operator, &run_dirs, context))
     };
     let planned = match plan(&dead)? {
         Err(PlanningError::Refused(refusal))
-            if ask && !refusal.unproven.is_empty() && confirm_dead_members(&refusal, context)? =>
+            if purpose == PlanPurpose::Interactive
+                && !refusal.unproven.is_empty()
+                && confirm_dead_members(&refusal, context)? =>
         {
             plan(&[dead.as_slice(), &refusal.unproven].concat())?
         }
@@ -223,6 +233,7 @@ pub(in crate::cli) struct OperatorInput<'a> {
     pub(in crate::cli) snapshot: Option<&'a Path>,
     pub(in crate::cli) replacements: &'a [Replacement],
     pub(in crate::cli) alone: bool,
+    pub(in crate::cli) for_scripts: bool,
 }
 
 /// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
@@ -351,6 +362,7 @@ async fn observe_situation(
         backup: None,
         files_backup: None,
         bump: REVISION_BUMP,
+        for_scripts: operator.for_scripts,
     };
     reseed::adopt_listed_ids(&mut situation);
     Ok(situation)

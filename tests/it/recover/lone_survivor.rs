@@ -142,8 +142,9 @@ fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
     assert_eq!(report["clusters"][0]["quorum"]["voters"], 3);
     if keys > 0 {
         has_keys(&cluster, &[]);
-        let (epoch, _) = take_token(&cluster, cluster.endpoints()[0]);
-        assert!(epoch > 1_700_000_000, "the same backup may have been restored before: {epoch}");
+        let (_, token) = take_token(&cluster, cluster.endpoints()[0]);
+        let raised = if backend == "consul" { token / 100_000 } else { token >> 32 };
+        assert!(raised > 1 << 24, "the same backup may have been restored before: {token}");
     }
     if holds_lock {
         has_no_lock_and_a_new_epoch(&Store::open(cluster.endpoints()[0]));
@@ -160,7 +161,7 @@ fn consul_starts_again_from_a_backup() {
     from_a_backup("consul", "1.14.11", &[]);
 }
 
-/// The snapshot has a lock whose holder may be gone, and indexes begin again.
+/// The snapshot has a lock whose holder may be gone.
 fn hold_a_lock(client: &Store) {
     let session = client.ask_consul("session/create", Some(br#"{"TTL": "3600s"}"#));
     let session: serde_json::Value = serde_json::from_str(&session).expect("a session");
@@ -174,7 +175,6 @@ fn has_no_lock_and_a_new_epoch(client: &Store) {
     assert!(epoch > 1_700_000_000, "{epoch}");
 }
 
-/// With access control, the new cluster knows no token until it has the snapshot.
 #[test]
 fn consul_with_tokens_starts_again_from_a_backup() {
     from_a_backup("consul", "1.14.11", &["--tls"]);

@@ -1,6 +1,7 @@
 //! Jobs take a lock again and again while the cluster is recovered from older data: their tokens only grow.
 
-use super::oracle::take_disks;
+use super::oracle::{runs_until, take_disks};
+use super::reseed::{Store, filled, has_keys, take_token};
 use crate::cluster::{Cluster, wait};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -36,8 +37,7 @@ fn run_jobs(cluster: &Cluster, count: usize) {
     (0..count).for_each(|_| wait("a job runs", || run_job(cluster)));
 }
 
-/// `raises_tokens`: whether they grow even without their epoch. Leases of Kubernetes have none, and ACLs may forbid to write it.
-fn restore_twice(backend: &str, version: &str, members: &[&str], raises_tokens: bool) {
+fn restore_twice(backend: &str, version: &str, members: &[&str]) {
     let cluster = Cluster::of(backend, version, members.len(), &[]);
     cluster.wait_for_quorum_state("healthy");
     run_jobs(&cluster, 10);
@@ -50,22 +50,72 @@ fn restore_twice(backend: &str, version: &str, members: &[&str], raises_tokens: 
         take_disks(&cluster, &Vec::from_iter(0..members.len()));
         tokens = recover_among_jobs(&cluster, &["--snapshot", backup]);
     }
-    assert!(tokens.is_sorted_by(|a, b| if raises_tokens { a.1 < b.1 } else { a < b }), "{tokens:?}");
-    assert_eq!(tokens.last(), tokens.iter().max());
+    // Also without their epoch: Leases of Kubernetes have none.
+    assert!(tokens.is_sorted_by(|a, b| a.0 <= b.0 && a.1 < b.1), "{tokens:?}");
 }
 
 #[test]
 fn one_backup_of_etcd_is_restored_twice() {
-    restore_twice("etcd", "3.6.16", &["n1"], true);
-    restore_twice("etcd", "3.4.23", &["n1"], false);
+    restore_twice("etcd", "3.6.16", &["n1"]);
+    restore_twice("etcd", "3.4.23", &["n1"]);
 }
 
 #[test]
 fn one_backup_of_zookeeper_is_restored_twice() {
-    restore_twice("zookeeper", "3.9.5", &["n1", "n2", "n3"], true);
+    restore_twice("zookeeper", "3.9.5", &["n1", "n2", "n3"]);
 }
 
 #[test]
 fn one_backup_of_consul_is_restored_twice() {
-    restore_twice("consul", "1.14.11", &["n1"], false);
+    restore_twice("consul", "1.14.11", &["n1"]);
+}
+
+/// The recovery is killed before there is a leader, and so before it can write.
+fn take_token_in_killed_recovery(cluster: &Cluster, last_step: &str, options: &[&str]) -> (u64, u64) {
+    runs_until(cluster, &format!("{last_step}: done"), options);
+    let client = Store::open(cluster.endpoints()[0]);
+    wait("there is a leader", || client.put("after"));
+    assert!(client.keys().len() > 2, "the cluster serves without its data");
+    let token = take_token(cluster, cluster.endpoints()[0]);
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    assert!(take_token(cluster, cluster.endpoints()[0]) > token);
+    token
+}
+
+#[test]
+fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch() {
+    let (cluster, _) = filled("consul", "1.13.9");
+    cluster.lab("kill", &["n1"]);
+    let client = Store::open(cluster.endpoints()[1]);
+    wait("the others go on", || client.put("lost"));
+    client.fill("lost");
+    let old = take_token(&cluster, cluster.endpoints()[1]);
+    cluster.lab("kill", &["n2", "n3"]);
+    take_disks(&cluster, &[1, 2]);
+    cluster.lab("start", &["n1"]);
+    wait("it answers", || cluster.run(&["recover", "plan", "--alone"]).code == 0);
+    let new = take_token_in_killed_recovery(&cluster, "start-n1", &["--alone"]);
+    assert!(new > old, "{new:?} after {old:?}");
+}
+
+/// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.
+#[test]
+fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
+    let (original, client) = filled("consul", "1.13.9");
+    let backup = original.home.path("backup.snap").display().to_string();
+    original.run(&["snapshot", "save", "--to", &backup]).exits(0);
+    client.fill("later");
+    let old = take_token(&original, original.endpoints()[0]);
+    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
+    cluster.lab("kill", &["n1", "n2", "n3"]);
+    take_disks(&cluster, &[0, 1, 2]);
+    let new = take_token_in_killed_recovery(&cluster, "start-n2", &["--snapshot", &backup]);
+    assert!(new.0 > old.0 && new.1 > old.1, "{new:?} after {old:?}");
+    cluster.wait_for_quorum_state("healthy");
+    has_keys(&cluster, &["after"]);
+    let restored = Store::open(cluster.endpoints()[0]);
+    wait("raft has their addresses", || {
+        restored.ask_consul("status/peers", None).matches("127.0.0.").count() == 3
+    });
+    assert!(client.put("original") && !client.keys().contains(&"after".to_owned()));
 }

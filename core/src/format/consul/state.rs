@@ -336,24 +336,7 @@ fn search_private_key(reader: &mut MsgpackReader<'_>, pem: &mut PemSearch) -> Re
 
 #[cfg(test)]
 pub(super) mod handmade {
-    /// Text as go-msgpack writes it.
-    pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
-        let head = match bytes.len() {
-            short @ 0..=31 => vec![0xa0 | short as u8],
-            long => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
-        };
-        [head, bytes.to_vec()].concat()
-    }
-
-    /// A map of values that are encoded already.
-    pub(in crate::format) fn encode_map(entries: &[(&str, Vec<u8>)]) -> Vec<u8> {
-        let mut bytes = vec![0x80 | entries.len() as u8];
-        for (name, value) in entries {
-            bytes.extend(encode_bytes(name.as_bytes()));
-            bytes.extend(value);
-        }
-        bytes
-    }
+    pub(in crate::format) use super::super::seed::{encode_bytes, encode_map};
 
     /// A header and records.
     pub(in crate::format) fn encode_state(records: &[(u8, Vec<u8>)]) -> Vec<u8> {

@@ -4,6 +4,7 @@ mod proto;
 mod revision;
 mod newest_rows;
 mod new_database;
+mod raised_revision;
 mod buckets;
 mod digest;
 mod summary;
@@ -20,6 +21,7 @@ pub use consistency::{Discrepancy, find_discrepancies};
 pub use digest::{SnapshotDigest, find_appended_bytes, has_digest, read_digest};
 pub use hash_kv::{HashKv, compute_hash_kv};
 pub use new_database::build_member_database;
+pub use raised_revision::raise_revision;
 pub use revision::{KeyValue, Revision, Row, RowChange};
 pub use snap::{SnapFile, parse_snap_name, read_snap_file};
 pub use summary::{

@@ -2,8 +2,11 @@
 
 use super::{ConsulLocks, LockError, LockService};
 use crate::backend::consul::ServerConnection;
-use crate::lock::RECOVERY_PAUSE;
 use crate::transport::Deadline;
+use std::time::Duration;
+
+/// While a survivor keeps running, a recovery can raise the epoch only when there is a leader.
+pub(super) const RECOVERY_PAUSE: Duration = Duration::from_secs(2);
 
 impl ConsulLocks {
     /// Consul holds other requests until it has a leader, and their answers do not show that.

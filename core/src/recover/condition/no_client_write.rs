@@ -25,6 +25,9 @@ pub struct NoClientWrite {
     pub kept: Vec<KeptDir>,
     /// The zxid or index after which entries are new. For Consul, the end of the first kept log comes before this.
     pub after: u64,
+    /// How many entries the recovery has added to the log of a Consul server before its start.
+    #[serde(default)]
+    pub own_entries: u64,
     /// File on this machine that exists once the cluster has served.
     pub served: PathBuf,
 }
@@ -88,8 +91,6 @@ impl NoClientWrite {
             Some(source) => read_consul_log_end(driver.find_host(&source.host)?, &source.kept).await?,
             None => (self.after, 0),
         };
-        // A restore skips an index.
-        let restores = usize::from(self.kept.is_empty());
         let mut found = None;
         let mut complete = Vec::new();
         for server in &self.servers {
@@ -97,23 +98,14 @@ impl NoClientWrite {
             if !is_present(host, &server.dir.join(CONSUL_LOG)).await? {
                 continue;
             }
-            let log = read_consul_log(host, &server.dir, u64::MAX, &mut |_, _| {}).await?;
-            let holes: Vec<u64> =
-                log.holes.iter().map(|(_, last)| *last).filter(|last| *last > after).collect();
-            complete.extend(log.first.map(|first| first <= after + 1 && holes.len() <= restores));
-            // Before the restore, the first leader sets up the empty cluster.
-            let is_empty_cluster = restores > holes.len() && complete.last() == Some(&true);
-            // After it, the leader sets up the CA again, and then the recovery writes the epoch.
-            let mut is_restoring = restores > 0;
             let mut judge = |term, write| {
-                is_restoring &= !matches!(write, ConsulWrite::Key(_));
-                let is_setup = matches!(&write, ConsulWrite::Other(kind) if is_empty_cluster || is_restoring && kind == "ConnectCA");
-                if found.is_none() && term > old_term && !is_setup {
+                if found.is_none() && term > old_term {
                     found = self.describe_consul_write(write, driver);
                 }
             };
-            let restored = holes.first().filter(|_| restores > 0);
-            read_consul_log(host, &server.dir, restored.copied().unwrap_or(after), &mut judge).await?;
+            let log = read_consul_log(host, &server.dir, after, &mut judge).await?;
+            let has_hole = log.holes.iter().any(|(_, last)| *last > after);
+            complete.extend(log.first.map(|first| first <= after + self.own_entries + 1 && !has_hole));
         }
         let is_complete = complete.is_empty() || complete.contains(&true);
         Ok(found.or_else(|| (!is_complete).then(|| LOG_IS_INCOMPLETE.to_owned())))

@@ -8,6 +8,7 @@ use crate::facts::{CommonFacts, EtcdFacts, Member};
 use crate::quorum;
 use crate::quote;
 use crate::recover::identity;
+use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
     check_no_unmanaged_server, check_quorum_state, refuse_silent_server, refuse_startable_member,
     refuse_starting_server, refuse_undecided, refuse_unproven_members, resolve_assumed_dead,
@@ -71,6 +72,7 @@ pub(super) fn choose_recovery<'a>(
         kept_programs.extend(local.find_map(|site| site.keep_program(program, &situation.run_id)));
     }
     preflight::check_login(situation, source, etcd)?;
+    let jump = situation.plan_jump(source.revision(), WRITES_PER_SECOND, situation.bump);
     let [_] = seed.peer_urls.as_slice() else {
         return Err(Refusal::unsupported(format!("member {} has several peer URLs", seed.label())));
     };
@@ -100,7 +102,8 @@ pub(super) fn choose_recovery<'a>(
             identity::derive_cluster_id(&[identity::derive_member_id(&[], &situation.token)])
         ),
         seed: MemberSite { member: seed, site: seed_site },
-        bump: if can_bump_revision(&tool.1) { situation.revision_bump() } else { 0 },
+        bump: if situation.for_scripts && !can_bump_revision(&tool.1) { 0 } else { jump.distance },
+        needs_lock_epoch: !jump.is_sufficient,
         tool,
         kept_programs,
         joiners,
@@ -300,7 +303,7 @@ fn choose_seed<'a>(
 }
 
 /// `--bump-revision` is there from 3.4.27, 3.5.10 and 3.6.0 on.
-fn can_bump_revision(version: &str) -> bool {
+pub(super) fn can_bump_revision(version: &str) -> bool {
     let numbers = preflight::parse_version(version);
     match numbers.as_slice() {
         [3, 4, patch, ..] => *patch >= 27,

@@ -72,8 +72,10 @@ pub(super) struct RecoveryChoice<'a> {
     tool: (PathBuf, String),
     /// Copies of programs that are only in the image of a container.
     kept_programs: Vec<CopyTree>,
-    /// How much revisions are raised; 0 where the tool cannot.
+    /// How much revisions are raised; 0 in a script whose tool cannot.
     bump: u64,
+    /// Whether the raised revisions may have been given before.
+    needs_lock_epoch: bool,
     /// Other members that join afterwards.
     joiners: Vec<(&'a Member, &'a Site)>,
     /// Every other voter or learner, in the order of the membership.

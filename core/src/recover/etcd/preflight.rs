@@ -1,5 +1,6 @@
 //! Whether hosts have the room, the tools and the credentials that a plan needs.
 
+use super::choose::can_bump_revision;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{MARGIN_BYTES, Refusal, RefusalRule, Site, Situation};
 use crate::facts::{EtcdFacts, Member};
@@ -18,7 +19,9 @@ pub(super) fn check_room_and_tools(
     site: &Site,
 ) -> Result<(PathBuf, String), Refusal> {
     let db = source.db_bytes();
-    let here = db * 2 + fetched_bytes(source, method);
+    // Before and after the recovery, and one with a higher revision for an old tool.
+    let snapshots = 2 + u64::from(site.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
+    let here = db * snapshots + fetched_bytes(source, method);
     check_free_space(&situation.run_dir, situation.run_dir_free.known().copied(), here).ok_or_else(
         || refuse_undecided(&describe_unknown_space("copies", situation.run_dir_free.reason())),
     )??;

@@ -144,7 +144,8 @@ impl RecoveryChoice<'_> {
         } else {
             format!(
                 "{} {} cannot raise revisions: clients of a lost member may see lower revisions than before. \
-                 Restart every client that watches or caches.",
+                 Restart every client that watches or caches, and stop jobs that take locks until the script ends. \
+                 `quorate recover run` raises revisions also with this tool.",
                 self.tool.0.display(),
                 self.tool.1
             )

@@ -1,7 +1,10 @@
-use super::seed_server::{make_owned_dir, make_parent};
+use super::partial_path::{new_part_path, publish_dir};
+use super::seed_server::make_parent;
+use crate::format::consul::{META_FILE, STATE_FILE};
+use crate::host::HostError;
 use crate::recover::prelude::*;
 
-/// Makes an empty directory in which a server writes, and the one above it if that is missing.
+/// Makes the directory `raft` of a Consul server, and the one above it if that is missing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MakeServerDir {
@@ -11,6 +14,9 @@ pub struct MakeServerDir {
     pub path: PathBuf,
     /// Whom it has to belong to; if that is not known, the owner of the directory above.
     pub owner: Option<Ownership>,
+    /// Directory on this machine with the snapshot from which the server starts. Without one, it starts empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub snapshot: Option<PathBuf>,
 }
 
 impl Operation for MakeServerDir {
@@ -29,7 +35,41 @@ impl Operation for MakeServerDir {
                 .map_err(error_text)?;
             let above = host.stat(&above, deadline).await.map_err(error_text)?;
             let inherited = above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 });
-            make_owned_dir(host, consent, &self.path, self.owner.or(inherited)).await
+            let part = new_part_path(&self.path)?;
+            host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
+            if let Some(snapshot) = &self.snapshot {
+                send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
+            }
+            publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
         })
     }
+}
+
+impl MakeServerDir {
+    /// It exists from then on. A server deletes old snapshots, and one that is started too early makes an empty directory.
+    pub(in crate::recover) fn proof_path(&self) -> PathBuf {
+        self.snapshot.as_ref().map_or_else(|| self.path.clone(), |snapshot| marker_path(&self.path, snapshot))
+    }
+}
+
+fn marker_path(raft_dir: &Path, snapshot: &Path) -> PathBuf {
+    raft_dir.join(format!("restored-{}", snapshot.file_name().unwrap_or_default().display()))
+}
+
+async fn send_snapshot(
+    host: &dyn Host,
+    consent: &Consent,
+    snapshot: &Path,
+    raft_dir: &Path,
+) -> Result<(), HostError> {
+    let work = Deadline::after(TRANSFER_TIMEOUT);
+    let all = raft_dir.join("snapshots");
+    let dir = all.join(snapshot.file_name().unwrap_or_default());
+    host.make_dir(consent, &all, 0o700, work).await?;
+    host.make_dir(consent, &dir, 0o700, work).await?;
+    for name in [STATE_FILE, META_FILE] {
+        host.write_new_file(consent, &dir.join(name), FileContent::File(&snapshot.join(name)), 0o600, work)
+            .await?;
+    }
+    host.write_new_file(consent, &marker_path(raft_dir, snapshot), FileContent::Bytes(b""), 0o600, work).await
 }

@@ -2,6 +2,7 @@
 //! person would type, its form in a script, what it works on, how it is carried out, and what it does to the tests' model.
 //! A new one needs its file, and a variant of [`AnyOperation`].
 
+mod copy_raft_dir;
 mod copy_tree;
 mod etcd;
 mod fetch_tree;
@@ -13,7 +14,6 @@ mod put_files_back;
 mod move_log;
 mod raise_lock_epoch;
 mod release_service;
-mod restore_backup;
 mod rename;
 mod save_backup;
 mod seed_server;
@@ -22,10 +22,12 @@ mod start_alone;
 mod start_service;
 mod stop_service;
 mod partial_path;
+mod unpack_backup;
 mod verify_quorum;
 mod write_file;
 
 pub use self::{
+    copy_raft_dir::CopyRaftDir,
     copy_tree::CopyTree,
     fetch_tree::FetchTree,
     join_gossip::JoinGossip,
@@ -37,13 +39,13 @@ pub use self::{
     raise_lock_epoch::RaiseLockEpoch,
     release_service::ReleaseService,
     rename::Rename,
-    restore_backup::RestoreBackup,
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
     send_file::SendFile,
     start_alone::StartAlone,
     start_service::StartService,
     stop_service::StopService,
+    unpack_backup::UnpackBackup,
     verify_quorum::VerifyQuorum,
     write_file::WriteFile,
 };
@@ -76,7 +78,8 @@ variants! {
         JoinGossip(JoinGossip),
         StartAlone(StartAlone),
         VerifyQuorum(VerifyQuorum),
-        RestoreBackup(RestoreBackup),
+        UnpackBackup(UnpackBackup),
+        CopyRaftDir(CopyRaftDir),
         RaiseLockEpoch(RaiseLockEpoch),
         /// What only etcd has.
         Etcd(EtcdOperation),

@@ -1,4 +1,4 @@
-use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX};
+use crate::backend::LOCK_EPOCH_KEY;
 use crate::facts::{BackendKind, TroubleKind};
 use crate::recover::prelude::*;
 
@@ -12,6 +12,9 @@ pub struct RaiseLockEpoch {
     pub endpoints: Vec<String>,
     /// The epoch from now on.
     pub epoch: u64,
+    /// Consul: all sessions up to this index came from a backup, and are ended. Without it, those of quorate's locks are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_index: Option<u64>,
     /// File for what was done, on this machine.
     pub record: PathBuf,
 }
@@ -56,7 +59,7 @@ impl RaiseLockEpoch {
                 consent,
                 endpoint,
                 self.epoch,
-                LOCK_SESSION_PREFIX,
+                self.restored_index,
                 deadline,
             );
             return raise.await.map(|()| true).map_err(error_text);

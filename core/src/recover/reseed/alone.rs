@@ -5,7 +5,7 @@ use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, Member};
 use crate::recover::earlier_runs::run_path;
 use crate::recover::plan::{
-    AnyCondition, AnyOperation, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
+    AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::server_logs::CONSUL_LOG;
@@ -29,6 +29,11 @@ impl LoneSurvivor<'_> {
 }
 
 impl ReseedChoice<'_> {
+    /// Whether a lone Consul server starts with the new epoch of fencing tokens in its log.
+    pub(super) fn appends_lock_epoch(&self) -> bool {
+        !self.is_lossless() && self.alone.is_some_and(|alone| alone.site.consul.has_raft_file(CONSUL_LOG))
+    }
+
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.
     pub(super) fn lost_ports_closed(&self) -> Vec<AnyCondition> {
         let lost = self.left_out.iter().filter(|member| !member.peer_urls.is_empty());
@@ -145,10 +150,26 @@ impl ReseedSteps<'_> {
         let (host, raft) = (site.host.as_str(), site.data_part());
         let bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
         let given_up = self.given_up_path(&raft);
-        let copy =
-            CopyTree { host: host.into(), from: kept.to_owned(), to: raft.clone(), below: PathBuf::new() };
+        let appends = self.chosen.appends_lock_epoch();
+        let copy: AnyOperation = if appends {
+            let lock_epoch = self.chosen.situation.next_lock_epoch();
+            CopyRaftDir {
+                host: host.into(),
+                from: kept.to_owned(),
+                to: raft.clone(),
+                lock_epoch,
+                work_dir: self.evidence_dir(),
+            }
+            .into()
+        } else {
+            CopyTree { host: host.into(), from: kept.to_owned(), to: raft.clone(), below: PathBuf::new() }
+                .into()
+        };
         self.steps.add(&format!("copy-data-{name}"), Phase::Restore, host, copy, |step| {
             step.what = format!("Copy {} to {}", kept.display(), raft.display());
+            if appends {
+                step.what += ", and add a new epoch of fencing tokens to its log";
+            }
             step.why = "The server changes its copy; a rollback gives it the old files.".into();
             step.pre = vec![path_absent(host, &raft), free_space(host, &site.data_dir, bytes)];
             step.effect = vec![path_exists(host, &raft)];

@@ -3,7 +3,7 @@
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, ConsulSnapshot, FileFacts};
-use crate::recover::plan::{CopyTree, LOCAL_HOST, Phase, RestoreBackup};
+use crate::recover::plan::{CopyTree, LOCAL_HOST, Phase};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::path_exists;
 use crate::recover::situation::GivenBackup;
@@ -22,7 +22,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     if let Some(left) = without_vote {
         return Err(refuse_older_backup(&left.label(), chosen.common.backend));
     }
-    // Empty servers of Consul elect a leader when all of `bootstrap_expect` are there.
+    // A lost server of Consul that starts with its old log would win the election against the restored ones.
     let needed = if chosen.common.backend == BackendKind::Consul { chosen.voters } else { chosen.needed };
     let places = chosen.joiners.len();
     if places >= needed && places > 0 {
@@ -32,7 +32,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     Err(Refusal::new(
         RefusalRule::NoSite,
         format!(
-            "{needed} servers must start for a quorum, but the hosts of {} are not known",
+            "{needed} servers must start with the backup, but the hosts of {} are not known",
             names.join(", ")
         ),
         "Set up new machines at the old addresses, with the same configuration and an empty data directory. Then add \
@@ -75,16 +75,6 @@ impl GivenBackup {
         }
     }
 
-    /// 0 if it is not known.
-    pub(super) fn raft_index(&self) -> u64 {
-        match &self.files {
-            FileFacts::Consul(files) => {
-                files.snapshot.as_ref().and_then(|snapshot| snapshot.index).unwrap_or_default()
-            }
-            FileFacts::Zookeeper(_) | FileFacts::Etcd(_) => 0,
-        }
-    }
-
     /// Where its files have to be for a ZooKeeper server, in the copy that is sent.
     fn place_in_copy(&self) -> PathBuf {
         match &self.files {
@@ -111,33 +101,21 @@ impl ReseedSteps<'_> {
             step.effect = vec![path_exists(LOCAL_HOST, &to)];
         });
     }
-
-    pub(super) fn restore_backup(&mut self, backup: &GivenBackup) {
-        let (c, record) = (self.chosen, self.record_path("restored"));
-        let endpoints = c.joiners.iter().map(|(member, _)| c.client_url(member)).collect();
-        let lock_epoch = c.situation.next_lock_epoch();
-        let (from, record_to) = (backup.path.clone(), record.clone());
-        let restore =
-            RestoreBackup { endpoints, from, index: backup.raft_index(), lock_epoch, record: record_to };
-        self.steps.add("restore", Phase::Restore, LOCAL_HOST, restore, |step| {
-            step.what = format!("Wait for a leader, and restore {}", backup.path.display());
-            step.why =
-                format!(
-                "The servers are empty until then. The snapshot goes up to {}. Locks in it are ended, and a new epoch makes all \
-                 older fencing tokens invalid.",
-                backup.position()
-            );
-            step.effect = vec![path_exists(LOCAL_HOST, &record)];
-            step.settle_s = super::steps::SERVE_TIMEOUT_S;
-        });
-    }
 }
 
 impl NewData<'_> {
+    /// The index after which a restored Consul cluster continues.
+    pub(super) fn restored_index(&self) -> Option<u64> {
+        match self {
+            NewData::Zookeeper(_) => None,
+            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.index),
+        }
+    }
+
     pub(super) fn backup(&self) -> Option<&GivenBackup> {
         match self {
             NewData::Zookeeper(data) => data.backup,
-            NewData::Consul(data) => data.backup,
+            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.backup),
         }
     }
 }

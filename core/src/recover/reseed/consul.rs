@@ -1,6 +1,7 @@
 //! What only Consul needs: an empty server with the node id of the lost one gets its data from the leader. It can vote at
 //! once, because raft knows it by its id.
 
+use super::consul_backup::{RestoredData, choose_restored_data};
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
 use crate::facts::{ConsulFacts, Member};
@@ -9,8 +10,8 @@ use crate::recover::plan::{
     InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, QuorumServes, SaveBackup, WriteFile,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
-use crate::recover::site::{path_absent, path_exists};
-use crate::recover::situation::{GivenBackup, Site};
+use crate::recover::site::{free_space, path_absent, path_exists};
+use crate::recover::situation::Site;
 use std::cmp::Reverse;
 
 /// Seconds until a server that was told of another one has it in its cluster.
@@ -24,7 +25,7 @@ pub(super) struct SentData<'a> {
     /// Whether the survivor sends a snapshot without a leader: not once it was restarted.
     pub(super) sends_snapshot: bool,
     /// Where the data is from, if no server is left.
-    pub(super) backup: Option<&'a GivenBackup>,
+    pub(super) restored: Option<RestoredData<'a>>,
 }
 
 pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, Refusal> {
@@ -38,7 +39,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
             position,
             facts,
             sends_snapshot: false,
-            backup: Some(backup),
+            restored: Some(choose_restored_data(chosen, backup)?),
         }));
     }
     let log_end = |member: &Member| {
@@ -62,7 +63,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
             "Let the server that is left go on as the only voter: add --alone.",
         ));
     }
-    Ok(NewData::Consul(SentData { source, position, facts, sends_snapshot, backup: None }))
+    Ok(NewData::Consul(SentData { source, position, facts, sends_snapshot, restored: None }))
 }
 
 pub(super) fn is_node_id(text: &str) -> bool {
@@ -71,11 +72,11 @@ pub(super) fn is_node_id(text: &str) -> bool {
 
 impl SentData<'_> {
     pub(super) fn notes(&self, is_alone: bool) -> Vec<String> {
-        if self.backup.is_some() {
+        if let Some(restored) = &self.restored {
             return vec![format!(
-                "All servers start empty and elect a leader; it gets the backup, which goes up to {}. Indexes begin there \
-                 again: clients that keep one from later must be restarted.",
-                self.position
+                "All servers start with the backup, which goes up to {}. New writes get indexes above {}. The servers find \
+                 each other by their `retry_join`.",
+                self.position, restored.index
             )];
         }
         let mut notes = vec![self.describe_uncommitted_entries()];
@@ -142,26 +143,41 @@ impl ReseedSteps<'_> {
         });
     }
 
-    pub(super) fn prepare_empty_server(&mut self, member: &Member, site: &Site) {
-        self.write_node_id(member, site);
+    pub(super) fn prepare_consul_server(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {
+        let restored = data.restored.as_ref();
+        self.write_node_id(
+            member,
+            site,
+            restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
+        );
         let path = site.data_part();
         let given_up = self.given_up_path(&path);
-        let make =
-            MakeServerDir { host: site.host.clone(), path: path.clone(), owner: self.chosen.owner_at(site) };
+        let make = MakeServerDir {
+            host: site.host.clone(),
+            path: path.clone(),
+            owner: self.chosen.owner_at(site),
+            snapshot: restored.map(|restored| self.unpacked_path(restored)),
+        };
+        let proof = make.proof_path();
         self.steps.add(&format!("prepare-{}", member.label()), Phase::Restore, &site.host, make, |step| {
             step.what = format!("Create the empty directory {}", path.display());
             step.why = "The server stores there what the leader sends. A rollback moves it away.".into();
             step.pre = site.unused_conditions();
-            step.effect = vec![path_exists(&site.host, &path)];
+            if let Some(restored) = restored {
+                step.what = format!("Create {} with the data of the backup", path.display());
+                step.why = "The server starts from it: clients never see an empty cluster.".into();
+                step.pre.push(path_absent(&site.host, &path));
+                step.pre.push(free_space(&site.host, &site.data_dir, restored.snapshot.state_bytes));
+            }
+            step.effect = vec![path_exists(&site.host, &proof)];
             step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
         });
     }
 
-    fn write_node_id(&mut self, member: &Member, site: &Site) {
+    fn write_node_id(&mut self, member: &Member, site: &Site, id: &str) {
         let (name, path) = (member.label(), site.data_dir.join("node-id"));
         let found = site.identity.known().cloned().flatten();
-        // Without the old id, a new server makes one.
-        if found.as_ref() == Some(&member.id) || !is_node_id(&member.id) {
+        if found.as_deref() == Some(id) {
             return;
         }
         if found.is_some() {
@@ -174,7 +190,7 @@ impl ReseedSteps<'_> {
         let write = WriteFile {
             host: site.host.clone(),
             path: path.clone(),
-            text: member.id.clone(),
+            text: id.to_owned(),
             mode: 0o600,
             owner: self.chosen.owner_at(site),
         };
@@ -190,7 +206,7 @@ impl ReseedSteps<'_> {
 
     /// `voters`: how many serve once it has joined; `None` while there is no quorum.
     pub(super) fn join_server(&mut self, member: &Member, data: &SentData<'_>, voters: Option<usize>) {
-        let Some(address) = data.gossip_address(member).filter(|_| data.backup.is_none()) else { return };
+        let Some(address) = data.gossip_address(member).filter(|_| data.restored.is_none()) else { return };
         let (name, through) = (member.label(), self.chosen.client_url(data.source));
         let alive = InGossip { through: through.clone(), address: address.clone() };
         let join = JoinGossip { through, address: address.clone() };

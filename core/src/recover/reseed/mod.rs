@@ -6,6 +6,7 @@ mod alone;
 mod backup;
 mod choose;
 mod consul;
+mod consul_backup;
 mod consul_guards;
 mod listed_ids;
 mod rollback;
@@ -186,6 +187,14 @@ impl ReseedChoice<'_> {
                 alone.member.label()
             )),
         });
+        let may_repeat_tokens = !self.is_lossless() && data.backup().is_none() && !self.appends_lock_epoch();
+        if may_repeat_tokens && matches!(data, NewData::Consul(_)) {
+            notes.push(
+                "Stop jobs that use fencing tokens of this cluster until the recovery ends: their epoch can be raised only \
+                 after the election. See `quorate runbook show fencing`."
+                    .into(),
+            );
+        }
         notes.push(self.describe_rollback(data).into());
         if !self.left_out.is_empty() {
             let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();

@@ -57,8 +57,9 @@ impl ReseedSteps<'_> {
             kept: left.iter().flat_map(|(_, site)| self.list_kept_dirs(site)).collect(),
             after: match data {
                 NewData::Zookeeper(data) => (data.accepted_epoch + 1) << 32,
-                NewData::Consul(data) => data.backup.map_or(0, |backup| backup.raft_index()),
+                NewData::Consul(_) => data.restored_index().unwrap_or_default(),
             },
+            own_entries: u64::from(c.appends_lock_epoch()),
             served: self.record_path("serving"),
         }
         .into()

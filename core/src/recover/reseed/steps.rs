@@ -28,6 +28,7 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
     list.mark_begun();
     match data {
         NewData::Zookeeper(data) => list.copy_server_files(data),
+        NewData::Consul(SentData { restored: Some(restored), .. }) => list.unpack_backup(restored),
         NewData::Consul(data) => list.save_stale_snapshot(data),
     }
     if let Some(survivor) = chosen.alone {
@@ -50,23 +51,18 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
     for (member, site) in &chosen.joiners {
         match data {
             NewData::Zookeeper(data) => list.seed_server(member, site, data),
-            NewData::Consul(_) => list.prepare_empty_server(member, site),
+            NewData::Consul(data) => list.prepare_consul_server(member, site, data),
         }
     }
     list.prepare_rollback(data);
     let (first, later) = chosen.joiners.split_at(match data {
-        // With equal data, any of them can lead: all start at once.
-        NewData::Zookeeper(_) => chosen.joiners.len(),
         // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
-        NewData::Consul(data) if data.backup.is_none() => chosen.first_joiners(),
-        // Empty servers elect a leader when all are there.
-        NewData::Consul(_) => chosen.joiners.len(),
+        NewData::Consul(SentData { restored: None, .. }) => chosen.first_joiners(),
+        // With equal data, any of them can lead: all start at once.
+        NewData::Zookeeper(_) | NewData::Consul(_) => chosen.joiners.len(),
     });
     for (member, site) in first {
         list.start_member(member, site, data, None);
-    }
-    if let NewData::Consul(SentData { backup: Some(backup), .. }) = data {
-        list.restore_backup(backup);
     }
     list.verify_quorum(data, chosen.survivors.len() + first.len());
     for (at, (member, site)) in later.iter().enumerate() {
@@ -128,7 +124,7 @@ impl ReseedSteps<'_> {
         }
     }
 
-    fn evidence_dir(&self) -> PathBuf {
+    pub(super) fn evidence_dir(&self) -> PathBuf {
         self.chosen.situation.run_dir.join("evidence")
     }
 
@@ -269,7 +265,7 @@ impl ReseedSteps<'_> {
     }
 
     /// Where the cluster may give numbers again that clients have as fencing tokens. It is the first write, because
-    /// clients take locks as soon as there is a leader. Consul's restore does it itself.
+    /// clients take locks as soon as there is a leader.
     fn raise_lock_epoch(&mut self, data: &NewData<'_>, endpoints: Vec<String>) {
         let (c, record) = (self.chosen, self.record_path("locks"));
         let (what, why) = match (data, data.backup()) {
@@ -277,14 +273,24 @@ impl ReseedSteps<'_> {
                 "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
                 "The lost servers may have given higher indexes as tokens than the survivor has.",
             ),
-            (NewData::Zookeeper(_), Some(_)) => (
+            (NewData::Consul(_), Some(_)) => (
+                "Wait for a leader, and end the sessions and locks that the backup contains",
+                "Their holders may be gone, or may have given them back since.",
+            ),
+            (NewData::Zookeeper(data), _) if data.needs_lock_epoch => (
                 "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
                 "Tokens then grow even if the lost servers had a higher epoch than this plan expects.",
             ),
             _ => return,
         };
         let epoch = c.situation.next_lock_epoch();
-        let raise = RaiseLockEpoch { backend: c.common.backend, endpoints, epoch, record: record.clone() };
+        let raise = RaiseLockEpoch {
+            backend: c.common.backend,
+            endpoints,
+            epoch,
+            restored_index: data.restored_index(),
+            record: record.clone(),
+        };
         self.steps.add("raise-lock-epoch", Phase::Start, LOCAL_HOST, raise, |step| {
             step.what = what.into();
             step.why = why.into();

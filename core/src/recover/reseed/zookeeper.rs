@@ -16,6 +16,8 @@ use std::path::Path;
 
 /// How much the epoch is raised: lost servers that come back have gone through fewer elections since.
 const EPOCH_JUMP: u64 = 1000;
+/// More than an ensemble finishes over a longer time.
+const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// A copy of a survivor's files.
 pub(super) struct CopiedData<'a> {
@@ -26,6 +28,8 @@ pub(super) struct CopiedData<'a> {
     pub(super) last_transactions: Vec<String>,
     bytes: u64,
     pub(super) accepted_epoch: u64,
+    /// Whether the lost servers may have had a higher one.
+    pub(super) needs_lock_epoch: bool,
     /// Where the files are from, if no server is left.
     pub(super) backup: Option<&'a GivenBackup>,
 }
@@ -59,7 +63,9 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
         position: format!("zxid {:#x}", best.zxid),
         last_transactions: last_transactions(chosen.situation, source),
         bytes: source_site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes),
-        accepted_epoch: highest + EPOCH_JUMP,
+        accepted_epoch: highest
+            + chosen.situation.plan_jump(highest, ELECTIONS_PER_SECOND, EPOCH_JUMP).distance,
+        needs_lock_epoch: false,
         backup: None,
     }))
 }
@@ -83,6 +89,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
     let zxid = position.rsplit("0x").next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
     let epoch = zxid.ok_or_else(|| refuse_undecided("the last zxid of the backup is unknown"))? >> 32;
     let accepted = files.epochs.and_then(|epochs| epochs.accepted).unwrap_or_default();
+    let jump = chosen.situation.plan_jump(accepted.max(epoch), ELECTIONS_PER_SECOND, EPOCH_JUMP);
     let sizes = files.snapshots.iter().map(|file| file.size_bytes);
     let sizes = sizes.chain(files.logs.iter().map(|file| file.size_bytes));
     Ok(NewData::Zookeeper(CopiedData {
@@ -91,7 +98,8 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         position,
         last_transactions: files.logs.last().map(|log| log.last_transactions.clone()).unwrap_or_default(),
         bytes: sizes.sum(),
-        accepted_epoch: (accepted.max(epoch) + EPOCH_JUMP).max(chosen.situation.restore_seconds()),
+        accepted_epoch: accepted.max(epoch) + jump.distance,
+        needs_lock_epoch: !jump.is_sufficient,
         backup: Some(backup),
     }))
 }

@@ -88,6 +88,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         files_backup: None,
         alone: false,
         bump: 1000,
+        for_scripts: false,
     }
 }
 

@@ -1,26 +1,45 @@
 //! The new data beside the old, then in its place, then served.
 
+use super::super::choose::can_bump_revision;
 use super::super::survivor::SnapshotMethod;
 use super::super::{MARGIN_BYTES, Site};
 use super::{RecoverySteps, SERVE_TIMEOUT_S};
 use crate::recover::earlier_runs::run_path;
 use crate::recover::plan::{
-    DisarmLeftovers, EndLocks, LOCAL_HOST, MakeRoom, NoLeftoverAlarm, Phase, Restore, SendFile,
-    VerifyDirectory, VerifyWrites,
+    DisarmLeftovers, EndLocks, LOCAL_HOST, MakeRoom, NoLeftoverAlarm, Phase, RaiseRevision, Restore,
+    SendFile, VerifyDirectory, VerifyWrites,
 };
 use crate::recover::planned_rename::PlannedRename;
 use crate::recover::site::{free_space, parent_dir, path_absent, path_exists};
+use std::path::PathBuf;
 
 impl RecoverySteps<'_> {
+    /// Returns the snapshot for the restore tool, and by how much the tool has to raise its revision.
+    fn prepare_snapshot(&mut self) -> (PathBuf, u64) {
+        let c = self.chosen;
+        if c.bump == 0 || can_bump_revision(&c.tool.1) {
+            return (c.snapshot_path(), c.bump);
+        }
+        let to = c.evidence_dir().join("raised.db");
+        let raise = RaiseRevision { from: c.snapshot_path(), to: to.clone(), bump: c.bump };
+        self.steps.add("raise-revision", Phase::Restore, LOCAL_HOST, raise, |step| {
+            step.what = format!("Copy the snapshot to {}, with a higher revision", to.display());
+            step.why = format!("The restore tool of {} has no --bump-revision.", c.tool.1);
+            step.pre = vec![free_space(LOCAL_HOST, &c.situation.run_dir, c.source().db_bytes())];
+            step.effect = vec![path_exists(LOCAL_HOST, &to)];
+        });
+        (to, 0)
+    }
+
     pub(super) fn restore_snapshot(&mut self) {
         let c = self.chosen;
         let site = c.seed.site;
         let host = site.host.as_str();
-        let mut on_host = c.snapshot_path();
+        let (snapshot, bump) = self.prepare_snapshot();
+        let mut on_host = snapshot.clone();
         if host != LOCAL_HOST {
             on_host = run_path(&site.data_part(), c.run_id(), "snapshot");
-            let send =
-                SendFile { host: host.into(), from: c.snapshot_path(), to: on_host.clone(), mode: 0o600 };
+            let send = SendFile { host: host.into(), from: snapshot, to: on_host.clone(), mode: 0o600 };
             self.steps.add(&format!("send-{}", c.seed.member.label()), Phase::Restore, host, send, |step| {
                 step.what = format!("Copy the snapshot to {}", on_host.display());
                 step.why = "The restore tool reads it on that host.".into();
@@ -38,7 +57,7 @@ impl RecoverySteps<'_> {
             dir: c.restored_dir(),
             part: site.part.clone(),
             wal_dir: c.restored_wal_dir(),
-            bump: c.bump,
+            bump,
             owner: site.owner(),
             cluster_id: c.new_cluster_id.clone(),
             member_id: c.new_member_id.clone(),
@@ -210,8 +229,7 @@ impl RecoverySteps<'_> {
             endpoint: c.seed_url(),
             cluster_id: c.new_cluster_id.clone(),
             key: c.scratch_key(),
-            // A backup that was restored before gives the same revisions again.
-            epoch: (c.bump == 0 || c.situation.backup.is_some()).then(|| c.situation.next_lock_epoch()),
+            epoch: (c.bump == 0 || c.needs_lock_epoch).then(|| c.situation.next_lock_epoch()),
             record: c.record_path("locks"),
         };
         let tokens = if end.epoch.is_some() { ", and raise the epoch of fencing tokens" } else { "" };

@@ -8,6 +8,7 @@ mod end_locks;
 mod log_files;
 mod make_room;
 mod promote;
+mod raise_revision;
 mod replay_copy;
 mod restore;
 mod rewind_log;
@@ -26,6 +27,7 @@ pub use self::{
     end_locks::EndLocks,
     make_room::MakeRoom,
     promote::Promote,
+    raise_revision::RaiseRevision,
     replay_copy::ReplayCopy,
     restore::{Restore, RestoredMember, restore_command},
     rewind_log::RewindLog,
@@ -51,6 +53,7 @@ variants! {
         RewindLog(RewindLog),
         Replay(ReplayCopy),
         SealDatabase(SealDatabase),
+        RaiseRevision(RaiseRevision),
         Restore(Restore),
         VerifyDirectory(VerifyDirectory),
         VerifyWrites(VerifyWrites),

@@ -36,19 +36,25 @@ impl Operation for SealDatabase {
             if !driver.is_local(&self.host) {
                 return Err("a database can only be read on this machine".into());
             }
-            seal_database(&self.from, &self.to, self.min_revision)
+            let database = trust::open_regular(&self.from)
+                .map_err(|error| format!("{}: {error}", self.from.display()))?;
+            seal_database(database, &self.from, &self.to, self.min_revision)
         })
     }
 }
 
 /// A copy of a database with its digest behind it: what a server would have sent.
-fn seal_database(from: &Path, to: &Path, min_revision: u64) -> Result<(), String> {
+pub(super) fn seal_database(
+    mut database: impl Read,
+    from: &Path,
+    to: &Path,
+    min_revision: u64,
+) -> Result<(), String> {
     let part = to.with_extension("part");
     let name_path = |path: &Path| {
         let path = path.display().to_string();
         move |error: io::Error| format!("{path}: {error}")
     };
-    let mut database = trust::open_regular(from).map_err(name_path(from))?;
     let mut options = OpenOptions::new();
     let file = options.write(true).create(true).truncate(true).mode(0o600).open(&part);
     let mut file = file.map_err(name_path(&part))?;

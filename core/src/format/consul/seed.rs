@@ -1,0 +1,141 @@
+//! Files that a recovery gives to a stopped server. They contain one more key, which is there before any client can ask.
+
+use super::archive::STATE_FILE;
+use super::kinds::KEY_VALUE;
+use super::log_queries::read_log_writes;
+use super::snapshot::Crc64;
+use super::streams::HashingReader;
+use super::tar::TarReader;
+use crate::format::base64::encode_base64;
+use crate::format::bbolt::{Database, EditedDatabase};
+use crate::format::source::{Source, SourceReader};
+use crate::value::format_hex;
+use flate2::bufread::MultiGzDecoder;
+use serde_json::json;
+use sha2::Digest;
+use std::collections::BTreeMap;
+use std::io::{self, BufReader, Write};
+
+/// Without a log, servers begin with this term. raft starts from the snapshot with the highest one.
+const FIRST_TERM: u64 = 1;
+/// Lost servers have gone through fewer elections since. raft takes entries with the same index and term for the same entry.
+const TERM_JUMP: u64 = 100_000;
+
+/// The snapshot from which all servers of a restored cluster start.
+pub struct SeedSnapshot<'a> {
+    /// Name of its directory.
+    pub name: &'a str,
+    pub index: u64,
+    /// Addresses of the voters, by node id.
+    pub voters: &'a BTreeMap<String, String>,
+    pub key: &'a str,
+    pub value: &'a str,
+}
+
+impl SeedSnapshot<'_> {
+    /// `millis`: since 1970.
+    pub fn format_name(index: u64, millis: i64) -> String {
+        format!("{FIRST_TERM}-{index}-{millis}")
+    }
+
+    /// Writes `state.bin`, and returns `meta.json`. `sha256`: of the state in the archive, hex.
+    pub fn unpack_state(
+        &self,
+        archive: &dyn Source,
+        sha256: &str,
+        state: &mut dyn Write,
+    ) -> io::Result<String> {
+        let changed = || io::Error::other("it was changed after the plan was made");
+        let mut plain = BufReader::new(MultiGzDecoder::new(BufReader::new(SourceReader::new(archive))));
+        let mut files = TarReader::new(&mut plain);
+        while files.next_file().ok().flatten().ok_or_else(changed)?.name != STATE_FILE {}
+        let mut hashing = HashingReader::new(&mut files, Some(Crc64::default()));
+        let size = io::copy(&mut hashing, state)?;
+        if format_hex(&hashing.sha256.finalize()) != sha256 {
+            return Err(changed());
+        }
+        // Of two records of one key, a server keeps the later one.
+        let record = [vec![KEY_VALUE], encode_stored_key(self.key, self.value, self.index)].concat();
+        state.write_all(&record)?;
+        let mut crc = hashing.crc.unwrap_or_default();
+        crc.update(&record);
+        Ok(self.format_meta(size + record.len() as u64, crc))
+    }
+
+    fn format_meta(&self, size: u64, crc: Crc64) -> String {
+        let servers: Vec<_> = self
+            .voters
+            .iter()
+            .map(|(id, address)| json!({ "Suffrage": 0, "ID": id, "Address": address }))
+            .collect();
+        let meta = json!({
+            "Version": 1,
+            "ID": self.name,
+            "Index": self.index,
+            "Term": FIRST_TERM,
+            "Configuration": { "Servers": servers },
+            "ConfigurationIndex": 1,
+            "Size": size,
+            "CRC": encode_base64(&crc.sum().to_be_bytes()),
+        });
+        meta.to_string()
+    }
+}
+
+/// A `raft.db` with one more entry, in a term of its own. Only for a server that becomes the only voter: this log wins every
+/// election, also against one with later writes.
+pub fn append_key_write<'s>(
+    database: &Database<'s>,
+    snapshot_index: u64,
+    key: &str,
+    value: &str,
+) -> Result<EditedDatabase<'s>, String> {
+    let log = read_log_writes(database, u64::MAX, &mut |_, _| {})?;
+    let index = log.last.unwrap_or_default().max(snapshot_index).saturating_add(1);
+    let term = log.current_term.max(log.last_term).unwrap_or_default().saturating_add(TERM_JUMP);
+    let request = encode_map(&[("Op", encode_bytes(b"set")), ("DirEnt", encode_stored_key(key, value, 0))]);
+    let entry = encode_map(&[
+        ("Index", encode_number(index)),
+        ("Term", encode_number(term)),
+        ("Type", encode_number(0)),
+        ("Data", encode_bytes(&[vec![KEY_VALUE], request].concat())),
+    ]);
+    let mut edited = EditedDatabase::new(database);
+    let appended = edited.put_record(b"logs", &index.to_be_bytes(), &entry);
+    appended
+        .and(edited.put_record(b"conf", b"CurrentTerm", &term.to_be_bytes()))
+        .map_err(|damage| damage.to_string())?;
+    Ok(edited)
+}
+
+fn encode_stored_key(key: &str, value: &str, index: u64) -> Vec<u8> {
+    encode_map(&[
+        ("Key", encode_bytes(key.as_bytes())),
+        ("Value", encode_bytes(value.as_bytes())),
+        ("CreateIndex", encode_number(index)),
+        ("ModifyIndex", encode_number(index)),
+    ])
+}
+
+fn encode_number(number: u64) -> Vec<u8> {
+    [&[0xcf][..], &number.to_be_bytes()].concat()
+}
+
+/// Less than 64 KiB, as go-msgpack writes it.
+pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
+    let head = match bytes.len() {
+        short @ 0..=31 => vec![0xa0 | short as u8],
+        long => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
+    };
+    [head, bytes.to_vec()].concat()
+}
+
+/// A map of up to 15 values that are encoded already.
+pub(in crate::format) fn encode_map(entries: &[(&str, Vec<u8>)]) -> Vec<u8> {
+    let mut bytes = vec![0x80 | entries.len() as u8];
+    for (name, value) in entries {
+        bytes.extend(encode_bytes(name.as_bytes()));
+        bytes.extend(value);
+    }
+    bytes
+}

@@ -1,0 +1,59 @@
+//! By how much a recovery raises revisions, epochs and indexes. A backup does not show how far the cluster came after it, or that
+//! it was restored before. So a restore raises them to a number that grows with the clock, faster than a cluster counts, and no
+//! other recovery passes that number.
+
+use super::situation::Situation;
+
+/// More than etcd or Consul commit.
+pub(super) const WRITES_PER_SECOND: u64 = 100_000;
+
+/// 2026-01-01, in seconds since 1970.
+const CLOCK_START: u64 = 1_767_225_600;
+/// Seconds since then that a correct clock shows. An epoch of ZooKeeper has 31 bits.
+const PLAUSIBLE_SECONDS: std::ops::Range<u64> = 1 << 24..1 << 30;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Jump {
+    pub(super) distance: u64,
+    /// Whether it passes every number that the lost servers can have given.
+    pub(super) is_sufficient: bool,
+}
+
+impl Situation {
+    /// `usual`: more than the lost servers can be ahead of a survivor.
+    pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
+        let seconds = self.next_lock_epoch().saturating_sub(CLOCK_START);
+        let limit = if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 };
+        choose_jump(limit.saturating_sub(from), usual, self.backup.is_some() || self.files_backup.is_some())
+    }
+}
+
+fn choose_jump(until_limit: u64, usual: u64, is_restore: bool) -> Jump {
+    match until_limit {
+        0 => Jump { distance: usual, is_sufficient: !is_restore },
+        _ if is_restore => Jump { distance: until_limit, is_sufficient: true },
+        _ => Jump { distance: until_limit.min(usual), is_sufficient: true },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restore_passes_all_earlier_recoveries() {
+        let recover =
+            |from: u64, limit: u64, is_restore| from + choose_jump(limit - from, 1000, is_restore).distance;
+        assert_eq!(recover(7, 50_000, false), 1007);
+        let restored = recover(7, 50_000, true);
+        let from_survivor = recover(restored + 1, 50_010, false);
+        assert!(from_survivor > restored + 1);
+        assert!(recover(7, 50_020, true) > from_survivor);
+    }
+
+    #[test]
+    fn without_the_clock_a_restore_needs_the_epoch_of_locks() {
+        assert_eq!(choose_jump(0, 1000, true), Jump { distance: 1000, is_sufficient: false });
+        assert!(choose_jump(0, 1000, false).is_sufficient);
+    }
+}

@@ -1,0 +1,70 @@
+use super::partial_path::{new_part_path, publish_dir};
+use crate::backend::LOCK_EPOCH_KEY;
+use crate::format::bbolt::Database;
+use crate::format::consul::append_key_write;
+use crate::recover::prelude::*;
+use crate::recover::server_logs::{CONSUL_LOG, find_consul_snapshot, is_present, open_host_file};
+use tempfile::NamedTempFile;
+
+/// Copies the directory `raft` of a stopped Consul server that becomes the only voter. The last entry in the copy's log raises the
+/// epoch of fencing tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CopyRaftDir {
+    /// One of the plan's hosts.
+    pub host: String,
+    /// Absolute path there.
+    pub from: PathBuf,
+    /// Absolute path there that must be free.
+    pub to: PathBuf,
+    /// The epoch from now on.
+    pub lock_epoch: u64,
+    /// Directory on this machine in which the new log is made.
+    pub work_dir: PathBuf,
+}
+
+impl Operation for CopyRaftDir {
+    fn commands(&self) -> Vec<Vec<String>> {
+        vec![to_argv(["cp", "-a", &path_text(&self.from), &path_text(&self.to)])]
+    }
+
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::BuiltPath(&self.host, &self.to)]
+    }
+
+    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
+        Box::pin(async move {
+            let host = driver.find_host(&self.host)?;
+            let work = Deadline::after(TRANSFER_TIMEOUT);
+            let log = self.build_log(host).await?;
+            let part = new_part_path(&self.to)?;
+            host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+            let content = FileContent::File(log.path());
+            host.write_new_file(consent, &part.join(CONSUL_LOG), content, 0o600, work)
+                .await
+                .map_err(error_text)?;
+            for name in ["peers.info", "snapshots"] {
+                let from = self.from.join(name);
+                if is_present(host, &from).await? {
+                    host.copy_tree(consent, &from, &part.join(name), work).await.map_err(error_text)?;
+                }
+            }
+            // The server can write its log, whoever owns the directory.
+            let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
+            let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
+            publish_dir(host, consent, &part, &self.to, owner).await
+        })
+    }
+}
+
+impl CopyRaftDir {
+    async fn build_log(&self, host: &dyn Host) -> Result<NamedTempFile, String> {
+        let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
+        let source = open_host_file(host, &self.from.join(CONSUL_LOG)).await?;
+        let database = Database::open(&source).map_err(error_text)?;
+        let log = append_key_write(&database, snapshot_index, LOCK_EPOCH_KEY, &self.lock_epoch.to_string())?;
+        let mut file = NamedTempFile::new_in(&self.work_dir).map_err(error_text)?;
+        std::io::copy(&mut log.open_reader(), &mut file).map_err(error_text)?;
+        Ok(file)
+    }
+}
