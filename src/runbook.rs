@@ -100,7 +100,9 @@ impl Page {
     /// Its fenced blocks, in order.
     pub fn blocks(&self) -> Vec<CommandBlock> {
         let mut blocks: Vec<CommandBlock> = Vec::new();
-        let (mut under, mut inside, mut more) = ("", false, false);
+        let mut under = "";
+        let mut inside = false;
+        let mut more = false;
         for line in self.text.lines() {
             match line.trim_start().strip_prefix("```") {
                 Some(_) if inside => inside = false,

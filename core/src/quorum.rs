@@ -272,8 +272,11 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
 
 fn judge_serving_quorum(seen: &VoterCounts, served: bool) -> (QuorumState, Option<usize>, String) {
     let &VoterCounts { facts, voters, needed, serving, serving_suffice, .. } = seen;
-    let serves = |m: &&Member| m.reachable && follows_leader(facts, m, seen.leader.as_deref());
-    let ids: BTreeSet<&str> = facts.voters().filter(serves).map(|m| m.id.as_str()).collect();
+    let ids: BTreeSet<&str> = facts
+        .voters()
+        .filter(|m| m.reachable && follows_leader(facts, m, seen.leader.as_deref()))
+        .map(|m| m.id.as_str())
+        .collect();
     let margin = facts.votes.spare_voters(voters, &ids);
     if serving == voters {
         let why = if voters == 1 {

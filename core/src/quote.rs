@@ -23,8 +23,7 @@ pub fn shell_join(argv: &[String]) -> String {
 }
 
 fn quote_if_needed(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+:@%=,".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
+    if !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-+:@%=,".contains(c)) {
         return word.to_owned();
     }
     let mut quoted = Vec::new();

@@ -176,9 +176,11 @@ fn explain_separation(servers: &[Server], others: &[Server]) -> Separation {
 
 /// What keeps two servers apart, whatever their addresses are.
 fn find_conflict(one: &ConsulMember, other: &ConsulMember) -> Option<Separation> {
-    let (own, their) = (one.settings.known()?, other.settings.known()?);
+    let own = one.settings.known()?;
+    let their = other.settings.known()?;
     let keys = |native: &ConsulMember| native.gossip_keys.iter().copied().collect::<BTreeSet<_>>();
-    let (own_keys, their_keys) = (keys(one), keys(other));
+    let own_keys = keys(one);
+    let their_keys = keys(other);
     if one.id == other.id {
         Some(Separation::NodeId)
     } else if one.name == other.name {

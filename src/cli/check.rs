@@ -225,7 +225,8 @@ impl<'a> CheckRun<'a> {
         began: jiff::Timestamp,
         context: &'a Context,
     ) -> CheckRun<'a> {
-        let (reports, to_save) = (BTreeMap::new(), BTreeMap::new());
+        let reports = BTreeMap::new();
+        let to_save = BTreeMap::new();
         CheckRun {
             args,
             config,
@@ -358,7 +359,8 @@ fn print_report(
 }
 
 fn find_declaration(config: &Config, cluster: &str) -> Option<ConfigLocation> {
-    let (path, declared) = (config.path.as_ref()?, config.clusters.get(cluster)?);
+    let path = config.path.as_ref()?;
+    let declared = config.clusters.get(cluster)?;
     Some(ConfigLocation { file: path.display().to_string(), line: declared.line })
 }
 

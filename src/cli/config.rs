@@ -170,7 +170,8 @@ impl ConfigSource<'_> {
         };
         let mut endpoints: Vec<String> = Vec::new();
         for endpoint in raw.endpoints {
-            let (span, endpoint) = (endpoint.span(), endpoint.into_inner());
+            let span = endpoint.span();
+            let endpoint = endpoint.into_inner();
             if endpoints.contains(&endpoint) {
                 let message =
                     format!("clusters.{name}.endpoints: `{}` is listed twice", redact_credentials(&endpoint));
@@ -307,7 +308,8 @@ impl ConfigSource<'_> {
         url: Option<Spanned<String>>,
     ) -> Result<Option<String>, Failure> {
         let Some(url) = url else { return Ok(None) };
-        let (span, url) = (url.span(), url.into_inner());
+        let span = url.span();
+        let url = url.into_inner();
         match super::settings::parse_endpoint(backend, &url) {
             Ok(_) => Ok(Some(url)),
             Err(reason) => {

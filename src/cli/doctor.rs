@@ -105,7 +105,8 @@ async fn examine_machine(context: &Context) -> DoctorReport {
 async fn find_servers(context: &Context) -> Vec<ServerReport> {
     // Each asks programs for their version and waits for them: all at once, on threads of their own.
     let searches = lab::SERVER_PROGRAMS.iter().map(|program| {
-        let (env, cwd) = (context.env.clone(), context.cwd.clone());
+        let env = context.env.clone();
+        let cwd = context.cwd.clone();
         tokio::task::spawn_blocking(move || find_server(program, &ServerSearch { env: &env, cwd: &cwd }))
     });
     join_all(searches).await.into_iter().flat_map(Result::unwrap_or_default).collect()
@@ -114,7 +115,8 @@ async fn find_servers(context: &Context) -> Vec<ServerReport> {
 fn find_server(program: &ServerProgram, search: &ServerSearch<'_>) -> Vec<ServerReport> {
     let candidates = search.list_candidates(program);
     if candidates.is_empty() {
-        let (server, variable) = (program.server, program.variable);
+        let server = program.server;
+        let variable = program.variable;
         let note = Some(format!("not found: install it with `scripts/servers {server}`, or set {variable}"));
         return vec![ServerReport { server, version: None, from: None, path: None, note }];
     }

@@ -156,8 +156,10 @@ fn source_backend(source: &str) -> Option<BackendKind> {
         (BackendKind::Zookeeper, &["zookeeper"]),
         (BackendKind::Etcd, &["etcd", "k3s"]),
     ];
-    let of = |(_, words): &&(BackendKind, &[&str])| words.iter().any(|word| source.contains(word));
-    marks.iter().find(of).map(|(backend, _)| *backend)
+    marks
+        .iter()
+        .find(|(_, words)| words.iter().any(|word| source.contains(word)))
+        .map(|(backend, _)| *backend)
 }
 
 fn explain_threshold(threshold: &Threshold, policy: &Policy) -> ThresholdReport {
@@ -198,8 +200,8 @@ pub(in crate::cli) fn format_limit(limit: Limit) -> String {
 }
 
 fn write_list(checks: &[CheckExplanation], page: &mut Page) {
-    let row = |c: &CheckExplanation| vec![c.check.to_owned(), c.family.to_owned(), c.question.to_owned()];
-    let rows: Vec<Vec<String>> = checks.iter().map(row).collect();
+    let rows: Vec<Vec<String>> =
+        checks.iter().map(|c| vec![c.check.to_owned(), c.family.to_owned(), c.question.to_owned()]).collect();
     page.grid(&["CHECK", "FAMILY", "QUESTION"], &rows, &["QUESTION"]);
 }
 

@@ -299,7 +299,8 @@ fn show_status(args: &StatusArgs, home: &LabHome<'_>, context: &Context) -> Resu
         None if args.labs.is_empty() => home.entries()?,
         None => args.labs.iter().map(|name| home.find_entry(Some(name))).collect::<Result<_, _>>()?,
     };
-    let (mut labs, mut incomplete) = (Vec::new(), Vec::new());
+    let mut labs = Vec::new();
+    let mut incomplete = Vec::new();
     for entry in entries {
         match Lab::read_current(&entry)? {
             Some(lab) => labs.push(lab),

@@ -138,19 +138,21 @@ pub(super) fn run(verb: &RunbookCommand, context: &Context) -> Result<u8, Failur
 fn list_pages(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
     let runbooks = PAGES.iter().map(|page| page_report(page, None)).collect();
     let report = RunbooksReport { schema: "quorate.runbooks/v1", runbooks };
-    let row = |runbook: &RunbookReport| vec![runbook.name.to_owned(), runbook.title.to_owned()];
-    let rows: Vec<Vec<String>> = report.runbooks.iter().map(row).collect();
+    let rows: Vec<Vec<String>> = report
+        .runbooks
+        .iter()
+        .map(|runbook| vec![runbook.name.to_owned(), runbook.title.to_owned()])
+        .collect();
     context.answer(args.output, &report, |out| out.grid(&["RUNBOOK", "FOR"], &rows, &["FOR"]))
 }
 
 fn page_report(page: &'static Page, text: Option<String>) -> RunbookReport {
-    let names = |check: &&Check| {
+    let naming = checks::catalogue().filter(|check| {
         check
             .backends()
             .into_iter()
             .any(|backend| check.runbook_page(backend).map(|p| p.name) == Some(page.name))
-    };
-    let naming = checks::catalogue().filter(names);
+    });
     RunbookReport {
         name: page.name,
         title: page.title(),

@@ -198,8 +198,8 @@ pub(super) fn run(args: &SchemaArgs, context: &Context) -> Result<u8, Failure> {
         let schema = find_schema(name)?;
         return context.print_page(|page| page.json(&schema));
     }
-    let row = |known: &KnownSchema| vec![known.name.to_owned(), known.about.to_owned()];
-    let rows: Vec<Vec<String>> = SCHEMAS.iter().map(row).collect();
+    let rows: Vec<Vec<String>> =
+        SCHEMAS.iter().map(|known| vec![known.name.to_owned(), known.about.to_owned()]).collect();
     context.print_page(|page| page.grid(&["SCHEMA", "OF"], &rows, &["OF"]))
 }
 

@@ -68,7 +68,9 @@ pub fn sha256_hex(bytes: &[u8]) -> String {
 /// The links of a chain, and what is wrong with it. A line that cannot be read breaks the chain and is left out; the
 /// second answer is the digest that the next line has to hold.
 pub fn parse_chain(text: &str) -> (Vec<ChainLink>, String, Vec<BrokenEvidence>) {
-    let (mut links, mut prev, mut breaks) = (Vec::<ChainLink>::new(), first_prev_hash(), Vec::new());
+    let mut links = Vec::<ChainLink>::new();
+    let mut prev = first_prev_hash();
+    let mut breaks = Vec::new();
     for (at, line) in text.lines().enumerate() {
         match serde_json::from_str::<ChainLink>(line) {
             Err(_) => breaks.push(BrokenEvidence::of_line(at + 1, "cannot be read")),

@@ -74,7 +74,8 @@ impl DrillSystem for ConsulSystem {
         Box::pin(async move {
             let describe = |trouble: Trouble| ScenarioError(trouble.to_string());
             let consul = Consul::open(drill.target.clone())?;
-            let (connect, idle) = (Deadline::after(IDLE_TIMEOUT), IDLE_TIMEOUT);
+            let connect = Deadline::after(IDLE_TIMEOUT);
+            let idle = IDLE_TIMEOUT;
             let stream = consul.open_stream(&member.endpoint, SnapshotSource::Cluster, connect, idle).await;
             let path = member.data_dir.with_extension("after-restore");
             let dir = path.parent().unwrap_or(&path);

@@ -121,7 +121,8 @@ pub(super) fn configure_copy(copy: &mut LabMember) {
     let url = |role: &str| {
         format!("{scheme}://{}:{}", copy.address, copy.ports.get(role).copied().unwrap_or_default())
     };
-    let (client, peer) = (url("client"), url("peer"));
+    let client = url("client");
+    let peer = url("peer");
     let changed = [
         ("--data-dir=", copy.data_dir.display().to_string()),
         ("--listen-client-urls=", client.clone()),

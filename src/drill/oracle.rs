@@ -136,8 +136,11 @@ fn compare_key(key: &str, writes: &[&ClientWrite], found: Option<&str>, comparis
     if found == due {
         return;
     }
-    let doubted = |write: &&&ClientWrite| matches!(write.outcome, WriteOutcome::InDoubt { .. });
-    if writes.iter().filter(doubted).any(|write| write.change.value_after() == found) {
+    if writes
+        .iter()
+        .filter(|write| matches!(write.outcome, WriteOutcome::InDoubt { .. }))
+        .any(|write| write.change.value_after() == found)
+    {
         comparison.in_doubt_done += 1;
         return;
     }

@@ -29,7 +29,8 @@ impl PausedClient {
         target: &Target,
         request: &LockRequest,
     ) -> Result<PausedClient, ScenarioError> {
-        let (target, request) = (target.clone(), request.clone());
+        let target = target.clone();
+        let request = request.clone();
         let (acquired, token) = oneshot::channel();
         let (go_on, order) = mpsc::channel();
         let (end, released) = oneshot::channel();

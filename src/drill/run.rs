@@ -133,12 +133,16 @@ pub async fn run(
 
 fn check_requirements(request: &DrillRequest, environment: &DrillEnvironment<'_>) -> Result<(), DrillError> {
     if let Some(why) = request.scenario.unsuited_reason(request.backend) {
-        let (scenario, system) = (request.scenario.slug, request.backend.name());
+        let scenario = request.scenario.slug;
+        let system = request.backend.name();
         return Err(DrillError::Unsuited { scenario, system, why });
     }
     for need in request.scenario.needs {
-        let missing = |why| DrillError::Needs { scenario: request.scenario.slug, need: need.name(), why };
-        need.find_programs(environment.path()).map_err(missing)?;
+        need.find_programs(environment.path()).map_err(|why| DrillError::Needs {
+            scenario: request.scenario.slug,
+            need: need.name(),
+            why,
+        })?;
     }
     Ok(())
 }

@@ -57,8 +57,8 @@ impl DrillSystem for ZookeeperSystem {
         snapshot: &'a FileFacts,
     ) -> LocalBoxFuture<'a, Result<(), ScenarioError>> {
         Box::pin(async move {
-            let (from, to) =
-                (Path::new(snapshot.path()).join(VERSION_DIR), member.data_dir.join(VERSION_DIR));
+            let from = Path::new(snapshot.path()).join(VERSION_DIR);
+            let to = member.data_dir.join(VERSION_DIR);
             let copied = async { copy_data_files(&from, &to).map_err(ScenarioError::from) };
             drill.replace_data(member, &to, copied).await
         })
@@ -116,8 +116,9 @@ impl KeyValueClient for ZnodeClient {
         Box::pin(async move {
             let path = znode_path(key);
             // While there is no quorum, servers refuse sessions.
-            let refused = |trouble: Trouble| Trouble::new(TroubleKind::ConnectionRefused, trouble.detail);
-            self.connect(deadline).await.map_err(refused)?;
+            self.connect(deadline)
+                .await
+                .map_err(|trouble| Trouble::new(TroubleKind::ConnectionRefused, trouble.detail))?;
             match operation {
                 WriteOperation::Put(value) => self.set(&path, value.as_bytes(), deadline).await,
                 WriteOperation::Delete => self.delete(&path, deadline).await,

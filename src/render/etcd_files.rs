@@ -114,7 +114,8 @@ fn write_membership_changes(files: &EtcdFiles, page: &mut Page) {
     let row = |change: &LoggedMembershipChange| {
         let name = change.name.as_ref().map_or_else(String::new, |name| format!(" {name}"));
         let what = format!("{} {}{name} {}", change.change, change.member, change.peer_urls.join(", "));
-        let (index, term) = (change.index.to_string(), change.term.to_string());
+        let index = change.index.to_string();
+        let term = change.term.to_string();
         vec![index, term, change.mark.name().to_owned(), escape(what.trim_end())]
     };
     let skip = history.len() - page.visible_rows(history.len(), MAX_ROWS);
@@ -151,7 +152,8 @@ fn write_log(log: &EtcdLog, detail: FilesDetail, page: &mut Page) {
 /// Entries that are not in the database; only the first ones without `--verbose`.
 fn write_entries(entries: &[LogEntry], more: u64, page: &mut Page) {
     let row = |entry: &LogEntry| {
-        let (index, term) = (entry.index.to_string(), entry.term.to_string());
+        let index = entry.index.to_string();
+        let term = entry.term.to_string();
         vec![index, term, entry.mark.name().to_owned(), escape(&entry.says)]
     };
     let shown = page.visible_rows(entries.len(), MAX_ROWS);
@@ -291,7 +293,8 @@ fn write_resources(database: &EtcdDatabase, page: &mut Page) {
     let row = |(name, resource): (&String, &ResourceStorage)| {
         let keys: Vec<String> =
             resource.encrypted.iter().map(|(key, count)| format!("{key}: {count}")).collect();
-        let (values, plaintext) = (resource.looked_at.to_string(), resource.plaintext.to_string());
+        let values = resource.looked_at.to_string();
+        let plaintext = resource.plaintext.to_string();
         vec![escape(name), values, plaintext, escape(&keys.join(", "))]
     };
     let rows: Vec<Vec<String>> = database.kubernetes.iter().map(row).collect();

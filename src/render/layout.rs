@@ -109,8 +109,12 @@ pub(super) fn stack_grids(header: &[&str], rows: &[Vec<String>], width: Option<u
     let pick = |columns: &[usize], width| {
         let columns: Vec<usize> = std::iter::once(0).chain(columns.iter().copied()).collect();
         let names: Vec<&str> = columns.iter().map(|at| header[*at]).collect();
-        let cells = |row: &Vec<String>| columns.iter().map(|at| row[*at].clone()).collect();
-        format_grid(&names, &rows.iter().map(cells).collect::<Vec<_>>(), &header[..1], width)
+        format_grid(
+            &names,
+            &rows.iter().map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect::<Vec<_>>(),
+            &header[..1],
+            width,
+        )
     };
     let fits = |lines: Vec<String>| width.is_none_or(|w| lines.iter().all(|line| display_width(line) <= w));
     let split = |parts: usize| others.chunks(others.len().div_ceil(parts));

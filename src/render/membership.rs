@@ -70,7 +70,8 @@ pub fn write_change_plan(report: &ChangeReport, page: &mut Page) {
 
 /// What a step is, as a phrase: `remove n3 (8211f1d0f64f3269)`.
 fn describe_step(step: &ChangeStepReport) -> String {
-    let (member, id) = (&step.member, step.id.as_ref().filter(|id| **id != step.member));
+    let member = &step.member;
+    let id = step.id.as_ref().filter(|id| **id != step.member);
     let called = id.map_or_else(|| member.clone(), |id| format!("{member} ({id})"));
     match &step.change {
         MembershipChange::Add { peer_urls, learner, .. } => {

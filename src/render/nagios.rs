@@ -61,7 +61,8 @@ fn write_performance_data(cluster: &ClusterReport, page: &mut Page) {
     let quorum = &cluster.quorum;
     let name = escape_label(&cluster.name);
     // Below `needed` is critical; exactly `needed` is one failure from it, unless the size tolerates none anyway.
-    let (critical, warning) = (quorum.needed, quorum.needed + usize::from(quorum.voters > 2));
+    let critical = quorum.needed;
+    let warning = quorum.needed + usize::from(quorum.voters > 2);
     if quorum.state != QuorumState::Unknown {
         write!(page, " '{name}_serving'={};{warning}:;{critical}:;0;{}", quorum.serving, quorum.voters);
     }

@@ -88,7 +88,8 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
     for member in &plan.members {
         let host = member.host.as_deref().unwrap_or("not known");
         let dir = member.data_dir.as_ref().map(|dir| dir.display().to_string()).unwrap_or_default();
-        let (name, becomes) = (md(&member.name), describe_outcome(member.becomes));
+        let name = md(&member.name);
+        let becomes = describe_outcome(member.becomes);
         writeln!(page, "| {name} | {becomes} | {} | {} |", md(host), md(&dir));
     }
     write_commands_to_add(&list_commands_to_add(plan), page);

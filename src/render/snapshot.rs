@@ -31,7 +31,8 @@ pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
 }
 
 fn describe_position(content: &SnapshotContent) -> String {
-    let (position, keys) = (content.position(), content.keys);
+    let position = content.position();
+    let keys = content.keys;
     match content.backend {
         BackendKind::Etcd => {
             let index = content.raft_index.map_or_else(|| "unknown".to_owned(), |index| index.to_string());

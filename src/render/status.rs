@@ -74,7 +74,8 @@ fn member_row(member: &MemberReport) -> Vec<String> {
 /// `1.2/1.9 GiB`: in use, and the file's size; the unit once when it is the same.
 fn format_size(used: Option<u64>, size: Option<u64>) -> String {
     let (Some(used), Some(size)) = (used, size) else { return "-".into() };
-    let (used, size) = (format_bytes(used), format_bytes(size));
+    let used = format_bytes(used);
+    let size = format_bytes(size);
     match (used.split_once(' '), size.split_once(' ')) {
         (Some((number, unit)), Some((_, other))) if unit == other => format!("{number}/{size}"),
         _ => format!("{used}/{size}"),

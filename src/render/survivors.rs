@@ -92,7 +92,8 @@ fn write_risks(ranking: &Ranking, page: &mut Page) {
         page.heading(&wrap(&title, page.style.width).join("\n"));
         let shown = page.visible_rows(of_fate.len(), MAX_ENTRIES);
         let row = |risk: &&EntryAtRisk| {
-            let (entry, holders) = (&risk.entry, risk.holders.to_string());
+            let entry = &risk.entry;
+            let holders = risk.holders.to_string();
             vec![entry.index.to_string(), entry.term.to_string(), holders, escape(&entry.says)]
         };
         let rows: Vec<Vec<String>> = of_fate[..shown].iter().map(row).collect();

@@ -78,7 +78,8 @@ fn write_findings(cluster: &ClusterReport, page: &mut Page) {
         QuorumState::Lost => take_all_undecided(&mut shown),
         _ => take_undecided_groups(&mut shown),
     };
-    let (mut at, mut said) = (0, Vec::new());
+    let mut at = 0;
+    let mut said = Vec::new();
     while at < shown.len() {
         let same =
             |f: &&FindingReport| f.check == shown[at].check && display_order(f) == display_order(shown[at]);

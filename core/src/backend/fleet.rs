@@ -46,7 +46,8 @@ pub async fn observe_fleet(
     mut on_facts: impl FnMut(usize, Facts),
 ) {
     let clock = Deadline::after(options.timeout);
-    let (late_ticks, second_looks) = (Cell::new(0), RecheckLimiter::new());
+    let late_ticks = Cell::new(0);
+    let second_looks = RecheckLimiter::new();
     let observe = async |backend: &dyn Backend| {
         // Remote clocks are compared with the time at which this cluster's deadline begins.
         let now = clock::wall_time(options.now, clock.elapsed_ms());
@@ -54,7 +55,9 @@ pub async fn observe_fleet(
         let facts = backend.observe(&ObserveOptions { now, ..options.clone() }).await;
         (began.elapsed_ms(), facts)
     };
-    let (observe, second_looks, ticks) = (&observe, &second_looks, &late_ticks);
+    let observe = &observe;
+    let second_looks = &second_looks;
+    let ticks = &late_ticks;
     let observations = backends.iter().enumerate().map(|(index, backend)| async move {
         let late_before = ticks.get();
         let (took_ms, facts) = observe(backend.as_ref()).await;
@@ -144,7 +147,8 @@ async fn run_adaptively<T>(
     let mut work = work.enumerate();
     let mut running = FuturesUnordered::new();
     let mut active_until: BTreeMap<usize, Deadline> = BTreeMap::new();
-    let (mut is_busy, mut limit) = (false, FleetLimit::new());
+    let mut is_busy = false;
+    let mut limit = FleetLimit::new();
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {

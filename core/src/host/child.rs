@@ -47,8 +47,11 @@ pub(super) async fn run_child(
     command.stdin(stdin).stdout(stdout).stderr(Stdio::piped()).process_group(0).kill_on_drop(true);
     let mut child = command.spawn()?;
     let mut group = ProcessGroup::of_child(&child);
-    let (out, err) = (BoundedOutput::keep_first(stdout_limit), BoundedOutput::keep_last(STDERR_LIMIT));
-    let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+    let out = BoundedOutput::keep_first(stdout_limit);
+    let err = BoundedOutput::keep_last(STDERR_LIMIT);
+    let stdin = child.stdin.take();
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
     let streams = async {
         tokio::join!(write_stdin(stdin, &bytes), out.read_stream(stdout), err.read_stream(stderr));
     };

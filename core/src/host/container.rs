@@ -28,7 +28,8 @@ impl ProgramFiles {
         let text = |error: HostError| error.to_string();
         let dir = PathBuf::from(format!("/proc/{}", process.id.pid));
         // With the dot, the directory is looked at and not the link to it.
-        let (own, its) = (Path::new("/."), dir.join("root/."));
+        let own = Path::new("/.");
+        let its = dir.join("root/.");
         let own = host.stat(own, deadline).await.map_err(text)?.map(|root| (root.dev, root.ino));
         match host.stat(&its, deadline).await {
             Ok(its) if its.map(|root| (root.dev, root.ino)) == own => return Ok(ProgramFiles::Host),

@@ -14,7 +14,8 @@ pub fn list_descendants_except(ancestor: u32, others: &[ProcessId]) -> Vec<Proce
         |pid: u32, ticks: u64| others.iter().any(|other| (other.pid, other.start_ticks) == (pid, ticks));
     let mut stats = list_stats();
     stats.retain(|(pid, stat)| !is_other(*pid, stat.start_ticks));
-    let (mut found, mut parents) = (Vec::new(), vec![ancestor]);
+    let mut found = Vec::new();
+    let mut parents = vec![ancestor];
     while let Some(parent) = parents.pop() {
         for (pid, stat) in stats.iter().filter(|(_, stat)| stat.parent == parent) {
             parents.push(*pid);

@@ -52,8 +52,9 @@ impl LaunchCommand {
 
     /// The value of a flag of etcd, else that of its variable: etcd's own order.
     pub fn etcd_setting(&self, flag: &str) -> Option<&str> {
-        let variable = || self.env.get(&etcd_variable(flag)).map(String::as_str);
-        self.flag(flag).or_else(variable).filter(|value| !value.is_empty())
+        self.flag(flag)
+            .or_else(|| self.env.get(&etcd_variable(flag)).map(String::as_str))
+            .filter(|value| !value.is_empty())
     }
 
     pub fn has_switch(&self, flag: &str) -> bool {

@@ -242,7 +242,8 @@ fn on_two_paths<'a, T: Send + 'static>(
 ) -> HostFuture<'a, T> {
     Box::pin(async move {
         let operation = two_path_operation(NAME, doing, one, other);
-        let (one, other) = (check_path(one, &operation)?, check_path(other, &operation)?);
+        let one = check_path(one, &operation)?;
+        let other = check_path(other, &operation)?;
         run_blocking(operation, deadline, move || work(one, other)).await
     })
 }

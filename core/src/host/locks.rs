@@ -14,7 +14,8 @@ pub(super) fn exclusive_holders(locks: &str, dev: u64, ino: u64) -> Vec<u32> {
 }
 
 fn exclusive_locks(locks: &str, dev: u64, ino: u64) -> impl Iterator<Item = FileLock> {
-    let (major, minor) = (u64::from(rustix::fs::major(dev)), u64::from(rustix::fs::minor(dev)));
+    let major = u64::from(rustix::fs::major(dev));
+    let minor = u64::from(rustix::fs::minor(dev));
     locks.lines().filter_map(parse_lock).filter(move |lock| {
         let device = (lock.major, lock.minor) == (major, minor) || (lock.major == 0 && major == 0);
         lock.exclusive && lock.ino == ino && device
@@ -38,7 +39,8 @@ fn parse_lock(line: &str) -> Option<FileLock> {
     }
     let mut parts = file.split(':');
     let mut hex = || u64::from_str_radix(parts.next()?, 16).ok();
-    let (major, minor) = (hex()?, hex()?);
+    let major = hex()?;
+    let minor = hex()?;
     let ino = parts.next()?.parse().ok()?;
     Some(FileLock { pid: pid.parse().ok(), exclusive: *access == "WRITE", major, minor, ino })
 }

@@ -31,7 +31,8 @@ impl PathMap {
                 .await
                 .unwrap_or_default()
         };
-        let (its, own) = (read(&pid.to_string()).await, read("self").await);
+        let its = read(&pid.to_string()).await;
+        let own = read("self").await;
         // Without permission to read them, its files are out of reach too.
         if its == own || its.is_empty() { PathMap::default() } else { PathMap::from_mounts(&its, &own) }
     }

@@ -210,7 +210,8 @@ impl SshHost {
 
     async fn compare_filesystems(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
         let operation = two_path_operation(&self.destination, "compare", a, b);
-        let (a, b) = (check_path(a, &operation)?, check_path(b, &operation)?);
+        let a = check_path(a, &operation)?;
+        let b = check_path(b, &operation)?;
         let arguments = [a.as_os_str(), b.as_os_str()];
         let printed = self
             .run_script(&operation, script::SAME_FILESYSTEM, &arguments, ChildInput::Nothing, deadline)
@@ -306,7 +307,8 @@ impl Host for SshHost {
             let operation = HostOperation::on_path(&self.destination, "fetch", path);
             check_path(path, &operation)?;
             let sink = into.try_clone().map_err(|error| operation.clone().error_from(error.into()))?;
-            let (arguments, sink) = ([path.as_os_str()], OutputSink::File(sink));
+            let arguments = [path.as_os_str()];
+            let sink = OutputSink::File(sink);
             self.run_script_into(&operation, script::FETCH, &arguments, ChildInput::Nothing, sink, deadline)
                 .await
                 .map(drop)
@@ -382,7 +384,8 @@ impl Host for SshHost {
                 }
             };
             // A broken connection looks like the end of the input, so the script compares the length.
-            let (mode, length) = (format_octal(mode), length.to_string());
+            let mode = format_octal(mode);
+            let length = length.to_string();
             let arguments =
                 [path.as_os_str(), parent_dir(path).as_os_str(), OsStr::new(&mode), OsStr::new(&length)];
             self.run_script(&operation, script::WRITE, &arguments, input, deadline).await.map(drop)
@@ -398,7 +401,8 @@ impl Host for SshHost {
     ) -> HostFuture<'a, ()> {
         Box::pin(async move {
             let operation = two_path_operation(&self.destination, "rename", from, to);
-            let (from, to) = (check_path(from, &operation)?, check_path(to, &operation)?);
+            let from = check_path(from, &operation)?;
+            let to = check_path(to, &operation)?;
             // `mv` would copy between file systems.
             if !self.compare_filesystems(parent_dir(&from), parent_dir(&to), deadline).await? {
                 return Err(HostError::CrossDevice(operation));
@@ -419,7 +423,8 @@ impl Host for SshHost {
     ) -> HostFuture<'a, ()> {
         Box::pin(async move {
             let operation = two_path_operation(&self.destination, "copy", from, to);
-            let (from, to) = (check_path(from, &operation)?, check_path(to, &operation)?);
+            let from = check_path(from, &operation)?;
+            let to = check_path(to, &operation)?;
             let arguments = [&*from, &*to, parent_dir(&to)].map(Path::as_os_str);
             self.run_script(&operation, script::COPY, &arguments, ChildInput::Nothing, deadline)
                 .await
@@ -489,7 +494,8 @@ impl Host for SshHost {
         Box::pin(async move {
             let operation =
                 HostOperation::new(&self.destination, "signal", format_args!("process {}", process.pid));
-            let (pid, ticks) = (process.pid.to_string(), process.start_ticks.to_string());
+            let pid = process.pid.to_string();
+            let ticks = process.start_ticks.to_string();
             let arguments = [&pid, &ticks, signal.name()].map(OsStr::new);
             self.run_script(&operation, script::SIGNAL, &arguments, ChildInput::Nothing, deadline)
                 .await

@@ -88,7 +88,9 @@ async fn has_empty_group(
 }
 
 fn trust_entry(path: &Path, found: &FileStat) -> PathEntry {
-    let (uid, gid, mode) = (found.uid, found.gid, found.mode);
+    let uid = found.uid;
+    let gid = found.gid;
+    let mode = found.mode;
     PathEntry { path: path.to_owned(), uid, gid, mode, is_directory: found.kind == FileKind::Directory }
 }
 
@@ -149,7 +151,8 @@ pub async fn identify_server_processes(
         holders.extend(ignore_missing(host.lock_holders(database, deadline).await)?.unwrap_or_default());
     }
     for process in candidates {
-        let (pid, uid) = (process.id.pid, process.uid);
+        let pid = process.id.pid;
+        let uid = process.uid;
         let holds = holders.contains(&pid);
         let dir = data.dir.display();
         match (owners.contains(uid), holds) {

@@ -149,8 +149,9 @@ fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String
         listening.iter().any(|at| at.port == wanted.port && (at.host == wanted.host || is_wildcard(&at.host)))
     };
     let advertised = advertised.iter().filter_map(parse).find(is_served).map(|address| address.url());
-    let own = || listens.iter().find_map(|url| reachable_url(url));
-    advertised.or_else(own).ok_or_else(|| format!("it listens only on {}", listens.join(", ")))
+    advertised
+        .or_else(|| listens.iter().find_map(|url| reachable_url(url)))
+        .ok_or_else(|| format!("it listens only on {}", listens.join(", ")))
 }
 
 /// An address that a client on the same machine can use; `None` for a socket.

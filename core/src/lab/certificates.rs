@@ -77,7 +77,8 @@ fn write_signed(
     key: &Path,
 ) -> Result<String, LabError> {
     let pair = KeyPair::generate()?;
-    let (secret, public) = (pair.serialize_pem(), params.signed_by(&pair, issuer)?.pem());
+    let secret = pair.serialize_pem();
+    let public = params.signed_by(&pair, issuer)?.pem();
     write_pem(cert, &public)?;
     write_pem(key, &secret)?;
     Ok(secret + &public)

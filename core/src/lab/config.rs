@@ -38,7 +38,8 @@ fn config_text(lab: &Lab, quorate: &Path) -> String {
     }
     for member in &lab.members {
         let command = |verb: &str, options: &[&str]| {
-            let (program, dir) = (quorate.display().to_string(), lab.dir.display().to_string());
+            let program = quorate.display().to_string();
+            let dir = lab.dir.display().to_string();
             let words = [&[&*program, "lab", verb, "--dir", &dir], options, &[&*member.name]].concat();
             quote_toml(&shell_join(&words.into_iter().map(str::to_owned).collect::<Vec<_>>()))
         };

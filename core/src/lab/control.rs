@@ -62,7 +62,8 @@ impl Lab {
 fn refresh_states(lab: &mut Lab) {
     for position in 0..lab.members.len() {
         let member = &lab.members[position];
-        let (state, pid) = (process::read_state(lab, member), process::running_pid(lab, member));
+        let state = process::read_state(lab, member);
+        let pid = process::running_pid(lab, member);
         let member = &mut lab.members[position];
         member.state = state;
         if pid != member.pid {

@@ -42,7 +42,8 @@ impl LabServer for EtcdServer {
 
     fn member_spec(&self, location: &MemberLocation, setup: &ClusterSetup) -> MemberSpec {
         let tls = setup.tls.is_some();
-        let (client, peer) = (listen_url(location, CLIENT, tls), listen_url(location, PEER, tls));
+        let client = listen_url(location, CLIENT, tls);
+        let peer = listen_url(location, PEER, tls);
         let members: Vec<String> = setup
             .locations
             .iter()
@@ -98,7 +99,9 @@ fn initial_corrupt_check(version: &str) -> &'static str {
 
 fn tls_arguments(location: &MemberLocation, setup: &ClusterSetup) -> Vec<String> {
     let Some(tls) = setup.tls else { return Vec::new() };
-    let (ca, cert, key) = (tls.ca.display(), tls.cert_of(&location.name), tls.key_of(&location.name));
+    let ca = tls.ca.display();
+    let cert = tls.cert_of(&location.name);
+    let key = tls.key_of(&location.name);
     let mut arguments = vec![
         format!("--cert-file={}", cert.display()),
         format!("--key-file={}", key.display()),

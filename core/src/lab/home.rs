@@ -110,7 +110,8 @@ impl LabHome<'_> {
 
     /// Registers a lab. If two commands use the same name at the same time, one of them fails.
     pub(super) fn claim_name(&self, entry: &LabEntry) -> Result<(), LabError> {
-        let (labs, path) = (self.labs_dir(), self.entry_path(&entry.name));
+        let labs = self.labs_dir();
+        let path = self.entry_path(&entry.name);
         let draft = labs.join(format!("{DRAFT}{}", std::process::id()));
         let write = || {
             private::create_private_dir(&labs)?;

@@ -159,7 +159,8 @@ impl ServerSearch<'_> {
                 Some(found) if wanted(&found) => return Ok(found),
                 Some(_) => {}
                 None => {
-                    let (variable, server) = (program.variable, program.server);
+                    let variable = program.variable;
+                    let server = program.server;
                     return Err(ServerError::Broken { variable, server, path: named.path });
                 }
             }

@@ -160,7 +160,8 @@ impl Lab {
 
     /// Replaces `lab.json` atomically. A process that writes holds the lab's lock, so one name for the new file is enough.
     pub fn write(&self) -> Result<(), LabError> {
-        let (path, new) = (self.dir.join(STATE_FILE), self.dir.join(NEW_STATE_FILE));
+        let path = self.dir.join(STATE_FILE);
+        let new = self.dir.join(NEW_STATE_FILE);
         let write = || {
             let mut text = serde_json::to_vec_pretty(self)?;
             text.push(b'\n');

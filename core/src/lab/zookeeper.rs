@@ -177,7 +177,8 @@ fn zoo_cfg(location: &MemberLocation, setup: &ClusterSetup, settings: &[String])
 }
 
 fn tls_settings(location: &MemberLocation, tls: &TlsPaths, setup: &ClusterSetup) -> String {
-    let (bundle, ca) = (tls.bundle_of(&location.name).display().to_string(), tls.ca.display().to_string());
+    let bundle = tls.bundle_of(&location.name).display().to_string();
+    let ca = tls.ca.display().to_string();
     let mut text = String::from(
         "sslQuorum=true\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n",
     );

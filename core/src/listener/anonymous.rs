@@ -164,7 +164,8 @@ pub async fn probe_tls(
     only: Option<&'static SupportedProtocolVersion>,
     deadline: Deadline,
 ) -> TlsProbe {
-    let (capture, asked) = (ChainCapture::default(), CertificateRequest::default());
+    let capture = ChainCapture::default();
+    let asked = CertificateRequest::default();
     let config = anonymous_config(&capture, &asked, &["http/1.1"], only);
     let connected = match connect_tcp(address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,

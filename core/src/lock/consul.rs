@@ -165,7 +165,8 @@ impl LockService for ConsulLocks {
                 "NodeChecks": [],
                 "ServiceChecks": [],
             });
-            let (sent, body) = (boot_time(), body.to_string());
+            let sent = boot_time();
+            let body = body.to_string();
             let (created, found) = tokio::join!(
                 self.put("session/create", body.as_bytes(), deadline),
                 self.read_key(&key, deadline)
@@ -418,7 +419,8 @@ impl LockSession for ConsulEntry<'_> {
 
     fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
         Box::pin(async move {
-            let (key, value) = (record_key(&self.request.name), encode_base64(text.as_bytes()));
+            let key = record_key(&self.request.name);
+            let value = encode_base64(text.as_bytes());
             let set = json!({ "KV": { "Verb": "set", "Key": key, "Value": value } });
             match self.locks.transact_if_held(&self.key, &self.session, set, deadline).await? {
                 true => Ok(()),

@@ -159,8 +159,11 @@ fn is_login_expired(error: &LockError) -> bool {
 
 /// An error if the server does not watch any more, for example because the revision is compacted.
 async fn wait_for_event(stream: &mut WatchStream) -> Result<(), Trouble> {
-    let explain = |error: Error| Trouble::new(TroubleKind::ConnectionReset, error.to_string());
-    while let Some(answer) = stream.message().await.map_err(explain)? {
+    while let Some(answer) = stream
+        .message()
+        .await
+        .map_err(|error| Trouble::new(TroubleKind::ConnectionReset, error.to_string()))?
+    {
         if answer.canceled() {
             let why = format!("the server has canceled the watch {}", answer.cancel_reason());
             return Err(Trouble::new(TroubleKind::ServerError, why));

@@ -64,7 +64,8 @@ impl HeldLock<'_> {
         let keeping = keep_lock(&*self.session, self.renewal, sender);
         tokio::pin!(keeping);
         let timer = BootTimer::new()?;
-        let (mut lost, mut trouble) = (None, None);
+        let mut lost = None;
+        let mut trouble = None;
         let mut requests = EndRequests::default();
         let end = loop {
             tokio::select! {

@@ -248,7 +248,8 @@ impl<'a> KubernetesEntry<'a> {
         let mut lease = found.unwrap_or_else(|| {
             json!({ "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": { "name": self.name() } })
         });
-        let (now, transitions) = (self.locks.format_now(), lease["spec"]["leaseTransitions"].as_u64());
+        let now = self.locks.format_now();
+        let transitions = lease["spec"]["leaseTransitions"].as_u64();
         lease["spec"] = json!({
             "holderIdentity": self.request.holder,
             "leaseDurationSeconds": self.ttl.as_secs(),

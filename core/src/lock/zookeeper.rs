@@ -228,7 +228,9 @@ fn describe_entry(key: String, (data, stat): (Vec<u8>, Stat)) -> QueueEntry {
 
 /// Returns whether all znodes were searched, too.
 async fn search_locks(client: &Client) -> Result<(Vec<String>, bool), Error> {
-    let (mut names, mut waiting, mut searched) = (Vec::new(), vec![String::new()], 0);
+    let mut names = Vec::new();
+    let mut waiting = vec![String::new()];
+    let mut searched = 0;
     while let Some(path) = waiting.pop() {
         searched += 1;
         if searched > MAX_SEARCHED {
@@ -430,7 +432,8 @@ impl LockSession for ZookeeperEntry<'_> {
 
     fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
         Box::pin(async move {
-            let (own, path) = (self.own(), record_path(&self.request.name));
+            let own = self.own();
+            let path = record_path(&self.request.name);
             let client = &self.session.client;
             let write = async {
                 if client.check_stat(&path).await?.is_none() {

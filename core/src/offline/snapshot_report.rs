@@ -147,7 +147,8 @@ impl SnapshotReport {
         let database = files.database.as_ref();
         // A count over a bucket that damage hides in part is no fact.
         let complete = |bucket: &str| database.filter(|database| database.is_complete(bucket));
-        let (keys, members) = (complete("key"), complete("members"));
+        let keys = complete("key");
+        let members = complete("members");
         let whole = database.filter(|database| database.incomplete.is_empty());
         SnapshotReport {
             schema,

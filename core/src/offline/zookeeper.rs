@@ -140,8 +140,8 @@ impl FileReader {
     }
 
     fn finish(mut self) -> ZookeeperFiles {
-        let misses_log = |start: &ZookeeperReplay| start.snapshot.is_some() && !start.log_seen;
-        let unread = self.facts.start.as_ref().is_some_and(misses_log);
+        let unread =
+            self.facts.start.as_ref().is_some_and(|start| start.snapshot.is_some() && !start.log_seen);
         self.facts.verdict = FilesVerdict::new(!self.damages.is_empty(), unread);
         (self.facts.damages, self.facts.more_damages) = (self.damages, self.more);
         self.facts

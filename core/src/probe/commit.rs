@@ -153,7 +153,8 @@ async fn time_write(scratch: &mut dyn ScratchKey, value: &[u8], each: Duration) 
 
 impl CommitMeasurement {
     fn add_failure(&mut self, trouble: Trouble) {
-        let (diagnosis, detail) = (trouble.kind.name(), trouble.detail);
+        let diagnosis = trouble.kind.name();
+        let detail = trouble.detail;
         match self.errors.iter_mut().find(|e| e.diagnosis == diagnosis && e.detail == detail) {
             Some(error) => error.count += 1,
             None => self.errors.push(WriteFailure { diagnosis, detail, count: 1 }),

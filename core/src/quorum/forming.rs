@@ -24,7 +24,8 @@ fn describe_forming(forming: &FormingCluster) -> String {
         return format!("{answer} never had a leader; bootstrap_expect is not set");
     }
     let expected: Vec<String> = forming.expected.iter().map(u64::to_string).collect();
-    let (expected, seen) = (expected.join(" or "), forming.seen);
+    let expected = expected.join(" or ");
+    let seen = forming.seen;
     match forming.answering {
         1 => format!("{answer} never had a leader; it expects {expected} and sees {seen}"),
         _ => format!("{answer} never had a leader; they expect {expected} and see {seen}"),

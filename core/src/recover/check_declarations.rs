@@ -120,7 +120,8 @@ fn check_service(member: &Member, site: &Site) -> Result<(), Refusal> {
 }
 
 fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal> {
-    let (name, dir) = (member.label(), site.data_dir.display());
+    let name = member.label();
+    let dir = site.data_dir.display();
     if let Some(own) = &site.other_data_dir {
         return Err(refuse(
             format!("the server of {name} has its data in {}, but the config file has {dir}", own.display()),

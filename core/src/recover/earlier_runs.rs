@@ -105,7 +105,8 @@ pub async fn find_earlier_runs(
     let mut found = Vec::new();
     for (member, site) in sites {
         let Ok(host) = super::driver::open_host(&site.spec) else { continue };
-        let (dir, wal_dir) = (&site.data_dir, site.wal_dir.as_deref());
+        let dir = &site.data_dir;
+        let wal_dir = site.wal_dir.as_deref();
         let Ok(runs) = find_runs_beside(host.as_ref(), dir, wal_dir, Deadline::after(QUERY_TIMEOUT)).await
         else {
             continue;
@@ -139,7 +140,8 @@ pub async fn find_runs_beside(
     wal_dir: Option<&Path>,
     deadline: Deadline,
 ) -> Result<BTreeMap<String, RunFiles>, HostError> {
-    let (data, log) = (data_names(dir), wal_dir.map(log_names).unwrap_or_default());
+    let data = data_names(dir);
+    let log = wal_dir.map(log_names).unwrap_or_default();
     let listed = |names: Vec<PathBuf>| async move {
         let looks = names.into_iter().map(|name| async move {
             Ok::<_, HostError>((list_names_beside(host, &name, deadline).await?, name))

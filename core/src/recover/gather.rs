@@ -49,8 +49,9 @@ pub async fn inspect_sites(
     scratch: Option<&Path>,
 ) -> BTreeMap<String, Site> {
     let looks = declared.iter().enumerate().filter_map(|(at, (name, declared))| {
-        let (host, service, dir) =
-            (declared.host.as_ref()?, declared.service.as_ref()?, declared.data_dir.as_ref()?);
+        let host = declared.host.as_ref()?;
+        let service = declared.service.as_ref()?;
+        let dir = declared.data_dir.as_ref()?;
         let scratch = scratch.map(|scratch| scratch.join(at.to_string()));
         Some(async move {
             (name.clone(), inspect_site(backend, declared, host, service, dir, scratch.as_deref()).await)
@@ -172,7 +173,8 @@ async fn inspect_site(
 
 /// Whether its host could be asked.
 async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline) -> bool {
-    let (service, trace) = (site.service.to_declared(), site.service.trace.to_matcher());
+    let service = site.service.to_declared();
+    let trace = site.service.trace.to_matcher();
     let server = Service::new(host, &service, Some(&trace));
     match (server.read_state(deadline).await, server.status(deadline).await) {
         (Ok(standing), Ok(status)) => {
@@ -358,7 +360,8 @@ async fn inspect_disk(
 
 /// Beside everything else that is waited for.
 async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, String> {
-    let (dir, wal_dir) = (dir.to_owned(), wal_dir.map(Path::to_owned));
+    let dir = dir.to_owned();
+    let wal_dir = wal_dir.map(Path::to_owned);
     let read = tokio::task::spawn_blocking(move || offline::read_etcd_files(&dir, wal_dir.as_deref()));
     read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
 }
@@ -366,12 +369,14 @@ async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, Stri
 /// What is in the directory of another host, read in a copy that is here. It is called what it is called there.
 async fn read_remote_copy(site: &Site, host: &dyn Host, scratch: &Path) -> Result<EtcdFiles, String> {
     let deadline = Deadline::after(FETCH_TIMEOUT);
-    let (member, log) = (scratch.join("data/member"), scratch.join("log"));
+    let member = scratch.join("data/member");
+    let log = scratch.join("log");
     fetch_files(host, &site.data_dir.join("member"), &member, FREE_SPACE_MARGIN, deadline).await?;
     if let Some(wal) = &site.wal_dir {
         fetch_files(host, wal, &log, FREE_SPACE_MARGIN, deadline).await?;
     }
-    let (data, log) = (scratch.join("data"), site.wal_dir.as_ref().map(|_| log));
+    let data = scratch.join("data");
+    let log = site.wal_dir.as_ref().map(|_| log);
     let mut copy = read_copy(&data, log.as_deref()).await?;
     let named = |path: &str| {
         let path = Path::new(path);

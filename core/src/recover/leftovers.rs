@@ -13,7 +13,8 @@ use std::path::PathBuf;
 impl LiveDriver {
     /// Everything of this run that is beside what it touched; of a host that cannot be looked at, why.
     pub async fn find_leftovers(&self, plan: &Plan) -> (Vec<Leftover>, Vec<String>) {
-        let (mut left, mut unseen) = (Vec::new(), Vec::new());
+        let mut left = Vec::new();
+        let mut unseen = Vec::new();
         for ((host, dir), names) in changed_names(plan) {
             let listed = match self.find_host(&host) {
                 Ok(host) => match host.list_dir(&dir, Deadline::after(QUERY_TIMEOUT)).await {

@@ -10,7 +10,8 @@ use crate::quote;
 /// What the operator confirmed, for the plan.
 pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {
     let stated = assumed.iter().map(|member| {
-        let (name, id) = (member.label(), &member.id);
+        let name = member.label();
+        let id = &member.id;
         let says = format!("member {name} ({id}) is dead and will not start again (--assume-dead)");
         Statement { member: name, says }
     });
@@ -105,9 +106,10 @@ pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
 
 /// Where the state of the quorum is unknown: a server that is about to start may tell it soon.
 fn refuse_any_starting_server(situation: &Situation) -> Option<Refusal> {
-    let starting =
-        |(name, site): (&String, &Site)| Some(refuse_starting_server(name, site, site.about_to_start_s?));
-    situation.sites.iter().find_map(starting)
+    situation
+        .sites
+        .iter()
+        .find_map(|(name, site)| Some(refuse_starting_server(name, site, site.about_to_start_s?)))
 }
 
 /// After a reboot, a kubelet takes about a minute to start its pods.

@@ -23,7 +23,8 @@ pub(super) fn add_begun_mark(
     pre: Vec<AnyCondition>,
 ) {
     let text = serde_json::to_string(mark).unwrap_or_default();
-    let (path, over) = (mark_path(site, &mark.run, BEGUN), mark_path(site, &mark.run, ROLLED_BACK));
+    let path = mark_path(site, &mark.run, BEGUN);
+    let over = mark_path(site, &mark.run, ROLLED_BACK);
     let write = write_mark(site, &path, text);
     steps.add(&format!("mark-{name}"), Phase::Triage, &site.host, write, |step| {
         step.what = format!("Write {}", path.display());
@@ -38,7 +39,8 @@ pub(super) fn add_begun_mark(
 }
 
 pub(super) fn add_over_mark(steps: &mut StepList, site: &Site, run: &str, mark: &EndMarker<'_>) {
-    let (path, reopened) = (mark_path(site, run, mark.suffix), mark_path(site, run, REOPENED));
+    let path = mark_path(site, run, mark.suffix);
+    let reopened = mark_path(site, run, REOPENED);
     steps.add(mark.slug, mark.phase, &site.host, write_mark(site, &path, String::new()), |step| {
         step.what = format!("Write {}", path.display());
         step.why = mark.why.into();

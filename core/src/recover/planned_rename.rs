@@ -73,8 +73,10 @@ impl Site {
 
     /// Puts the new log in the place of the old one; `None` when it is in the data.
     pub(super) fn put_log_in_place(&self, run: &str, cluster_id: &str) -> Option<PlannedRename> {
-        let (wal, from) = (self.wal_dir.as_ref()?, self.new_log(run)?);
-        let (host, back) = (&self.host, path_exists(&self.host, &from));
+        let wal = self.wal_dir.as_ref()?;
+        let from = self.new_log(run)?;
+        let host = &self.host;
+        let back = path_exists(&self.host, &from);
         if !self.log_is_mount {
             return Some(PlannedRename {
                 action: self.rename(&from, wal).into(),
@@ -103,7 +105,8 @@ impl Site {
     }
 
     pub(super) fn set_aside(&self, from: &Path, to: PathBuf) -> PlannedRename {
-        let (exists, absent) = (path_exists(&self.host, &to), path_absent(&self.host, &to));
+        let exists = path_exists(&self.host, &to);
+        let absent = path_absent(&self.host, &to);
         PlannedRename {
             action: self.rename(from, &to).into(),
             pre: vec![absent.clone()],

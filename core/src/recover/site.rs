@@ -68,7 +68,8 @@ impl Site {
 
     /// Of a server that did not run before it was held: it may start again, and is not started.
     pub(super) fn undo_hold(&self) -> Undo {
-        let (host, service) = (self.host.clone(), self.service.clone());
+        let host = self.host.clone();
+        let service = self.service.clone();
         match &service.standing {
             ServiceState::Unit(_)
             | ServiceState::Manifest { in_place: true }

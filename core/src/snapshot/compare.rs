@@ -115,7 +115,8 @@ pub fn compare_keys(
     let parts = keys.div_ceil(MAX_KEYS_AT_ONCE).max(1);
     let mut difference = KeyDifferences::default();
     for part in 0..parts {
-        let (mut of_a, mut of_b) = (hash_current_keys(a, part, parts)?, hash_current_keys(b, part, parts)?);
+        let mut of_a = hash_current_keys(a, part, parts)?;
+        let mut of_b = hash_current_keys(b, part, parts)?;
         of_a.retain(|key, state| match of_b.get(key) {
             Some(other) if other == state => {
                 of_b.remove(key);

@@ -78,8 +78,11 @@ fn find_free_name(dir: &Path, begin: &str, ending: &str) -> PathBuf {
 
 /// What a cluster's name looks like in a file name.
 fn sanitise_name(name: &str) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
-    let name: String = name.chars().take(100).map(plain).collect();
+    let name: String = name
+        .chars()
+        .take(100)
+        .map(|c| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' })
+        .collect();
     let name = name.trim_start_matches(['.', '-']);
     if name.is_empty() { "cluster".to_owned() } else { name.to_owned() }
 }

@@ -73,7 +73,8 @@ pub async fn receive_server_snapshot(
     let zxid = Zxid(stream.position().unwrap_or_default());
     let path = made.path().join(VERSION_DIR).join(format!("snapshot.{:x}", zxid.0));
     let mut file = create_file(&path)?;
-    let (mut piece, mut got) = (Vec::new(), 0);
+    let mut piece = Vec::new();
+    let mut got = 0;
     while stream.next(&mut piece).await.map_err(SaveError::Trouble)? {
         file.write_all(&piece).map_err(|error| file_error("write to", &path, error))?;
         got += piece.len() as u64;
@@ -265,8 +266,7 @@ struct ServerConfig {
 }
 
 fn config_path(process: &Process) -> Option<PathBuf> {
-    let is_class = |word: &std::ffi::OsString| SERVER_CLASSES.iter().any(|class| word == class);
-    let class = process.argv.iter().position(is_class)?;
+    let class = process.argv.iter().position(|word| SERVER_CLASSES.iter().any(|class| word == class))?;
     let path = PathBuf::from(process.argv.get(class + 1)?);
     if path.is_absolute() { Some(path) } else { Some(process.cwd.as_ref()?.join(path)) }
 }
@@ -340,7 +340,8 @@ impl KeySource for ZookeeperNodes {
         let dir = self.dir.join(VERSION_DIR);
         let unreadable =
             |error: io::Error| Damage::new(Location::File, format!("{}: {error}", dir.display()));
-        let (mut snapshots, mut logs) = (Vec::new(), Vec::new());
+        let mut snapshots = Vec::new();
+        let mut logs = Vec::new();
         for entry in std::fs::read_dir(&dir).map_err(unreadable)? {
             let path = entry.map_err(unreadable)?.path();
             match path.file_name().and_then(|name| FileName::parse(name.to_str()?)) {
@@ -367,7 +368,8 @@ impl KeySource for ZookeeperNodes {
 
 /// All files below a directory, sorted by path. Each is synced.
 pub(super) fn describe_files(root: &Path) -> io::Result<Vec<SnapshotFile>> {
-    let (mut files, mut dirs) = (Vec::new(), vec![PathBuf::new()]);
+    let mut files = Vec::new();
+    let mut dirs = vec![PathBuf::new()];
     while let Some(below) = dirs.pop() {
         for entry in std::fs::read_dir(root.join(&below))? {
             let entry = entry?;

@@ -268,7 +268,8 @@ async fn read_response(
 ) -> Result<HttpResponse, Trouble> {
     let status = response.status().as_u16();
     let headers = response.headers().clone();
-    let (mut body, mut received) = (Vec::new(), 0);
+    let mut body = Vec::new();
+    let mut received = 0;
     let mut stream = response.bytes_stream();
     while let Some(piece) = stream.next().await {
         let piece = piece.map_err(|error| classify_http_error(&error))?;

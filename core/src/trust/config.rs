@@ -96,7 +96,9 @@ fn path_components(path: &Path) -> VecDeque<OsString> {
 fn read_entry(path: &Path) -> io::Result<(PathEntry, bool)> {
     let about = path.symlink_metadata()?;
     let mode = if about.is_symlink() { 0 } else { about.mode() & 0o7777 };
-    let (uid, gid, is_directory) = (about.uid(), about.gid(), about.is_dir());
+    let uid = about.uid();
+    let gid = about.gid();
+    let is_directory = about.is_dir();
     Ok((PathEntry { path: path.to_owned(), uid, gid, mode, is_directory }, about.is_symlink()))
 }
 

@@ -59,9 +59,12 @@ fn judge_etcd(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 
 /// Servers that were each started alone with default settings report the same cluster id.
 fn find_clusters_with_one_id(facts: &CommonFacts) -> Option<Problem> {
-    let leads_itself = |server: &&Member| server.leader.known() == Some(&Some(server.id.clone()));
-    let apart: Vec<String> =
-        facts.unlisted.iter().filter(leads_itself).filter_map(|server| server.endpoint.clone()).collect();
+    let apart: Vec<String> = facts
+        .unlisted
+        .iter()
+        .filter(|server| server.leader.known() == Some(&Some(server.id.clone())))
+        .filter_map(|server| server.endpoint.clone())
+        .collect();
     let message = "each server at {apart} leads a cluster of its own, but reports the id of this one";
     (!apart.is_empty()).then(|| Problem::new(Severity::Critical, message).with_value("apart", apart))
 }

@@ -52,9 +52,9 @@ pub(in crate::checks) fn find_members<'a>(facts: &'a Facts, name: &str) -> Vec<&
 
 /// Whether this is the member's URL, with or without its scheme.
 fn has_address(member: &Member, text: &str) -> bool {
-    let is_address =
-        |url: &str| url == text || url.split_once("://").is_some_and(|(_, authority)| authority == text);
-    member.endpoint.as_deref().is_some_and(is_address)
+    member.endpoint.as_deref().is_some_and(|url| {
+        url == text || url.split_once("://").is_some_and(|(_, authority)| authority == text)
+    })
 }
 
 /// Servers of the same name are distinguished by address and id.

@@ -27,7 +27,9 @@ impl Release {
     pub(in crate::checks) fn parse(text: &str) -> Option<Release> {
         let numbers = text.split(['-', '+']).next()?;
         let mut parts = numbers.split('.').map(|part| part.parse::<u32>().ok());
-        let (major, minor, patch) = (parts.next()??, parts.next()??, parts.next()??);
+        let major = parts.next()??;
+        let minor = parts.next()??;
+        let patch = parts.next()??;
         let finished = !text[numbers.len()..].starts_with('-');
         parts.next().is_none().then_some(Release { major, minor, patch, finished })
     }

@@ -40,7 +40,8 @@ pub(super) fn expected_shape(message: &str) -> Option<&'static str> {
 
 /// The name of the table whose header contains the span: `clusters.prod` in `[clusters.prod]`.
 fn table_name_at<'a>(text: &'a str, span: &Range<usize>) -> Option<&'a str> {
-    let (before, after) = (text.get(..span.start)?, text.get(span.start..)?);
+    let before = text.get(..span.start)?;
+    let after = text.get(span.start..)?;
     let start = before.rfind('\n').map_or(0, |at| at + 1);
     let end = after.find('\n').map_or(text.len(), |at| span.start + at);
     let line = text[start..end].trim();
@@ -66,7 +67,8 @@ pub(super) fn check_threshold_order(policy: &Policy) -> Result<(), Failure> {
     });
     for (warn, critical) in pairs {
         let more_is_worse = warn.default.number() <= critical.default.number();
-        let (first, then) = (policy.value(warn), policy.value(critical));
+        let first = policy.value(warn);
+        let then = policy.value(critical);
         let contradicts = if more_is_worse { first > then } else { first < then };
         if contradicts {
             return Err(threshold_order_failure(policy, warn, critical));

@@ -225,7 +225,8 @@ fn prepare_drill(
     let given = args.backend.as_deref().map(parse_backend).transpose()?;
     let saved = snapshot.as_ref().map(|path| offline::detect_backend(path).unwrap_or(BackendKind::Etcd));
     if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
-        let (given, saved) = (given.name(), saved.name());
+        let given = given.name();
+        let saved = saved.name();
         return Err(
             Failure::usage(format!("the snapshot is of {saved}, not of {given}")).hint("leave out --backend")
         );

@@ -175,7 +175,8 @@ fn change_member(
     let (target, word) = split_member(target)?;
     let subject = ObservedCluster::observe_for_change(&target, context)?;
     let member = subject.find_member(&word)?;
-    let (id, label) = (member.id.clone(), member.label());
+    let id = member.id.clone();
+    let label = member.label();
     execute_changes(&subject, &ChangeRequest { changes: &[change(id)], word: &label, how }, context)
 }
 

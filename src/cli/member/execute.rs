@@ -227,7 +227,8 @@ impl ChangeExecution<'_> {
         let mut waiting = WaitNotice::default();
         loop {
             let facts = self.subject.backend.observe(&observe_options(self.context)).await;
-            let (then, now) = (&self.subject.facts.common.cluster_ids, &facts.common.cluster_ids);
+            let then = &self.subject.facts.common.cluster_ids;
+            let now = &facts.common.cluster_ids;
             if !now.is_empty() && now != then {
                 let failure = Failure::refused("the endpoints now belong to another cluster");
                 return Err(StepFailure::new(ChangeOutcome::Refused, failure));
@@ -333,7 +334,9 @@ impl ChangeExecution<'_> {
         change: &MembershipChange,
         through: &str,
     ) -> Result<Option<String>, MemberChangeError> {
-        let (api, consent, deadline) = (self.api, self.consent, Deadline::after(CALL_TIMEOUT));
+        let api = self.api;
+        let consent = self.consent;
+        let deadline = Deadline::after(CALL_TIMEOUT);
         match change {
             MembershipChange::Add { name, peer_urls, learner } => {
                 let member = NewMember { peer_urls, learner: *learner };

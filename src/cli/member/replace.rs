@@ -82,7 +82,8 @@ fn own_addresses(member: &Member, subject: &ObservedCluster) -> Vec<String> {
 }
 
 fn live_member_failure(member: &Member, subject: &ObservedCluster) -> Failure {
-    let (label, target) = (member.label(), &subject.target);
+    let label = member.label();
+    let target = &subject.target;
     Failure::refused(format!("{label} still answers"))
         .hint(format!(
             "keep it until its successor votes: `{}`, start that one, `{}`, then `{}`",

@@ -142,7 +142,9 @@ fn print_dry_run(plan: &DiskPlan, context: &Context) -> Result<u8, Failure> {
 async fn measure_disk(plan: &DiskPlan, context: &Context) -> Result<DiskMeasurement, Failure> {
     let stop = Arc::new(AtomicBool::new(false));
     let bar = progress_bar(plan, context);
-    let (on_thread, seen, told) = (plan.clone(), stop.clone(), bar.clone());
+    let on_thread = plan.clone();
+    let seen = stop.clone();
+    let told = bar.clone();
     let mut work = tokio::task::spawn_blocking(move || {
         disk::run_disk_probe(
             &on_thread,
@@ -238,7 +240,8 @@ fn write_table(report: &DiskReport, page: &mut Page) {
 }
 
 fn describe_verdict(report: &DiskReport) -> (&'static str, String) {
-    let (p99, limit) = (format_millis(report.fdatasync.p99_ms), format_millis(report.limit_ms));
+    let p99 = format_millis(report.fdatasync.p99_ms);
+    let limit = format_millis(report.limit_ms);
     let few = if report.samples < 100 { " (the slowest sample: too few for a percentile)" } else { "" };
     match report.verdict {
         DiskVerdict::Ok => ("OK", format!("fdatasync p99 is {p99}{few} (limit {limit})")),

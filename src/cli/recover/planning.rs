@@ -65,14 +65,16 @@ fn add_local_members(target: &mut Target) -> Result<(), Failure> {
         inventory::find_servers(&LocalHost, &DeclaredHost::Local, false, Deadline::after(QUERY_TIMEOUT));
     // A machine that cannot be searched has no more to say than the config file.
     let found = block_on(search)?.unwrap_or_default();
-    let (backend, endpoints) = (target.backend, target.endpoints.clone());
+    let backend = target.backend;
+    let endpoints = target.endpoints.clone();
     let is_target = |server: &InstalledServer| {
         server.backend == backend && endpoints.iter().any(|endpoint| is_same_port(endpoint, &server.endpoint))
     };
     for server in found.servers.into_iter().filter(is_target) {
         let declared = target.members.entry(server.name).or_default();
         if declared.host.is_none() || declared.host == server.member.host {
-            let (own, found) = (declared.clone(), server.member);
+            let own = declared.clone();
+            let found = server.member;
             *declared = DeclaredMember {
                 endpoint: own.endpoint.or(found.endpoint),
                 host: found.host,
@@ -243,7 +245,8 @@ pub(in crate::cli) async fn plan_recovery(
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<Plan, PlanningError> {
-    let (mut backup, mut files_backup) = (None, None);
+    let mut backup = None;
+    let mut files_backup = None;
     match operator.snapshot {
         Some(path) if target.backend == BackendKind::Etcd => backup = Some(read_backup(path, context)?),
         Some(path) => files_backup = Some(read_files_backup(path, target.backend, context)?),
@@ -326,7 +329,8 @@ async fn observe_situation(
         Consul::open(target.clone())?.remember_members(members, &ask);
         facts = backend.observe(&ask).await;
     }
-    let (members, copies) = (&facts.common.members, scratch.as_ref().map(ScratchDir::path));
+    let members = &facts.common.members;
+    let copies = scratch.as_ref().map(ScratchDir::path);
     let mut server_files = BTreeMap::new();
     match target.backend {
         BackendKind::Etcd => {

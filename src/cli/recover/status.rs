@@ -63,7 +63,8 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let one = args.of.as_ref().is_some_and(|of| known.contains(of));
     let mut page = Page::new(context.style());
     let mut report = RunsReport { schema: "quorate.recover-status/v1", runs: Vec::new() };
-    let (mut found, mut worst) = (false, OldMemberState::Gone);
+    let mut found = false;
+    let mut worst = OldMemberState::Gone;
     for run in known {
         let lines = match journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)) {
             Ok(lines) => lines,
@@ -82,8 +83,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
             }
         };
         let Some(plan) = recorded_plan(&lines) else { continue };
-        let meant = |of: &String| if one { run == *of } else { is_plan_of(plan, of) };
-        if !args.of.as_ref().is_none_or(meant) {
+        if !args.of.as_ref().is_none_or(|of| if one { run == *of } else { is_plan_of(plan, of) }) {
             continue;
         }
         found = true;
@@ -177,7 +177,9 @@ fn describe_old_members(run: &RunReport, mark: &str) -> String {
     let Some(members) = &run.old_members else { return String::new() };
     let mut text = String::new();
     for member in members.iter().filter(|member| member.found > OldMemberState::Gone) {
-        let (name, id, old) = (&member.name, &member.id, &run.cluster_id);
+        let name = &member.name;
+        let id = &member.id;
+        let old = &run.cluster_id;
         let url = member.url.as_deref().unwrap_or("");
         let says = member.says.as_ref().map_or_else(String::new, |says| format!(": {says}"));
         let line = match member.found {

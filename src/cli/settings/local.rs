@@ -61,7 +61,8 @@ fn group_by_cluster(servers: Vec<InstalledServer>) -> Vec<Vec<InstalledServer>> 
 }
 
 fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
-    let (backend, found) = (servers[0].backend, &servers[0].tls);
+    let backend = servers[0].backend;
+    let found = &servers[0].tls;
     let endpoints: Vec<String> = servers.iter().map(|server| server.endpoint.clone()).collect();
     let given = credentials::ad_hoc_tls(backend, args, context);
     let has_pair = given.cert.is_some() || given.key.is_some();

@@ -136,7 +136,8 @@ fn is_path(text: &str) -> bool {
 
 fn compare_files(a: &ComparedFile, b: &ComparedFile, args: &DiffArgs) -> Result<DiffReport, Failure> {
     if a.backend() != b.backend() {
-        let (one, other) = (a.backend().name(), b.backend().name());
+        let one = a.backend().name();
+        let other = b.backend().name();
         return Err(Failure::usage(format!("{} is of {one}, {} of {other}", a.path, b.path)));
     }
     let keys = compare_keys(a.content.keys(), b.content.keys(), a.keys.max(b.keys), args.examples)
@@ -160,7 +161,8 @@ fn compare_files(a: &ComparedFile, b: &ComparedFile, args: &DiffArgs) -> Result<
 }
 
 fn find_other_differences(a: &ComparedDatabase, b: &ComparedDatabase) -> Vec<&'static str> {
-    let (left, right) = (&a.database, &b.database);
+    let left = &a.database;
+    let right = &b.database;
     let auth = |database: &EtcdDatabase| EtcdAuth {
         enabled: Some(database.auth.enabled == Some(true)),
         ..database.auth.clone()

@@ -30,7 +30,8 @@ impl SaveRun<'_> {
     }
 
     pub(super) fn stream_failure(&self, choice: &MemberChoice, trouble: &Trouble) -> Failure {
-        let (member, endpoint) = (&choice.member.label, &choice.member.endpoint);
+        let member = &choice.member.label;
+        let endpoint = &choice.member.endpoint;
         let failure = Failure::failed(format!("{member} at {endpoint} gives no snapshot: {trouble}"));
         if is_login_trouble(trouble) {
             self.hint_credentials(failure)

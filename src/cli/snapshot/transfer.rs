@@ -184,7 +184,8 @@ impl SaveRun<'_> {
         let mut progress = Progress::new(self.context);
         let size =
             source.announced_bytes().map_or_else(String::new, |bytes| format!(", {}", format_bytes(bytes)));
-        let (member, role) = (&choice.member.label, choice.member.role.name());
+        let member = &choice.member.label;
+        let role = choice.member.role.name();
         if !self.context.stderr_terminal {
             let line = format!("saving from {member} ({role}) at {}{size}", choice.member.endpoint);
             self.context.notify(&escape(&line));

@@ -100,7 +100,8 @@ fn require_success(output: &Output) -> Result<(), String> {
 }
 
 fn psql_command(programs: &Path, socket_dir: &Path) -> Vec<String> {
-    let (program, dir) = (programs.join("psql").display().to_string(), socket_dir.display().to_string());
+    let program = programs.join("psql").display().to_string();
+    let dir = socket_dir.display().to_string();
     let options = ["-X", "-A", "-t", "-q", "-U", "postgres", "-v", "VERBOSITY=sqlstate", "-h", &dir];
     std::iter::once(&*program).chain(options).map(str::to_owned).collect()
 }

@@ -159,7 +159,8 @@ async fn compare_copies(
     one: &str,
     other: &str,
 ) -> Result<(bool, String), ScenarioError> {
-    let (mut first, mut second) = (drill.open_client(one).await?, drill.open_client(other).await?);
+    let mut first = drill.open_client(one).await?;
+    let mut second = drill.open_client(other).await?;
     let end = Deadline::after(EVENT_TIMEOUT);
     loop {
         let limit = Deadline::after(READ_TIMEOUT);
@@ -240,7 +241,8 @@ async fn check_undisturbed(
 
 async fn check_members_unchanged(drill: &DrillContext<'_>, recovery: &RecoverySummary) {
     let facts = drill.observe(None).await;
-    let (ids, members) = (&facts.common.cluster_ids, facts.common.members.len());
+    let ids = &facts.common.cluster_ids;
+    let members = facts.common.members.len();
     drill.expect(
         "the old members do not join: the new cluster has only its own members",
         ids.first() == recovery.new_cluster.as_ref() && members == drill.request.nodes,

@@ -72,7 +72,9 @@ fn expect_lost_update(drill: &DrillContext<'_>, place: &str, balance: u64) {
 /// The lock of many tutorials: `SET lock NAME NX PX TTL`, and `DEL lock` at the end.
 async fn lose_update_in_redis(drill: &DrillContext<'_>) -> Result<(), ScenarioError> {
     let redis = RedisServer::start(drill.environment.path()).await.map_err(ScenarioError)?;
-    let (mut a, mut b, mut c) = (redis.connect().await?, redis.connect().await?, redis.connect().await?);
+    let mut a = redis.connect().await?;
+    let mut b = redis.connect().await?;
+    let mut c = redis.connect().await?;
     a.call(&["SET", ACCOUNT, &START.to_string()]).await?;
     wait_for_redis_lock(&mut a, "A", SHORT_TTL_MS).await?;
     let read_by_a = read_redis_balance(&mut a).await?;
@@ -116,7 +118,8 @@ async fn read_redis_balance(client: &mut RedisClient) -> Result<u64, ScenarioErr
 async fn compare_accounts(drill: &DrillContext<'_>, postgres: &PostgresServer) -> Result<(), ScenarioError> {
     let mut accounts = Accounts::open(drill, postgres).await?;
     let (a, balance) = accounts.pause_holder().await?;
-    let (locks, request) = (open_locks(&drill.target)?, make_request(drill, "B")?);
+    let locks = open_locks(&drill.target)?;
+    let request = make_request(drill, "B")?;
     let b = wait_for_lock(&*locks, &request).await?;
     accounts.pay_in_both(&b).await?;
     accounts.write_late(&a, balance, b.token).await?;
@@ -167,7 +170,8 @@ impl Accounts<'_> {
     ) -> Result<Accounts<'a>, ScenarioError> {
         let mut cluster = ClusterAccount::open(drill).await?;
         cluster.write(START).await?;
-        let (a_database, b_database) = (postgres.connect().await?, postgres.connect().await?);
+        let a_database = postgres.connect().await?;
+        let b_database = postgres.connect().await?;
         Ok(Accounts { drill, system: drill.request.backend.name(), cluster, a_database, b_database })
     }
 
@@ -186,7 +190,8 @@ impl Accounts<'_> {
         let balance = self.cluster.read().await? + FROM_B;
         self.cluster.write(balance).await?;
         let code = Holder::of_lock("B", lock).pay_in(&mut self.b_database, FROM_B).await?;
-        let (system, token) = (self.system, lock.token);
+        let system = self.system;
+        let token = lock.token;
         self.drill.log_event(&format!("{system}: the lock expires; B takes it with token {token}"));
         self.drill.log_event(&format!("{system}: B adds {FROM_B} and writes {balance} to both accounts"));
         self.drill.expect(

@@ -196,8 +196,9 @@ impl DrillContext<'_> {
         writes: &mut Vec<ClientWrite>,
     ) -> Result<bool, ScenarioError> {
         let mut client = self.open_client(&member.name).await?;
-        let (key, change, clock) =
-            (format!("{PREFIX}restored"), WriteOperation::Put("1".into()), self.timeline.clock());
+        let key = format!("{PREFIX}restored");
+        let change = WriteOperation::Put("1".into());
+        let clock = self.timeline.clock();
         let end = Deadline::after(EVENT_TIMEOUT);
         loop {
             let began_ms = clock.elapsed_ms();
@@ -211,10 +212,13 @@ impl DrillContext<'_> {
                 Err(trouble) => (false, trouble.to_string()),
             };
             let position = answer.as_ref().ok().copied();
-            let (key, change, outcome) = (key.clone(), change.clone(), answer.into());
+            let key = key.clone();
+            let change = change.clone();
+            let outcome = answer.into();
             writes.push(ClientWrite { writer: 0, key, change, began_ms, ended_ms, outcome });
             if answered || end.remaining().is_zero() {
-                let (took, limit) = (ended_ms - began, self.request.max_outage.as_millis() as u64);
+                let took = ended_ms - began;
+                let limit = self.request.max_outage.as_millis() as u64;
                 self.results.borrow_mut().times.service_ms = answered.then_some(took);
                 let what = format!(
                     "the restored cluster answers clients at most {} s after the restore begins",
@@ -241,7 +245,8 @@ impl DrillContext<'_> {
         // Its files must not change while they are read.
         let one = std::slice::from_ref(&member.name);
         self.lock_lab()?.pause(one)?;
-        let (backup, count) = (UserKeys(open_saved_keys(&saved.files)?), saved.keys);
+        let backup = UserKeys(open_saved_keys(&saved.files)?);
+        let count = saved.keys;
         let compare = move || compare_keys(&backup, &restored, count, MAX_EXAMPLES);
         let compared = tokio::task::spawn_blocking(compare).await;
         self.lock_lab()?.resume(one)?;

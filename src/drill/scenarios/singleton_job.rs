@@ -79,7 +79,8 @@ fn start_replicas(
     private::write_private_file(&script, JOB_SCRIPT.as_bytes())?;
     let lab = drill.read_lab()?;
     let start = |(at, member): (usize, &String)| {
-        let (replica, script) = (format!("replica={at}"), script.display().to_string());
+        let replica = format!("replica={at}");
+        let script = script.display().to_string();
         let mut job = postgres.psql_command();
         job.extend(["-v", "VERBOSITY=default", "-v", &replica, "-f", &script].map(str::to_owned));
         Replica::start(drill, at + 1, lab.find_member(member)?, dir, &job)
@@ -159,7 +160,8 @@ impl Election<'_> {
     async fn lose_leader(&mut self, fault: Fault) -> Result<(), ScenarioError> {
         let drill = self.drill;
         drill.timeline.time_phase("load", self.wait_for_load()).await?;
-        let (old, name) = (self.term, self.leader().name.clone());
+        let old = self.term;
+        let name = self.leader().name.clone();
         // Where it is paused, in the order in which that happens.
         let mut processes = vec![self.leader().pid()];
         let fault_at = drill.log_event(&format!("{name}, the leader, {}", fault.describe()));
@@ -222,7 +224,10 @@ impl Election<'_> {
         let parse = |row: &String| {
             let mut numbers = row.split('|').map(|number| number.parse::<u64>());
             let mut next = || numbers.next().and_then(Result::ok);
-            let (number, token, replica, age) = (next()?, next()?, next()?, next()?);
+            let number = next()?;
+            let token = next()?;
+            let replica = next()?;
+            let age = next()?;
             Some(AcceptedWrite { number, token, replica, at_ms: now.saturating_sub(age) })
         };
         let parsed: Option<Vec<_>> = answer.rows.iter().map(parse).collect();

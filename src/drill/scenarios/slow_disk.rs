@@ -47,7 +47,8 @@ pub(super) const SCENARIO: Scenario = Scenario {
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
     let members = drill.members_leader_first().await?;
-    let (slow, others) = (&members[1], [members[0].clone(), members[2].clone()]);
+    let slow = &members[1];
+    let others = [members[0].clone(), members[2].clone()];
     let load = drill.start_writers(&others).await?;
     let pid = drill
         .read_lab()?

@@ -82,7 +82,8 @@ impl TimelineChart<'_> {
     }
 
     fn draw_axis(&self, svg: &mut String) {
-        let (top, bottom) = (self.writes_top(), self.bottom());
+        let top = self.writes_top();
+        let bottom = self.bottom();
         let step = tick_interval_ms(self.end_ms);
         let mut ms = 0;
         while ms as f64 <= self.end_ms {
@@ -115,8 +116,10 @@ impl TimelineChart<'_> {
             writeln!(svg, "<text class=\"peak\" x=\"{:.0}\" y=\"{peak:.0}\">{rate:.0}/s</text>", LEFT - 10.0);
         let slots = traffic.acknowledged.iter().zip(&traffic.failed).enumerate();
         for (slot, (acknowledged, failed)) in slots {
-            let (from, to) = (slot as u64 * traffic.slot_ms, (slot as u64 + 1) * traffic.slot_ms);
-            let (x, width) = (self.x_at(from), (self.x_at(to) - self.x_at(from)).max(0.5));
+            let from = slot as u64 * traffic.slot_ms;
+            let to = (slot as u64 + 1) * traffic.slot_ms;
+            let x = self.x_at(from);
+            let width = (self.x_at(to) - self.x_at(from)).max(0.5);
             if *acknowledged > 0 {
                 let height = f64::from(*acknowledged) / f64::from(most) * (WRITES_HEIGHT - 12.0);
                 let y = base - height;
@@ -141,9 +144,11 @@ impl TimelineChart<'_> {
 
     fn draw_phase(&self, row: usize, phase: &TimelinePhase, svg: &mut String) {
         let y = self.phases_top() + row as f64 * ROW;
-        let (x, end) = (self.x_at(phase.began_ms), self.x_at(phase.began_ms + phase.took_ms));
+        let x = self.x_at(phase.began_ms);
+        let end = self.x_at(phase.began_ms + phase.took_ms);
         let width = (end - x).max(1.5);
-        let (name, took) = (escape_html(&phase.name), format_duration(phase.took_ms));
+        let name = escape_html(&phase.name);
+        let took = format_duration(phase.took_ms);
         let middle = y + 14.0;
         let _ =
             writeln!(svg, "<text class=\"name\" x=\"{:.0}\" y=\"{middle:.1}\">{name}</text>", LEFT - 10.0);
@@ -165,7 +170,8 @@ impl TimelineChart<'_> {
 
     fn draw_events(&self, svg: &mut String) {
         for (moment, row) in self.report.moments.iter().zip(&self.word_rows) {
-            let (x, y) = (self.x_at(moment.at_ms), TOP - 8.0 + *row as f64 * 16.0);
+            let x = self.x_at(moment.at_ms);
+            let y = TOP - 8.0 + *row as f64 * 16.0;
             let _ = writeln!(
                 svg,
                 "<line class=\"moment\" x1=\"{x:.1}\" x2=\"{x:.1}\" y1=\"{:.1}\" y2=\"{:.0}\"/>",

@@ -103,8 +103,10 @@ impl<'a> ScriptSet<'a> {
 
     fn file_name(&self, host: &str) -> String {
         let at = self.hosts.iter().position(|known| *known == host).unwrap_or(0);
-        let plain = |c: char| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '_' };
-        let name: String = host.chars().map(plain).collect();
+        let name: String = host
+            .chars()
+            .map(|c| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '_' })
+            .collect();
         format!("{:02}-{name}.sh", at + 1)
     }
 
@@ -261,8 +263,13 @@ impl<'a> ScriptSet<'a> {
     /// What another host must have brought about, as far as it is seen from this one. That the old servers are kept from
     /// starting cannot be: before the old data is moved, the record of it has to be brought here.
     fn visible_effects(&self, other: &Step, host: &str) -> Vec<AnyCondition> {
-        let swaps = |(at, step): (usize, &Step)| step.phase == Phase::Swap && self.homes[at] == host;
-        let wants_record = other.phase == Phase::Fence && self.plan.steps.iter().enumerate().any(swaps);
+        let wants_record = other.phase == Phase::Fence
+            && self
+                .plan
+                .steps
+                .iter()
+                .enumerate()
+                .any(|(at, step)| step.phase == Phase::Swap && self.homes[at] == host);
         let seen = |condition: &&AnyCondition| {
             let record = matches!(condition, AnyCondition::PathExists(path) if path.host == LOCAL_HOST);
             condition.condition().scope() == Scope::AnyHost || wants_record && record
@@ -275,11 +282,14 @@ impl<'a> ScriptSet<'a> {
         let steps = &self.plan.steps;
         let script = ScriptContext { host, plan: self.plan };
         let mut gates = String::new();
-        let (mut go, mut back, mut ways, mut show) =
-            (String::new(), String::new(), String::new(), String::new());
+        let mut go = String::new();
+        let mut back = String::new();
+        let mut ways = String::new();
+        let mut show = String::new();
         let mut last = 0;
         for (at, step) in own {
-            let (id, what) = (format!("{:02}", at + 1), quote_word(&step.what));
+            let id = format!("{:02}", at + 1);
+            let what = quote_word(&step.what);
             for earlier in (last..*at).filter(|earlier| self.homes[*earlier] != host) {
                 let visible = self.visible_effects(&steps[earlier], host);
                 if visible.is_empty() {
@@ -287,7 +297,8 @@ impl<'a> ScriptSet<'a> {
                 }
                 let gate = format!("gate_{id}_{:02}", earlier + 1);
                 write_function(&mut gates, &gate, &join_checks(&visible, &script));
-                let (file, other) = (self.file_name(self.homes[earlier]), self.homes[earlier]);
+                let file = self.file_name(self.homes[earlier]);
+                let other = self.homes[earlier];
                 let _ = writeln!(
                     go,
                     "    after {gate} {} {} {}",
@@ -301,7 +312,8 @@ impl<'a> ScriptSet<'a> {
             let _ = writeln!(show, "    show {id} {what}");
         }
         for (at, step) in own.iter().rev() {
-            let (id, what) = (format!("{:02}", at + 1), quote_word(&step.what));
+            let id = format!("{:02}", at + 1);
+            let what = quote_word(&step.what);
             let _ = writeln!(ways, "    may_undo {id} {what}");
             let Undo::By { .. } = &step.undo else { continue };
             for later in (*at + 1..steps.len()).filter(|later| self.homes[*later] != host) {

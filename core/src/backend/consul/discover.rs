@@ -66,7 +66,8 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                             rpc_ports.push(rpc_port::probe_rpc_port(address, deadline));
                         }
                     }
-                    let (member, quorum_lost) = (status.clone(), quorum_lost.clone());
+                    let member = status.clone();
+                    let quorum_lost = quorum_lost.clone();
                     details.push(async move {
                         let details =
                             query::query_details(consul, http, &member, shared, options, deadline, quorum_lost);

@@ -25,11 +25,10 @@ pub(super) fn merge_keyring(responses: &Responses) -> Observed<Vec<GossipKeys>> 
 pub(super) fn number_keys(status: &MemberStatus, responses: &Responses) -> Vec<usize> {
     let all: BTreeSet<&String> =
         responses.details.values().flat_map(|details| &details.gossip_keys).collect();
-    let in_its_pool = |other: &&Rc<MemberStatus>| other.address == status.address || other.sees(status);
     let details = responses
         .statuses
         .iter()
-        .filter(in_its_pool)
+        .filter(|other| other.address == status.address || other.sees(status))
         .filter_map(|other| responses.details.get(&other.address.url()));
     let keys: BTreeSet<&String> = details.flat_map(|details| &details.gossip_keys).collect();
     all.iter().enumerate().filter(|(_, key)| keys.contains(*key)).map(|(number, _)| number).collect()

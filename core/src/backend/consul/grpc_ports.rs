@@ -38,7 +38,8 @@ pub(super) async fn probe_grpc((address, everywhere): GrpcAddress, deadline: Dea
     let deadline = deadline.limited_to(PROBE_TIMEOUT);
     let mut stream = connect_tcp(&address, deadline).await.ok()?;
     let plaintext = sends_settings(&mut stream, deadline).await;
-    let (capture, request) = (ChainCapture::default(), CertificateRequest::default());
+    let capture = ChainCapture::default();
+    let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &["h2"], None);
     let stream = connect_tcp(&address, deadline).await.ok()?;
     let tls = match connect_tls(config, &address.host, stream, deadline).await {

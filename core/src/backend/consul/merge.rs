@@ -111,8 +111,10 @@ fn choose_membership(
         }
         MainCluster::Unknown => {
             let Some(server) = statuses.iter().find(|status| status.is_consul) else {
-                let unknown = || (ListedMembers::new(), Observed::unknown("no endpoint answered"));
-                return consul.connection.fallback_membership(last).unwrap_or_else(unknown);
+                return consul
+                    .connection
+                    .fallback_membership(last)
+                    .unwrap_or_else(|| (ListedMembers::new(), Observed::unknown("no endpoint answered")));
             };
             if refuses_token_without_leader(server)
                 && let Some(remembered) = recall_membership(consul, last)

@@ -114,7 +114,8 @@ pub(super) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
     }
     for sample in page.samples {
         let Some(mean) = sample.mean else { continue };
-        let (min, max) = (sample.min.unwrap_or(mean), sample.max.unwrap_or(mean));
+        let min = sample.min.unwrap_or(mean);
+        let max = sample.max.unwrap_or(mean);
         let sampled = MetricSample { count: sample.count, min, mean, max };
         if let Some(name) = find_known_name(&sample.name, SAMPLES) {
             metrics.samples.insert(name.to_owned(), sampled);

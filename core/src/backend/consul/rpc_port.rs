@@ -51,7 +51,8 @@ pub(super) async fn probe_rpc_port(address: Address, deadline: Deadline) -> RpcP
             send_ping(&mut stream, &ping, deadline).await
         }
     };
-    let (capture, request) = (ChainCapture::default(), CertificateRequest::default());
+    let capture = ChainCapture::default();
+    let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[MULTIPLEX_ALPN], None);
     let connected = match connect_tcp(&address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,

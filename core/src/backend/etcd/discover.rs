@@ -136,7 +136,10 @@ impl<'a> Collector<'a> {
             }
             let (sender, progress) = watch::channel(QueryProgress::default());
             self.progress.insert(address.clone(), sender);
-            let (etcd, http, options, deadline) = (self.etcd, self.http, self.options, self.deadline);
+            let etcd = self.etcd;
+            let http = self.http;
+            let options = self.options;
+            let deadline = self.deadline;
             let connection = Arc::new(MemberConnection::open(etcd, address, origin, deadline).await);
             let shared = connection.clone();
             self.pending_statuses += 1;
@@ -250,8 +253,12 @@ impl<'a> Collector<'a> {
             self.untried.extend(client_addresses(members));
             self.query_peers_of(members);
         }
-        let (etcd, http, options, deadline) = (self.etcd, self.http, self.options, self.deadline);
-        let (member, store) = (status.clone(), self.store);
+        let etcd = self.etcd;
+        let http = self.http;
+        let options = self.options;
+        let deadline = self.deadline;
+        let member = status.clone();
+        let store = self.store;
         self.start_query(async move {
             kubernetes::read_through_member(&member, store, options, deadline).await;
             Response::Kubernetes
@@ -307,7 +314,8 @@ impl<'a> Collector<'a> {
 
     fn start_hashing(&mut self) {
         self.hashing = true;
-        let (statuses, deadline) = (self.responses.statuses.clone(), self.deadline);
+        let statuses = self.responses.statuses.clone();
+        let deadline = self.deadline;
         self.start_query(async move {
             let main = merge::rank_reported_clusters(&statuses).into_iter().next().unwrap_or_default();
             Response::Hashes(hash::compare_hashes(&statuses, &main, deadline).await)

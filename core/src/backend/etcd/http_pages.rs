@@ -40,7 +40,8 @@ pub(super) async fn query_open_status(
     http: &HttpClient,
     deadline: Deadline,
 ) -> Option<EtcdStatus> {
-    let (metrics, vars) = (format!("{url}/metrics"), format!("{url}/debug/vars"));
+    let metrics = format!("{url}/metrics");
+    let vars = format!("{url}/debug/vars");
     let pages = futures_util::future::join(
         http.get_matching_lines(&metrics, parse::is_status_metric, deadline),
         http.get(&vars, deadline),

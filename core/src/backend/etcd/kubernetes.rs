@@ -166,7 +166,10 @@ impl StoreReader {
         store: &mut KubernetesStore,
     ) -> Result<(), Trouble> {
         let counted = store.resources.entry(name.to_owned()).or_default();
-        let (mut objects, mut bytes, mut revision, mut limit) = (0, 0, 0, FIRST_PAGE_OBJECTS);
+        let mut objects = 0;
+        let mut bytes = 0;
+        let mut revision = 0;
+        let mut limit = FIRST_PAGE_OBJECTS;
         loop {
             let options =
                 GetOptions::new().with_range(span.end.clone()).with_limit(limit).with_revision(revision);

@@ -65,7 +65,8 @@ impl Etcd {
         let limit = fetch_creation(&client, key.as_bytes(), deadline).await?.ok_or_else(|| {
             Trouble::new(TroubleKind::ServerError, format!("the key {key} of this run does not exist"))
         })?;
-        let (mut writes, mut revoked) = (0, Vec::new());
+        let mut writes = 0;
+        let mut revoked = Vec::new();
         // First: the next holder reads it as soon as a lock ends.
         if let Some(epoch) = epoch {
             let mut keys = client.kv_client();

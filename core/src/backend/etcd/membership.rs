@@ -56,7 +56,8 @@ impl Membership for Etcd {
         deadline: Deadline,
     ) -> ChangeFuture<'a, ()> {
         Box::pin(async move {
-            let (client, id) = (self.client_for_change(through, deadline).await?, parse_member_id(id)?);
+            let client = self.client_for_change(through, deadline).await?;
+            let id = parse_member_id(id)?;
             run_change(deadline, client.cluster_client().member_remove(id)).await.map(drop)
         })
     }
@@ -69,7 +70,8 @@ impl Membership for Etcd {
         deadline: Deadline,
     ) -> ChangeFuture<'a, ()> {
         Box::pin(async move {
-            let (client, id) = (self.client_for_change(through, deadline).await?, parse_member_id(id)?);
+            let client = self.client_for_change(through, deadline).await?;
+            let id = parse_member_id(id)?;
             run_change(deadline, client.cluster_client().member_promote(id)).await.map(drop)
         })
     }
@@ -82,7 +84,8 @@ impl Membership for Etcd {
         deadline: Deadline,
     ) -> ChangeFuture<'a, ()> {
         Box::pin(async move {
-            let (client, id) = (self.client_for_change(through, deadline).await?, parse_member_id(id)?);
+            let client = self.client_for_change(through, deadline).await?;
+            let id = parse_member_id(id)?;
             run_change(deadline, client.maintenance_client().move_leader(id)).await.map(drop)
         })
     }

@@ -170,8 +170,8 @@ struct ProgressAnswer {
 }
 
 fn parse_raw_vars(body: &[u8]) -> Result<(VarsAnswer, Option<RaftStatusAnswer>), Trouble> {
-    let garbage = |_| Trouble::new(TroubleKind::Garbage, "/debug/vars is not JSON");
-    let mut answer: VarsAnswer = serde_json::from_slice(body).map_err(garbage)?;
+    let mut answer: VarsAnswer = serde_json::from_slice(body)
+        .map_err(|_| Trouble::new(TroubleKind::Garbage, "/debug/vars is not JSON"))?;
     let raft: Option<RaftStatusAnswer> = match answer.raft.take() {
         Some(serde_json::Value::String(text)) => serde_json::from_str(&text).ok(),
         Some(value) => serde_json::from_value(value).ok(),

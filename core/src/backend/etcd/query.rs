@@ -177,7 +177,9 @@ pub(super) async fn query_status(
             None => {}
         }
     }
-    let (address, origin, client) = (address.clone(), *origin, Some(client));
+    let address = address.clone();
+    let origin = *origin;
+    let client = Some(client);
     MemberStatus { address, origin, ms, answer, members, client, logged_in, login_refused, withheld, refused }
 }
 

@@ -73,7 +73,8 @@ fn window_since_start(now: &EtcdMetrics) -> Window {
 pub(super) fn build_window(now: &EtcdMetrics, earlier: Option<&EarlierMetrics<'_>>) -> EtcdWindow {
     let base = earlier.map(|e| e.metrics.counters.clone()).unwrap_or_default();
     let grown = |now: Option<f64>, then: Option<f64>| now.map(|n| (n - then.unwrap_or(0.0)).max(0.0));
-    let (a, b) = (&now.counters, &base);
+    let a = &now.counters;
+    let b = &base;
     EtcdWindow {
         window: earlier.map_or_else(|| window_since_start(now), |e| e.window),
         grown: EtcdCounters {

@@ -25,7 +25,8 @@ impl EnsembleSession {
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<EnsembleSession, Trouble> {
-        let (addresses, credentials) = (&zookeeper.connection.addresses, &zookeeper.connection.credentials);
+        let addresses = &zookeeper.connection.addresses;
+        let credentials = &zookeeper.connection.credentials;
         let mut relays = Vec::with_capacity(addresses.len());
         for address in addresses {
             relays.push(Relay::open_on_demand(credentials, address).await?);

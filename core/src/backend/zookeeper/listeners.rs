@@ -48,7 +48,8 @@ fn find_plaintext_port(response: &ServerResponse) -> Option<Address> {
 /// A server answers the word only to clients that it accepts.
 async fn probe_client_tls(zookeeper: &Zookeeper, address: &Address, deadline: Deadline) -> Listener {
     let _turn = zookeeper.client_ports.take_turn(address, deadline).await;
-    let (capture, request) = (ChainCapture::default(), CertificateRequest::default());
+    let capture = ChainCapture::default();
+    let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[], None);
     let connected = match connect_tcp(address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,

@@ -228,8 +228,10 @@ impl ServerProcess {
 
     /// Files with secrets that every user of the machine can read.
     fn exposed_files(&self, settings: &Settings) -> Vec<String> {
-        let secret = |(key, value): (&String, &String)| parse::is_secret(key) && !value.is_empty();
-        let file = settings.iter().any(secret).then(|| self.path.clone());
+        let file = settings
+            .iter()
+            .any(|(key, value)| parse::is_secret(key) && !value.is_empty())
+            .then(|| self.path.clone());
         let stores = settings.iter().filter(|(key, _)| key.ends_with("keyStore.location"));
         let stores = stores.map(|(_, path)| PathBuf::from(path));
         // The data directory itself is checked for every system.

@@ -174,11 +174,10 @@ fn add_unlisted_servers(
         }
     }
     for (key, member) in members.listed.iter().filter(|(key, _)| !members.responses.contains_key(*key)) {
-        let is_there = |index: &usize| {
+        let occupant = members.unlisted.values().copied().find(|index| {
             let authority = responses[*index].address.authority();
             member.client_urls.iter().any(|client| hosts.is_same_address(client, &authority))
-        };
-        let occupant = members.unlisted.values().copied().find(is_there);
+        });
         members.occupied.extend(occupant.map(|index| (key.clone(), index)));
     }
     members

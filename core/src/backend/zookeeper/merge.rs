@@ -336,7 +336,8 @@ fn membership_views(
 }
 
 fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Responses) -> ZookeeperMember {
-    let (server, members) = (&responses.servers[index], &responses.members);
+    let server = &responses.servers[index];
+    let members = &responses.members;
     let key = members.response_key(index).cloned().unwrap_or_default();
     let authority = server.address.authority();
     let name = match members.listed.get(&key) {
@@ -379,7 +380,8 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
 
 /// Of each kind the best source: the running server, then its machine.
 fn merge_settings(server: &ServerResponse) -> ZookeeperSettings {
-    let (admin, local) = (&server.admin, &server.local);
+    let admin = &server.admin;
+    let local = &server.local;
     ZookeeperSettings {
         properties: prefer_known(&admin.properties, &local.properties),
         running: prefer_known(&server.conf, &admin.running),

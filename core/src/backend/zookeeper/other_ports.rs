@@ -205,7 +205,8 @@ fn add_port_results(trouble: &Trouble, results: &PortResults) -> Trouble {
             Err(_) => {}
         }
     }
-    let (open, closed) = (open.join(", "), closed.join(", "));
+    let open = open.join(", ");
+    let closed = closed.join(", ");
     let (kind, note) = match trouble.kind {
         TroubleKind::ConnectionRefused if !open.is_empty() => (
             TroubleKind::AddressUnknown,

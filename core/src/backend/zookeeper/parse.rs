@@ -32,7 +32,8 @@ pub(super) fn classify_word_answer(text: &str) -> WordAnswer {
 /// Reads `srvr`. `None` when the text is not the whole of such an answer: a mode that was cut is no mode.
 pub(super) fn parse_srvr(text: &str) -> Option<ZookeeperSrvr> {
     let rest = text.strip_prefix("READ-ONLY mode; serving only read-only clients\n");
-    let (read_only, text) = (rest.is_some(), rest.unwrap_or(text));
+    let read_only = rest.is_some();
+    let text = rest.unwrap_or(text);
     let field = |name: &str| {
         let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
         value.map(str::trim)
@@ -44,8 +45,9 @@ pub(super) fn parse_srvr(text: &str) -> Option<ZookeeperSrvr> {
     let nodes = number("Node count")?;
     let mut latency =
         field("Latency min/avg/max").unwrap_or_default().split('/').map(|n| n.parse::<f64>().ok());
-    let (_, latency_avg_ms, latency_max_ms) =
-        (latency.next(), latency.next().flatten(), latency.next().flatten());
+    let _ = latency.next();
+    let latency_avg_ms = latency.next().flatten();
+    let latency_max_ms = latency.next().flatten();
     Some(ZookeeperSrvr {
         version,
         mode: field("Mode")?.to_owned(),
@@ -250,12 +252,14 @@ fn parse_server(text: &str) -> Option<ZookeeperServer> {
         Some((peers, client)) => (peers, Some(client.split(';').next().unwrap_or(client))),
         None => (text, None),
     };
-    let (first, observer) = (peers.split('|').next()?, peers.ends_with(":observer"));
+    let first = peers.split('|').next()?;
+    let observer = peers.ends_with(":observer");
     let first = first.trim_end_matches(":participant").trim_end_matches(":observer");
     let (rest, election) = first.rsplit_once(':')?;
     let (host, quorum) = rest.rsplit_once(':')?;
     let port = |text: &str| text.parse::<u16>().ok();
-    let (quorum, election) = (port(quorum)?, port(election)?);
+    let quorum = port(quorum)?;
+    let election = port(election)?;
     let client = client.and_then(|client| {
         let (address, number) = client.rsplit_once(':').unwrap_or(("0.0.0.0", client));
         // If it listens on every interface, clients connect to the host.

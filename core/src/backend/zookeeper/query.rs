@@ -103,7 +103,8 @@ pub(super) async fn query_server(
     if response.state.is_err() {
         return response;
     }
-    let (address, state) = (&response.address, &response.state);
+    let address = &response.address;
+    let state = &response.state;
     let session = async {
         match state {
             Ok(ServingState::Serving(srvr)) if !srvr.read_only => {

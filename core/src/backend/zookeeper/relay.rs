@@ -62,7 +62,8 @@ impl Relay {
         };
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(no_port)?;
         let port = listener.local_addr().map_err(no_port)?.port();
-        let (refused, closed) = (server.refused.clone(), server.closed.clone());
+        let refused = server.refused.clone();
+        let closed = server.closed.clone();
         let unreachable = server.unreachable.clone();
         Ok(Relay {
             port,
@@ -158,7 +159,8 @@ impl RelayedServer {
         let (mut from_client, mut to_client) = client.into_split();
         let (mut from_server, mut to_server) = tokio::io::split(server);
         let answers = async {
-            let (mut piece, mut frames) = ([0; 8192], FrameLimit::default());
+            let mut piece = [0; 8192];
+            let mut frames = FrameLimit::default();
             let mut has_answered = false;
             while let Ok(count @ 1..) = from_server.read(&mut piece).await {
                 has_answered = true;

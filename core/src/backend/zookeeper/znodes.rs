@@ -51,13 +51,14 @@ impl ZnodeClient {
     }
 
     async fn open_session(&mut self, deadline: Deadline) -> Result<&Session, Trouble> {
-        let connected = |session: &Session| session.client.state() == SessionState::SyncConnected;
-        let session = match self.session.take().filter(connected) {
-            Some(session) => session,
-            None => {
-                Session::open_logged_in(&self.zookeeper, &self.address, SESSION_TIMEOUT, deadline).await?
-            }
-        };
+        let session =
+            match self.session.take().filter(|session| session.client.state() == SessionState::SyncConnected)
+            {
+                Some(session) => session,
+                None => {
+                    Session::open_logged_in(&self.zookeeper, &self.address, SESSION_TIMEOUT, deadline).await?
+                }
+            };
         Ok(self.session.insert(session))
     }
 
@@ -128,7 +129,8 @@ async fn delete_under_parent(client: &Client, path: &str) -> Result<u64, Error> 
 
 async fn read_below(client: &Client, root: &str) -> Result<BTreeMap<String, Vec<u8>>, Error> {
     client.sync(root).await?;
-    let (mut found, mut waiting) = (BTreeMap::new(), vec![root.to_owned()]);
+    let mut found = BTreeMap::new();
+    let mut waiting = vec![root.to_owned()];
     while !waiting.is_empty() {
         let batch = waiting.split_off(waiting.len().saturating_sub(READS_AT_A_TIME));
         let reads = batch.iter().map(|path| async move {

@@ -277,7 +277,8 @@ impl EtcdFiles {
     pub fn add_damage(&mut self, file: &str, place: impl ToString, what: impl Into<String>) {
         const MAX_DAMAGES: usize = 64;
         if self.damage.len() < MAX_DAMAGES {
-            let (place, what) = (place.to_string(), what.into());
+            let place = place.to_string();
+            let what = what.into();
             self.damage.push(FileDamage { file: file.to_owned(), place, what });
         } else {
             self.damage_more += 1;

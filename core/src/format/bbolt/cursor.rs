@@ -71,7 +71,8 @@ impl<'d, 's> Cursor<'d, 's> {
     }
 
     fn from_page(database: &'d Database<'s>, root: u64) -> Cursor<'d, 's> {
-        let (above, spare) = (Vec::new(), Vec::new());
+        let above = Vec::new();
+        let spare = Vec::new();
         Cursor { database, above, leaf: None, next: Some(root), spare, reserved: 0 }
     }
 
@@ -206,7 +207,8 @@ impl<'d, 's> Cursor<'d, 's> {
 
 /// How many keys from the start of a page satisfy `before`, which is true for a prefix of them.
 pub(super) fn partition_point(page: &TreePage, before: impl Fn(&[u8]) -> bool) -> usize {
-    let (mut low, mut high) = (0, page.count);
+    let mut low = 0;
+    let mut high = page.count;
     while low < high {
         let middle = low + (high - low) / 2;
         if page.element_key(middle).is_some_and(&before) {

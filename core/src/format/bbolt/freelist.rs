@@ -26,7 +26,8 @@ impl PageUsage {
     pub(super) fn read_freelist_of(database: &Database<'_>, damages: &mut Damages) -> PageUsage {
         let high_water = database.meta.high_water;
         let words = (high_water as usize).div_ceil(64);
-        let (reached, free) = (vec![0; words], vec![0; words]);
+        let reached = vec![0; words];
+        let free = vec![0; words];
         let mut ledger = PageUsage { reached, free, high_water, free_count: 0, stored: false };
         set_bit(&mut ledger.reached, 0);
         set_bit(&mut ledger.reached, 1);

@@ -106,7 +106,8 @@ fn read_meta(source: &dyn Source, offset: u64, id: u64, remarks: &mut Damages) -
     if id == 1 && u64::from(page_size) != offset {
         return Err(broken(format!("meta 1 is at offset {offset}, but its page size is {page_size}")));
     }
-    let (id_there, flags) = (u64_at(&bytes, 0), u16_at(&bytes, 8));
+    let id_there = u64_at(&bytes, 0);
+    let flags = u16_at(&bytes, 8);
     if id_there != Some(id) || flags != Some(META_FLAG) {
         remarks.push(broken("the header of this meta page is not that of a meta page".to_owned()));
     }

@@ -104,7 +104,8 @@ impl TreePage {
         let key_at = base + u32_at(&self.bytes, base + 4)? as usize;
         let value_at = key_at + u32_at(&self.bytes, base + 8)? as usize;
         let end = value_at + u32_at(&self.bytes, base + 12)? as usize;
-        let (key, value) = (self.bytes.get(key_at..value_at)?, self.bytes.get(value_at..end)?);
+        let key = self.bytes.get(key_at..value_at)?;
+        let value = self.bytes.get(value_at..end)?;
         Some(LeafElement { is_bucket: flags == BUCKET_FLAG, key, value })
     }
 

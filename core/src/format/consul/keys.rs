@@ -120,7 +120,8 @@ impl KeyTotals {
         let parts: [&[u8]; 3] = [b"/core/", b"/sys/", b"/logical/"];
         let found = parts.iter().filter_map(|part| Some((memmem::find(begin, part)?, *part)));
         let Some((at, part)) = found.min() else { return };
-        let (prefix, rest) = (&key[..=at], &key[at + part.len()..]);
+        let prefix = &key[..=at];
+        let rest = &key[at + part.len()..];
         if !self.vaults.contains_key(prefix) && self.vaults.len() >= MAX_VAULT_CANDIDATES {
             return;
         }

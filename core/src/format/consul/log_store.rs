@@ -131,7 +131,8 @@ fn describe_change(request: &[u8]) -> Option<String> {
 
 /// The operation and the key.
 pub(super) fn parse_change(mut request: &[u8]) -> Option<(String, String)> {
-    let (mut what, mut key) = (String::new(), None);
+    let mut what = String::new();
+    let mut key = None;
     let read = MsgpackReader::new(&mut request).read_map(&mut |reader, name| {
         match name {
             b"Op" => what = reader.read_text(MAX_KEY_BYTES)?,

@@ -56,7 +56,8 @@ pub(super) fn read_keys(
             reader.skip_value()?;
             continue;
         }
-        let (mut key, mut hasher) = (Vec::new(), DefaultHasher::new());
+        let mut key = Vec::new();
+        let mut hasher = DefaultHasher::new();
         read_fields(&mut reader, kind, &mut |reader, name| {
             match name {
                 b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?.unwrap_or_default(),
@@ -147,7 +148,8 @@ impl StateSummary {
     }
 
     fn read_key(&mut self, reader: &mut MsgpackReader<'_>) -> Result<Vec<u8>, MsgpackError> {
-        let (mut key, mut pem) = (None, PemSearch::default());
+        let mut key = None;
+        let mut pem = PemSearch::default();
         read_fields(reader, KEY_VALUE, &mut |reader, name| {
             match name {
                 b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
@@ -165,7 +167,10 @@ impl StateSummary {
 
     /// A node alone, or with an instance of a service, or with a check.
     fn read_registration(&mut self, reader: &mut MsgpackReader<'_>) -> Result<(), MsgpackError> {
-        let (mut id, mut node, mut check, mut service) = (String::new(), String::new(), false, None);
+        let mut id = String::new();
+        let mut node = String::new();
+        let mut check = false;
+        let mut service = None;
         read_fields(reader, REGISTER, &mut |reader, name| {
             match name {
                 b"ID" => id = reader.read_text(MAX_TEXT_BYTES)?,
@@ -206,7 +211,8 @@ impl StateSummary {
         kind: u8,
         holds: &[u8],
     ) -> Result<(), MsgpackError> {
-        let (mut secret, mut management) = (false, false);
+        let mut secret = false;
+        let mut management = false;
         read_fields(reader, kind, &mut |reader, name| {
             match name {
                 name if name == holds => {
@@ -234,7 +240,9 @@ impl StateSummary {
     }
 
     fn read_ca_config(&mut self, reader: &mut MsgpackReader<'_>) -> Result<(), MsgpackError> {
-        let (mut provider, mut keys, mut credentials) = (String::new(), 0, 0);
+        let mut provider = String::new();
+        let mut keys = 0;
+        let mut credentials = 0;
         read_fields(reader, CA_CONFIG, &mut |reader, name| {
             match name {
                 b"Provider" => provider = reader.read_text(MAX_TEXT_BYTES)?,

@@ -86,7 +86,8 @@ impl<'i> TarReader<'i> {
 
     /// How many bytes follow the end of the archive, and whether one of them is not zero.
     pub(super) fn count_trailing_bytes(&mut self) -> Result<(u64, bool), TarError> {
-        let (mut bytes, mut more_than_zeros) = (0, false);
+        let mut bytes = 0;
+        let mut more_than_zeros = false;
         loop {
             let there = self.input.fill_buf().map_err(TarError::Input)?;
             let length = there.len();

@@ -46,7 +46,8 @@ pub fn read_snap_file(source: &dyn Source) -> Result<SnapFile, Damage> {
     let mut bytes = vec![0u8; length as usize];
     read_exact(source, 0, &mut bytes)?;
     let at = |what: String| Damage::new(Location::Offset(0), what);
-    let (mut crc, mut data) = (0u64, &[][..]);
+    let mut crc = 0u64;
+    let mut data = &[][..];
     for field in Fields::new(&bytes) {
         match field {
             Ok((1, proto::FieldValue::Number(number))) => crc = number,
@@ -126,7 +127,8 @@ fn parse_member(id: u64, node: &Value) -> Result<MemberRecord, String> {
             None => Ok(MemberRecord::default()),
         }
     };
-    let (raft, attributes) = (part("raftAttributes")?, part("attributes")?);
+    let raft = part("raftAttributes")?;
+    let attributes = part("attributes")?;
     Ok(MemberRecord { id, name: attributes.name, client_urls: attributes.client_urls, ..raft })
 }
 

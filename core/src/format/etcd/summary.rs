@@ -152,7 +152,8 @@ impl<'r> Summarizer<'r> {
     fn close_bucket(&mut self) {
         let name = std::mem::take(&mut self.bucket_name);
         let amount = std::mem::take(&mut self.bucket);
-        let (before, hash) = (self.survey.status_hash, std::mem::take(&mut self.bucket_hash));
+        let before = self.survey.status_hash;
+        let hash = std::mem::take(&mut self.bucket_hash);
         // the hash of all is put together from those of the buckets: each byte is hashed once
         let bytes = usize::try_from(amount.bytes).unwrap_or(usize::MAX);
         self.survey.status_hash = crc32c::crc32c_combine(before, hash, bytes);
@@ -217,7 +218,8 @@ impl<'r> Summarizer<'r> {
     }
 
     fn track_key(&mut self, key: &[u8], held: KeyState) {
-        let (prefixes, without_lease) = (&mut self.prefixes, &mut self.survey.keys.without_lease);
+        let prefixes = &mut self.prefixes;
+        let without_lease = &mut self.survey.keys.without_lease;
         let put = self.newest.insert(key, held, &mut |old| prefixes.count_key(old, false, without_lease));
         if let Insertion::Replaced(old) = put {
             prefixes.count_key(old, false, without_lease);
@@ -333,7 +335,8 @@ impl PrefixTable {
             return;
         }
         let amount = self.size_mut(held.prefix);
-        let (live, bytes) = (amount.live, u64::from(held.bytes));
+        let live = amount.live;
+        let bytes = u64::from(held.bytes);
         if add {
             amount.live = live + 1;
             amount.live_bytes += bytes;

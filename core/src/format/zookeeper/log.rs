@@ -240,7 +240,8 @@ impl<'a> LogReader<'a> {
             sum.write(&bytes[..bytes.len().min(length as usize)]);
             return Ok((sum.finish(), bytes.get(length as usize).copied()));
         }
-        let (mut at, mut left) = (offset, length);
+        let mut at = offset;
+        let mut left = length;
         while left > 0 {
             let piece = left.min(CHUNK as u64) as usize;
             let bytes = self.read_bytes(at, piece)?;
@@ -258,7 +259,8 @@ impl<'a> LogReader<'a> {
     /// Finds out what follows an invalid record.
     fn find_following_data(&mut self) -> Result<FollowingData, Damage> {
         let mut window = vec![0; CHUNK];
-        let (mut at, mut anything) = (self.at, false);
+        let mut at = self.at;
+        let mut anything = false;
         loop {
             let read = read_available(self.source, at, &mut window)?;
             if read == 0 {

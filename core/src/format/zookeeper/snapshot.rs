@@ -145,7 +145,8 @@ fn read_sessions(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisit
 }
 
 fn read_acls(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor) -> Result<(), Damage> {
-    let (mut scheme, mut id) = (Vec::new(), Vec::new());
+    let mut scheme = Vec::new();
+    let mut id = Vec::new();
     for _ in 0..read_count(input, "access control lists")? {
         let number = input.read_long()?;
         let mut rights = AclRights::default();
@@ -164,7 +165,8 @@ fn read_acls(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor) 
 }
 
 fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor) -> Result<(), Damage> {
-    let (mut path, mut value) = (Vec::new(), Vec::new());
+    let mut path = Vec::new();
+    let mut value = Vec::new();
     loop {
         let offset = input.offset();
         input.read_string("the path of a node", MAX_STRING_BYTES, &mut path)?;
@@ -183,8 +185,11 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
         let acl = input.read_long()?;
         let stat = NodeStat::read_stat(input)?;
         crc.update(&stat.digest_bytes());
-        let (owner, modified) = (stat.owner, (stat.mzxid, stat.mtime));
-        let (path, value, checksum) = (path.as_slice(), value.as_slice(), crc.sum());
+        let owner = stat.owner;
+        let modified = (stat.mzxid, stat.mtime);
+        let path = path.as_slice();
+        let value = value.as_slice();
+        let checksum = crc.sum();
         visitor.visit_node(&SnapshotNode { offset, path, length, value, acl, owner, modified, checksum })?;
     }
 }
@@ -231,7 +236,8 @@ impl NodeStat {
 
 /// The Adler-32 of everything before it, then `/`.
 fn check_seal(input: &mut SnapshotReader<'_>, of: &str) -> Result<(), Damage> {
-    let (offset, computed) = (input.offset(), input.checksum());
+    let offset = input.offset();
+    let computed = input.checksum();
     let stored = input.read_long()?;
     if stored != i64::from(computed) {
         return damage_at(
@@ -254,7 +260,8 @@ fn read_trailer(input: &mut SnapshotReader<'_>) -> Result<SnapshotTrailer, Damag
         let offset = input.offset();
         let zxid = Zxid(input.read_long()? as u64);
         // A last zxid is followed by its checksum, whose upper half is 0. No digest has version 0.
-        let (sealed_at, computed) = (input.offset(), input.checksum());
+        let sealed_at = input.offset();
+        let computed = input.checksum();
         match input.read_int()? {
             0 => {
                 check_last_zxid_seal(input, sealed_at, computed)?;

@@ -32,7 +32,8 @@ pub(super) fn copy_tree(from: &Path, to: &Path, deadline: Deadline) -> Result<()
     if statat(CWD, from, AtFlags::SYMLINK_NOFOLLOW).map(|stat| file_kind(&stat))? == FileKind::Link {
         return Err(io::Error::other("it is a symbolic link: name what it points to").into());
     }
-    let (source, target) = (path_to_cstring(from)?, path_to_cstring(to)?);
+    let source = path_to_cstring(from)?;
+    let target = path_to_cstring(to)?;
     let copying = TreeCopy { from: from.to_owned(), deadline };
     copying.copy_entry(CWD, &source, CWD, &target, Path::new(""), 0)?;
     sync_dir(parent_dir(to))
@@ -139,7 +140,8 @@ fn chown_entry(
             chown_entry(opened.as_fd(), &child, &below, owner, deadline, depth + 1)?;
         }
     }
-    let (uid, gid) = (Uid::from_raw(owner.uid), Gid::from_raw(owner.gid));
+    let uid = Uid::from_raw(owner.uid);
+    let gid = Gid::from_raw(owner.gid);
     chownat(dir, name, Some(uid), Some(gid), AtFlags::SYMLINK_NOFOLLOW).map_err(here)
 }
 
@@ -219,7 +221,8 @@ fn copy_link(
     stat: &Stat,
 ) -> Result<(), Errno> {
     symlinkat(readlinkat(from, name, Vec::new())?, to, new)?;
-    let (uid, gid) = (Uid::from_raw(stat.st_uid), Gid::from_raw(stat.st_gid));
+    let uid = Uid::from_raw(stat.st_uid);
+    let gid = Gid::from_raw(stat.st_gid);
     chownat(to, new, Some(uid), Some(gid), AtFlags::SYMLINK_NOFOLLOW)?;
     utimensat(to, new, &timestamps(stat), AtFlags::SYMLINK_NOFOLLOW)
 }

@@ -52,10 +52,12 @@ pub(super) fn parse_sha256(printed: &[u8]) -> Option<String> {
 /// `DEVICE\nDEVICE\nREAL\0REAL\0`, then `/proc/self/mountinfo`.
 pub(super) fn parse_same_filesystem(printed: &[u8]) -> Option<bool> {
     let mut lines = printed.splitn(3, |byte| *byte == b'\n');
-    let (one, other) = (lines.next()?, lines.next()?);
+    let one = lines.next()?;
+    let other = lines.next()?;
     let mut rest = lines.next()?.splitn(3, |byte| *byte == 0);
     let mut path = || Some(PathBuf::from(OsString::from_vec(rest.next()?.to_vec())));
-    let (a, b) = (path()?, path()?);
+    let a = path()?;
+    let b = path()?;
     let info = rest.next()?;
     let id = |path: &Path| mounts::find_mount_id(info, path);
     Some(one == other && id(&a) == id(&b))
@@ -107,7 +109,8 @@ fn build_process(pid: u32, record: &ProcessFiles, prefixes: &[&str]) -> Option<P
         Some(PathBuf::from(OsString::from_vec(target.to_vec())))
     };
     let stat = ProcessStat::parse(whole("stat")?).filter(|stat| stat.is_user_process())?;
-    let (cwd, exe) = (link("cwd"), link("exe"));
+    let cwd = link("cwd");
+    let exe = link("exe");
     // Without a matching variable, grep prints nothing, as without permission. The same users can read `exe`.
     let environ = record.get("environ").map(Vec::as_slice).or(exe.as_ref().map(|_| &b""[..]));
     Some(Process {

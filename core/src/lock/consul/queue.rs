@@ -54,7 +54,8 @@ impl ConsulEntry<'_> {
 
     /// Also deletes the keys of clients whose session has ended.
     async fn find_predecessor(&self) -> Result<Option<StoredKey>, LockError> {
-        let (prefix, deadline) = (self.queue_key(""), Deadline::after(REQUEST_TIMEOUT));
+        let prefix = self.queue_key("");
+        let deadline = Deadline::after(REQUEST_TIMEOUT);
         let (mut keys, _) = self.locks.get(&format!("kv/{prefix}?recurse&consistent"), deadline).await?;
         let is_session = |id: &str| id.len() == 36 && id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
         keys.retain(|found| found.key.strip_prefix(&prefix).is_some_and(is_session));

@@ -197,7 +197,8 @@ impl Guard {
 
     /// Returns when to look again.
     fn take_due_steps(&mut self) -> BootTime {
-        let (now, own_id) = (boot_time(), std::process::id());
+        let now = boot_time();
+        let own_id = std::process::id();
         match self.schedule.next_step(now) {
             StopStep::Wait(until) => until,
             StopStep::Terminate => {

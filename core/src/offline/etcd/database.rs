@@ -116,9 +116,12 @@ fn read_once(
     let (summary, digest) = std::thread::scope(|scope| {
         let digest = scope.spawn(digest);
         let summary = summarize_database(&database, &mut |row| count_kubernetes_value(row, &mut kubernetes));
-        let ended =
-            |_| Some(Err(Damage::new(Location::File, "the thread that computes the digest ended early")));
-        (summary, digest.join().unwrap_or_else(ended))
+        (
+            summary,
+            digest.join().unwrap_or_else(|_| {
+                Some(Err(Damage::new(Location::File, "the thread that computes the digest ended early")))
+            }),
+        )
     });
     Ok(DatabaseRead {
         summary,

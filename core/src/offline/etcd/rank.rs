@@ -215,7 +215,8 @@ fn check_same_cluster(copies: &[EtcdFiles]) -> Result<(), RankError> {
     };
     // A copy without a log has no cluster id: then its members are compared.
     let strangers = |one: &EtcdFiles, other: &EtcdFiles| {
-        let (ours, theirs) = (members(one), members(other));
+        let ours = members(one);
+        let theirs = members(other);
         !ours.is_empty() && !theirs.is_empty() && ours.is_disjoint(&theirs)
     };
     let without_id = copies.iter().filter(|copy| copy.identity.is_none());
@@ -238,7 +239,8 @@ fn known_commit_index(copy: &EtcdFiles) -> u64 {
 
 /// The highest index at which two logs have the same entry; `None` if the logs do not overlap.
 fn last_common_index(one: &EtcdFiles, other: &EtcdFiles) -> Option<u64> {
-    let (a, b) = (one.log.as_ref()?, other.log.as_ref()?);
+    let a = one.log.as_ref()?;
+    let b = other.log.as_ref()?;
     let start = a.first?.max(b.first?);
     let end = a.last?.index.min(b.last?.index);
     // Two logs that agree at an index agree in all entries before it.
@@ -295,7 +297,8 @@ fn describe_rank(
     voters: Option<&MemberIds>,
 ) -> RankedCopy {
     let (at, better) = order.split_last().map_or((0, order), |(at, better)| (*at, better));
-    let (copy, best) = (&copies[at], &copies[order.first().copied().unwrap_or(at)]);
+    let copy = &copies[at];
+    let best = &copies[order.first().copied().unwrap_or(at)];
     let member = copy.identity.as_ref().map(|identity| identity.member.clone());
     let votes = voters.is_none_or(|voters| member.as_ref().is_some_and(|member| voters.contains(member)));
     let is_twin =
@@ -335,9 +338,11 @@ fn describe_rank(
 
 /// Number of voters among the copies that have this entry.
 fn count_holders(copies: &[EtcdFiles], voters: Option<&MemberIds>, entry: &LogEntry) -> usize {
-    let holds = |copy: &&EtcdFiles| copy.term_at(entry.index) == Some(entry.term);
-    let members: BTreeSet<&String> =
-        copies.iter().filter(holds).filter_map(|copy| copy.identity.as_ref().map(|i| &i.member)).collect();
+    let members: BTreeSet<&String> = copies
+        .iter()
+        .filter(|copy| copy.term_at(entry.index) == Some(entry.term))
+        .filter_map(|copy| copy.identity.as_ref().map(|i| &i.member))
+        .collect();
     members.into_iter().filter(|member| voters.is_none_or(|voters| voters.contains(*member))).count()
 }
 

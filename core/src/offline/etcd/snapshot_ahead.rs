@@ -44,8 +44,10 @@ pub(super) fn find_newer_snapshots(
     };
     // A server starts from a snapshot that the database contains, and reads every entry after it.
     let first = scan.first_index.unwrap_or(u64::MAX);
-    let follows = |mark: &&SnapshotRecord| mark.index <= applied && has_file(mark) && first <= mark.index + 1;
-    let base = marks().filter(follows).map(|mark| mark.index).max();
+    let base = marks()
+        .filter(|mark| mark.index <= applied && has_file(mark) && first <= mark.index + 1)
+        .map(|mark| mark.index)
+        .max();
     let last = scan.last.map_or(0, |last| last.index);
     let missing = match () {
         () if first > applied + 1 => {

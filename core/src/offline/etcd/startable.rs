@@ -16,8 +16,10 @@ pub(super) fn find_startable_versions(records: &SystemRecords, kind: EtcdFilesKi
     let Some(cluster) = records.cluster_version.as_ref().and_then(minor) else { return Vec::new() };
     let schema = records.meta.storage_version.as_ref().and_then(minor).unwrap_or(0);
     let newest = if kind == EtcdFilesKind::DataDirectory { cluster + 1 } else { *MINORS.end() };
-    let can_start = |minor: &u32| (cluster.max(schema)..=newest).contains(minor);
-    MINORS.filter(can_start).map(|minor| format!("3.{minor}")).collect()
+    MINORS
+        .filter(|minor| (cluster.max(schema)..=newest).contains(minor))
+        .map(|minor| format!("3.{minor}"))
+        .collect()
 }
 
 /// Removes the versions that refuse these files because of their other parts.

@@ -37,8 +37,8 @@ fn find_server_fault(server: &str) -> Option<&'static str> {
 
 /// An address without a role has that of the others.
 fn have_different_roles(servers: &[&str]) -> bool {
-    let role = |server: &&str| Some(split_address(server).get(3)?.trim().to_lowercase());
-    let mut roles = servers.iter().filter_map(role);
+    let mut roles =
+        servers.iter().filter_map(|server| Some(split_address(server).get(3)?.trim().to_lowercase()));
     roles.next().is_some_and(|first| roles.any(|other| other != first))
 }
 

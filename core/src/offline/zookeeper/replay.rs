@@ -282,7 +282,8 @@ impl StartReplay {
 /// Of two logs with one number, a server reads either or both: it ignores what follows the number in the name.
 fn report_copied_logs(layout: &ZookeeperLayout, reading: &mut FileReader) {
     for pair in layout.logs.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
-        let (log, copy) = (file_name(&pair[0].1), file_name(&pair[1].1));
+        let log = file_name(&pair[0].1);
+        let copy = file_name(&pair[1].1);
         let what = format!("servers read it as they read {log}: move one of them to another directory");
         reading.add_damage(copy, what);
     }

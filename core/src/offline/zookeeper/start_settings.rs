@@ -204,8 +204,7 @@ impl StartSettings<'_> {
                 refusals.push(StartRefusal::new("dynamicConfigFile", what));
             }
             Some(lines) => {
-                let foreign = |key: &&String| !belongs_there(key);
-                refusals.extend(lines.keys().find(foreign).map(|key| {
+                refusals.extend(lines.keys().find(|key| !belongs_there(key)).map(|key| {
                     StartRefusal::new("dynamicConfigFile", format!("{key} is not allowed in it"))
                 }));
             }
@@ -260,7 +259,8 @@ impl StartSettings<'_> {
         let contradiction = |(which, key): (usize, &str)| {
             let port = self.files.file.get(key)?.parse().ok()?;
             let host = self.files.file.get(&format!("{key}Address")).map(String::as_str);
-            let (own, listed) = (ClientAddress::new(host, port), ClientAddress::from_line(line, which)?);
+            let own = ClientAddress::new(host, port);
+            let listed = ClientAddress::from_line(line, which)?;
             let what = format!("{key} is {own}, but the member list has {listed} for this server");
             own.contradicts(&listed).then(|| refuse(what))
         };

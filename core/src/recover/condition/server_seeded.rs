@@ -34,7 +34,8 @@ impl Condition for ServerSeeded {
 
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
-            let (host, deadline) = (driver.find_host(&self.host)?, Deadline::after(QUERY_TIMEOUT));
+            let host = driver.find_host(&self.host)?;
+            let deadline = Deadline::after(QUERY_TIMEOUT);
             if self.files == SeededFiles::Logs {
                 let names = driver.local_host()?.list_dir(&self.from, deadline).await.map_err(error_text)?;
                 let Some(newest) = find_newest_log(&names) else {

@@ -228,9 +228,11 @@ fn check_quorum_lost(
     let enough = answering + silent().filter(can_vote).count() >= needed;
     let mut unproven = Vec::new();
     for member in silent() {
-        let (name, site) = (member.label(), situation.sites.get(&member.name));
+        let name = member.label();
+        let site = situation.sites.get(&member.name);
         let whole = survivors.iter().any(|survivor| survivor.member.id == member.id);
-        let (runs, may_help) = (site.and_then(Site::runs), can_vote(&member) && enough);
+        let runs = site.and_then(Site::runs);
+        let may_help = can_vote(&member) && enough;
         let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
         match runs {
             Some(true) if !whole || enough => return Err(refuse_silent_server(&name, site)),

@@ -26,10 +26,9 @@ impl GivenSnapshot {
     pub(super) fn find_cluster_id(&self) -> Option<String> {
         let ids: Option<Vec<u64>> =
             self.members().iter().map(|member| u64::from_str_radix(&member.id, 16).ok()).collect();
-        let founded = || {
+        self.cluster_id.clone().or_else(|| {
             ids.filter(|ids| !ids.is_empty()).map(|ids| format!("{:x}", identity::derive_cluster_id(&ids)))
-        };
-        self.cluster_id.clone().or_else(founded)
+        })
     }
 
     /// SHA-256 of the file.
@@ -143,8 +142,7 @@ impl GivenSnapshot {
         if known().next().is_some() && !shared {
             return other(&theirs, "has none of its members");
         }
-        let named = |name: &String| self.members().iter().any(|member| member.name == *name);
-        if !situation.sites.keys().any(named) {
+        if !situation.sites.keys().any(|name| self.members().iter().any(|member| member.name == *name)) {
             return other(&theirs, "has none of its members in the config file");
         }
         Ok(())

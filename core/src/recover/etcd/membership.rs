@@ -94,8 +94,9 @@ impl Site {
         if self.backend != BackendKind::Etcd {
             return disk.is_none();
         }
-        let has_log = |disk: &MemberDisk| disk.copy.known().is_some_and(|copy| copy.log.is_some());
-        self.wal_unknown.is_none() && !self.wal_is_there && !disk.as_ref().is_some_and(has_log)
+        self.wal_unknown.is_none()
+            && !self.wal_is_there
+            && !disk.as_ref().is_some_and(|disk| disk.copy.known().is_some_and(|copy| copy.log.is_some()))
     }
 
     /// Why no server of the cluster can be running on its files, as a phrase.

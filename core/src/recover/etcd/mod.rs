@@ -45,7 +45,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let members = members.map(|member| chosen.member_plan(member)).collect();
     let steps = steps::build_steps(&chosen);
     let plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, chosen.expected_loss()?, steps);
-    let (kept, statements) = (chosen.kept_entries(), describe_assumed_dead(&chosen.assumed));
+    let kept = chosen.kept_entries();
+    let statements = describe_assumed_dead(&chosen.assumed);
     let plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
     Ok(plan.with_hash())
 }

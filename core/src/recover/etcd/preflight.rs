@@ -128,7 +128,8 @@ pub(super) fn fetched_bytes(source: &Survivor<'_>, method: &SnapshotMethod) -> u
 /// A server starts on data of its own minor version and of the one before: then the cluster was being upgraded.
 fn check_server_version(program: Option<&(PathBuf, String)>, agreed: &str) -> Result<(), Refusal> {
     let Some((program, found)) = program else { return Ok(()) };
-    let (is, was) = (minor_version(found), minor_version(agreed));
+    let is = minor_version(found);
+    let was = minor_version(agreed);
     let next = was.iter().copied().enumerate().map(|(at, part)| if at == 1 { part + 1 } else { part });
     if is == was || is == next.collect::<Vec<_>>() {
         return Ok(());

@@ -60,7 +60,8 @@ pub(super) fn plan_restart(situation: &Situation, common: &CommonFacts) -> Resul
 
 impl<'a> RestartChoice<'a> {
     fn sort_members(&mut self) {
-        let (situation, common) = (self.situation, self.common);
+        let situation = self.situation;
+        let common = self.common;
         for member in common.members.iter().filter(|member| member.voter) {
             let assumed_dead =
                 situation.assumed_dead.iter().any(|name| *name == member.name || *name == member.id);
@@ -94,7 +95,8 @@ impl<'a> RestartChoice<'a> {
             why: "the logs contain every entry that is missing in the databases. The servers apply these entries again."
                 .into(),
         };
-        let (id, steps) = (&self.cluster_id, steps::build_steps(self));
+        let id = &self.cluster_id;
+        let steps = steps::build_steps(self);
         let members = self.common.members.iter().map(|member| self.member_plan(member)).collect();
         Plan { members, notes: self.notes(), ..self.situation.new_plan(id, id, loss, steps) }.with_hash()
     }

@@ -20,7 +20,8 @@ pub(super) fn check_mount_owners<'a>(
         if owner.gid == user.gid && owner.mode & 0o070 == 0o070 || owner.mode & 0o007 == 0o007 {
             continue;
         }
-        let (dir, to) = (dir.display().to_string(), format!("{}:{}", user.uid, user.gid));
+        let dir = dir.display().to_string();
+        let to = format!("{}:{}", user.uid, user.gid);
         return Err(Refusal::new(
             RefusalRule::CannotStart,
             format!(

@@ -65,7 +65,8 @@ impl RecoveryChoice<'_> {
         let end = source.last_entry().map_or_else(String::new, |last| {
             format!(" It ends at term {}, index {}.", last.term, last.index)
         });
-        let (left, enough) = (self.survivors.len(), self.voters - self.needed + 1);
+        let left = self.survivors.len();
+        let enough = self.voters - self.needed + 1;
         let what = format!(
             "writes that the lost members acknowledged, and that {name} has not received, are \
                             lost.{end}"

@@ -43,8 +43,7 @@ impl<'a> Survivor<'a> {
     /// The last entry it holds: of its log, else what its server says, whose term may be later than the entry's.
     pub(super) fn last_entry(&self) -> Option<LogPosition> {
         let read = self.copy.and_then(|copy| copy.log.as_ref()?.last);
-        let said = || Some(LogPosition { term: self.status?.raft_term, index: self.status?.raft_index });
-        read.or_else(said)
+        read.or_else(|| Some(LogPosition { term: self.status?.raft_term, index: self.status?.raft_index }))
     }
 
     /// Raft index up to which its data holds everything.
@@ -161,8 +160,7 @@ impl<'a> Survivor<'a> {
         }
         let (program, hint) = match site.spec {
             HostSpec::Local => {
-                let declare = || "Set `program` of that member in the config file to its etcd.".into();
-                (&site.program, program_source(site).unwrap_or_else(declare))
+                (&site.program, program_source(site).unwrap_or_else(|| "Set `program` of that member in the config file to its etcd.".into()))
             }
             HostSpec::Ssh(_) => (
                 here,

@@ -54,7 +54,8 @@ pub async fn find_logs(sites: &mut BTreeMap<String, Site>, members: &[Member], s
 }
 
 fn known_log_dir(name: &str, site: &Site) -> Option<KnownLogDir> {
-    let (host, data_dir) = (site.host.clone(), site.data_dir.clone());
+    let host = site.host.clone();
+    let data_dir = site.data_dir.clone();
     site.wal_dir.clone().map(|wal_dir| KnownLogDir { name: name.to_owned(), host, data_dir, wal_dir })
 }
 

@@ -50,7 +50,8 @@ pub(super) async fn find_server(
 }
 
 async fn find_processes(site: &Site, host: &dyn Host, deadline: Deadline) -> ServerProcesses {
-    let (service, trace) = (site.service.to_declared(), site.service.trace.to_matcher());
+    let service = site.service.to_declared();
+    let trace = site.service.trace.to_matcher();
     let server = Service::new(host, &service, Some(&trace));
     server.find_processes(deadline).await.ok().flatten().unwrap_or_default()
 }
@@ -211,7 +212,8 @@ async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
 async fn find_other_program(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<ServiceMismatch> {
     let ServiceManager::Systemd(unit) = &site.service.manager else { return None };
     let starts = launch::read_unit_command(unit, host, deadline).await.ok()?;
-    let (program, name) = (PathBuf::from(starts.argv.first()?), starts.program());
+    let program = PathBuf::from(starts.argv.first()?);
+    let name = starts.program();
     let may_start_etcd = SHELLS.contains(&name)
         || CONTAINER_CLIENTS.contains(&name)
         || starts.argv.iter().any(|word| word.contains("etcd"));

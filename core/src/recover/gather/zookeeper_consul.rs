@@ -157,7 +157,8 @@ async fn read_site_files(site: &Site, scratch: Option<&Path>) -> Result<Box<Zook
         (HostSpec::Ssh(_), None) => return Err("its files are on another host".to_owned()),
         (HostSpec::Ssh(_), Some(scratch)) => {
             let host = open_host(&site.spec).map_err(|error| error.to_string())?;
-            let (data, log) = (scratch.join("data"), scratch.join("log"));
+            let data = scratch.join("data");
+            let log = scratch.join("log");
             let deadline = Deadline::after(FETCH_TIMEOUT);
             fetch_files(host.as_ref(), &site.data_dir, &data, FREE_SPACE_MARGIN, deadline).await?;
             if let Some(from) = &log_dir {
@@ -259,7 +260,8 @@ async fn inspect_data(
 
 /// Bytes of all files below a directory.
 async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Result<u64, String> {
-    let (mut bytes, mut dirs) = (0, vec![dir.to_owned()]);
+    let mut bytes = 0;
+    let mut dirs = vec![dir.to_owned()];
     while let Some(dir) = dirs.pop() {
         for name in host.list_dir(&dir, deadline).await.map_err(|error| error.to_string())? {
             let path = dir.join(name);

@@ -93,7 +93,8 @@ pub(in crate::recover) async fn fetch_files(
 
 /// Everything below a directory that is a file, or that a link says is one.
 async fn list_files(host: &dyn Host, from: &Path, deadline: Deadline) -> Result<FileSizes, String> {
-    let (mut files, mut dirs) = (FileSizes::new(), vec![(PathBuf::new(), 0)]);
+    let mut files = FileSizes::new();
+    let mut dirs = vec![(PathBuf::new(), 0)];
     while let Some((below, depth)) = dirs.pop() {
         for name in host.list_dir(&from.join(&below), deadline).await.map_err(error_text)? {
             let below = below.join(name);
@@ -177,7 +178,8 @@ fn check_free_space(to: &Path, missing: &FileSizes, room: u64) -> Result<(), Str
     if free >= needed {
         return Ok(());
     }
-    let (needed, free) = (format_bytes(needed), format_bytes(free));
+    let needed = format_bytes(needed);
+    let free = format_bytes(free);
     Err(format!("{needed} are required for a copy at {}, but {free} are free", to.display()))
 }
 

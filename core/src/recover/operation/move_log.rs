@@ -75,7 +75,8 @@ impl MoveLog {
 
 /// What a person would type to move the files that are directly in a directory.
 pub(in crate::recover) fn move_files_command(from: &Path, to: &Path) -> Vec<String> {
-    let (from, to) = (path_text(from), path_text(to));
+    let from = path_text(from);
+    let to = path_text(to);
     to_argv(["find", &from, "-maxdepth", "1", "-type", "f", "-exec", "mv", "-nt", &to, "{}", "+"])
 }
 

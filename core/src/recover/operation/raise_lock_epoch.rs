@@ -64,7 +64,8 @@ impl RaiseLockEpoch {
             );
             return raise.await.map(|()| true).map_err(error_text);
         }
-        let (path, epoch) = (format!("/{LOCK_EPOCH_KEY}"), self.epoch.to_string());
+        let path = format!("/{LOCK_EPOCH_KEY}");
+        let epoch = self.epoch.to_string();
         match driver.zookeeper()?.set_znode(consent, endpoint, &path, epoch.as_bytes(), deadline).await {
             Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(false),
             written => written.map(|()| true).map_err(error_text),

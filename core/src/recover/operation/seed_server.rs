@@ -48,7 +48,8 @@ impl SeededFiles {
 
 impl Operation for SeedServer {
     fn commands(&self) -> Vec<Vec<String>> {
-        let (from, to) = (path_text(&self.from), path_text(&self.to));
+        let from = path_text(&self.from);
+        let to = path_text(&self.to);
         let copy = match self.host.as_str() {
             LOCAL_HOST => to_argv(["cp", "-a", &from, &to]),
             host => to_argv(["scp", "-pr", &from, &format!("{host}:{to}")]),
@@ -56,7 +57,8 @@ impl Operation for SeedServer {
         if self.files == SeededFiles::Logs {
             return vec![copy];
         }
-        let (epoch, file) = (self.accepted_epoch.to_string(), path_text(&self.to.join(ACCEPTED_EPOCH)));
+        let epoch = self.accepted_epoch.to_string();
+        let file = path_text(&self.to.join(ACCEPTED_EPOCH));
         vec![copy, to_argv(["sh", "-c", "printf %s \"$1\" > \"$2\"", "sh", &epoch, &file])]
     }
 
@@ -66,7 +68,8 @@ impl Operation for SeedServer {
 
     fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
         Box::pin(async move {
-            let (host, work) = (driver.find_host(&self.host)?, Deadline::after(TRANSFER_TIMEOUT));
+            let host = driver.find_host(&self.host)?;
+            let work = Deadline::after(TRANSFER_TIMEOUT);
             let names = driver.local_host()?.list_dir(&self.from, work).await.map_err(error_text)?;
             make_parent(host, consent, &self.to, self.owner).await?;
             let part = new_part_path(&self.to)?;
@@ -100,7 +103,8 @@ pub(super) async fn make_parent(
     path: &Path,
     owner: Option<Ownership>,
 ) -> Result<(), String> {
-    let (dir, deadline) = (path.parent().unwrap_or(path), Deadline::after(QUERY_TIMEOUT));
+    let dir = path.parent().unwrap_or(path);
+    let deadline = Deadline::after(QUERY_TIMEOUT);
     if host.stat(dir, deadline).await.map_err(error_text)?.is_some() {
         return Ok(());
     }

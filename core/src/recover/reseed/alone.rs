@@ -102,7 +102,8 @@ impl ReseedSteps<'_> {
 
     pub(super) fn prepare_lone_consul(&mut self, survivor: LoneSurvivor<'_>) {
         let LoneSurvivor { member, site } = survivor;
-        let (name, raft) = (member.label(), site.data_part());
+        let name = member.label();
+        let raft = site.data_part();
         self.hold_server(member, site, "Its raft configuration can only be changed while it is stopped.");
         self.require(survivor.log_replayable());
         let Some(aside) = site.set_data_aside(&self.chosen.situation.run_id) else { return };
@@ -114,7 +115,9 @@ impl ReseedSteps<'_> {
     /// The next step waits for the election.
     pub(super) fn start_alone(&mut self, survivor: LoneSurvivor<'_>, data: &NewData<'_>) {
         let LoneSurvivor { member, site } = survivor;
-        let (name, host, raft) = (member.label(), site.host.as_str(), site.data_part());
+        let name = member.label();
+        let host = site.host.as_str();
+        let raft = site.data_part();
         let start: AnyOperation = match data {
             NewData::Zookeeper(_) => site.start_service().into(),
             NewData::Consul(_) => StartAlone {
@@ -147,7 +150,8 @@ impl ReseedSteps<'_> {
     }
 
     fn copy_back(&mut self, name: &str, site: &Site, kept: &std::path::Path) {
-        let (host, raft) = (site.host.as_str(), site.data_part());
+        let host = site.host.as_str();
+        let raft = site.data_part();
         let bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
         let given_up = self.given_up_path(&raft);
         let appends = self.chosen.appends_lock_epoch();

@@ -89,7 +89,8 @@ fn check_lost_members<'a>(
 ) -> Result<(), Refusal> {
     let mut unproven = Vec::new();
     for member in lost {
-        let (name, site) = (member.label(), situation.sites.get(&member.name));
+        let name = member.label();
+        let site = situation.sites.get(&member.name);
         let is_assumed = assumed.iter().any(|dead| dead.id == member.id);
         match site.map(|site| (site, &site.running)) {
             Some((site, Observed::Known(true))) => return Err(refuse_silent_server(&name, Some(site))),

@@ -33,7 +33,8 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
     let facts = facts.ok_or_else(|| refuse_undecided("these facts are not from Consul"))?;
     super::consul_guards::check_servers(chosen, facts)?;
     if let Some(backup) = &chosen.situation.files_backup {
-        let (source, position) = (chosen.joiners[0].0, backup.position());
+        let source = chosen.joiners[0].0;
+        let position = backup.position();
         return Ok(NewData::Consul(SentData {
             source,
             position,
@@ -132,7 +133,9 @@ impl ReseedSteps<'_> {
         if !data.sends_snapshot {
             return;
         }
-        let (c, to, name) = (self.chosen, self.copy_path(), data.source.label());
+        let c = self.chosen;
+        let to = self.copy_path();
+        let name = data.source.label();
         let endpoint = c.client_url(data.source);
         let save = SaveBackup { endpoint, files: None, complete: false, to: to.clone() };
         self.steps.add(&format!("snapshot-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
@@ -175,7 +178,8 @@ impl ReseedSteps<'_> {
     }
 
     fn write_node_id(&mut self, member: &Member, site: &Site, id: &str) {
-        let (name, path) = (member.label(), site.data_dir.join("node-id"));
+        let name = member.label();
+        let path = site.data_dir.join("node-id");
         let found = site.identity.known().cloned().flatten();
         if found.as_deref() == Some(id) {
             return;
@@ -207,7 +211,8 @@ impl ReseedSteps<'_> {
     /// `voters`: how many serve once it has joined; `None` while there is no quorum.
     pub(super) fn join_server(&mut self, member: &Member, data: &SentData<'_>, voters: Option<usize>) {
         let Some(address) = data.gossip_address(member).filter(|_| data.restored.is_none()) else { return };
-        let (name, through) = (member.label(), self.chosen.client_url(data.source));
+        let name = member.label();
+        let through = self.chosen.client_url(data.source);
         let alive = InGossip { through: through.clone(), address: address.clone() };
         let join = JoinGossip { through, address: address.clone() };
         self.steps.add(&format!("join-{name}"), Phase::Rejoin, LOCAL_HOST, join, |step| {

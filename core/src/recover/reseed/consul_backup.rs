@@ -38,8 +38,8 @@ pub(super) fn choose_restored_data<'a>(
     let jump = chosen.situation.plan_jump(last, WRITES_PER_SECOND, chosen.situation.bump);
     let mut node_ids = BTreeMap::new();
     for (member, site) in &chosen.joiners {
-        let is_free = |id: &String| !node_ids.values().any(|taken| taken == id);
-        let id = list_known_ids(member, site, snapshot).find(is_free);
+        let id =
+            list_known_ids(member, site, snapshot).find(|id| !node_ids.values().any(|taken| taken == id));
         node_ids.insert(
             member.name.clone(),
             id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),

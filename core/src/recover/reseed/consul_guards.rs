@@ -37,10 +37,9 @@ fn refuse_start(why: String, repair: &str, site: &Site) -> Result<(), Refusal> {
 fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
     let gossip = || facts.members.iter().filter_map(|native| native.gossip.known()).flatten();
     let was_alone = |member: &Member| gossip().any(|server| server.id == member.id && server.bootstrap);
-    let is_alone = |(member, site): &&(&Member, &Site)| {
+    let mut alone = chosen.joiners.iter().chain(&chosen.retired).filter(|(member, site)| {
         site.consul.setup.as_ref().map_or_else(|| was_alone(member), |setup| setup.bootstraps_alone)
-    };
-    let mut alone = chosen.joiners.iter().chain(&chosen.retired).filter(is_alone);
+    });
     // With a backup, one may make the cluster that the others join.
     let first = if chosen.situation.files_backup.is_some() { alone.nth(1) } else { alone.next() };
     let Some((member, site)) = first else { return Ok(()) };
@@ -113,7 +112,8 @@ fn check_can_join(member: &Member, site: &Site, survivor: &Site) -> Result<(), R
             format!("{name} is configured for the datacenter {}, not {}", own.datacenter, other.datacenter);
         return refuse_start(why, "Correct `datacenter` in its configuration", site);
     }
-    let (trusted, wanted) = (&site.consul.authorities, &survivor.consul.authorities);
+    let trusted = &site.consul.authorities;
+    let wanted = &survivor.consul.authorities;
     if !trusted.is_empty() && !wanted.is_empty() && trusted.is_disjoint(wanted) {
         let why = format!("{name} trusts another CA than the server that is left");
         return refuse_start(

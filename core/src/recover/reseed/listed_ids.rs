@@ -13,7 +13,8 @@ pub(super) fn is_server_id(id: &str) -> bool {
 
 /// Replaces addresses by the ids of the servers, if each can be told.
 pub fn adopt_listed_ids(situation: &mut Situation) {
-    let (members, sites) = (&mut situation.facts.common.members, &situation.sites);
+    let members = &mut situation.facts.common.members;
+    let sites = &situation.sites;
     let is_known = members.iter().all(|member| is_server_id(&member.id));
     if situation.facts.common.backend != BackendKind::Zookeeper || is_known {
         return;

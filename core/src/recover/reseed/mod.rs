@@ -49,7 +49,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         }
         chosen.alone = Some(survivor);
     }
-    let (id, steps) = (&chosen.cluster_id, steps::build_steps(&chosen, &data));
+    let id = &chosen.cluster_id;
+    let steps = steps::build_steps(&chosen, &data);
     let plan = situation.new_plan(id, id, chosen.expected_loss(&data), steps);
     let members = chosen.common.members.iter().map(|member| chosen.member_plan(member)).collect();
     let statements = describe_assumed_dead(&chosen.assumed);
@@ -134,7 +135,8 @@ impl ReseedChoice<'_> {
     }
 
     fn expected_loss(&self, data: &NewData<'_>) -> DataLoss {
-        let (left, voters) = (self.survivors.len(), self.voters);
+        let left = self.survivors.len();
+        let voters = self.voters;
         let source = data.source().label();
         if data.backup().is_some() {
             let why = format!("everything that was written after the snapshot ({}) is lost", data.position());

@@ -143,7 +143,8 @@ impl ReseedSteps<'_> {
     }
 
     fn keep_evidence(&mut self) {
-        let (c, dir) = (self.chosen, self.evidence_dir());
+        let c = self.chosen;
+        let dir = self.evidence_dir();
         self.steps.add("keep-evidence", Phase::Triage, LOCAL_HOST, make_local_dir(&dir), |step| {
             step.what = format!("Create {} for copies and records", dir.display());
             step.why = "The evidence is kept, even if the run fails.".into();
@@ -167,7 +168,8 @@ impl ReseedSteps<'_> {
     }
 
     pub(super) fn hold_server(&mut self, member: &Member, site: &Site, why: &str) {
-        let (c, name) = (self.chosen, member.label());
+        let c = self.chosen;
+        let name = member.label();
         let record = self.record_path(&format!("fenced-{name}"));
         let stop = site.stop_service(Some(record.clone()));
         self.steps.add(&format!("fence-{name}"), Phase::Fence, &site.host, stop, |step| {
@@ -181,7 +183,8 @@ impl ReseedSteps<'_> {
     }
 
     pub(super) fn set_old_data_aside(&mut self, member: &Member, site: &Site) {
-        let (name, run) = (member.label(), &self.chosen.situation.run_id);
+        let name = member.label();
+        let run = &self.chosen.situation.run_id;
         if let Some(change) = site.set_log_aside(run) {
             let log = site.wal_dir.clone().unwrap_or_default();
             self.change_name(&format!("aside-log-{name}"), site, &log, change);
@@ -236,7 +239,8 @@ impl ReseedSteps<'_> {
     }
 
     pub(super) fn verify_quorum(&mut self, data: &NewData<'_>, voters: usize) {
-        let (c, record) = (self.chosen, self.record_path("serving"));
+        let c = self.chosen;
+        let record = self.record_path("serving");
         let first = c.joiners.iter().take(c.first_joiners()).map(|(member, _)| *member);
         let members = std::iter::once(data.source()).chain(first);
         let endpoints: Vec<String> = members.map(|member| c.client_url(member)).collect();
@@ -267,7 +271,8 @@ impl ReseedSteps<'_> {
     /// Where the cluster may give numbers again that clients have as fencing tokens. It is the first write, because
     /// clients take locks as soon as there is a leader.
     fn raise_lock_epoch(&mut self, data: &NewData<'_>, endpoints: Vec<String>) {
-        let (c, record) = (self.chosen, self.record_path("locks"));
+        let c = self.chosen;
+        let record = self.record_path("locks");
         let (what, why) = match (data, data.backup()) {
             (NewData::Consul(_), None) if !c.is_lossless() => (
                 "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
@@ -300,7 +305,8 @@ impl ReseedSteps<'_> {
 
     /// Without the marks, the old data would look like that of an unfinished recovery if the survivor is lost later.
     fn mark_rejoined(&mut self) {
-        let (c, run) = (self.chosen, &self.chosen.situation.run_id);
+        let c = self.chosen;
+        let run = &self.chosen.situation.run_id;
         for (member, site) in c.joiners.iter().chain(&c.retired) {
             if site.set_data_aside(run).is_none() && site.set_log_aside(run).is_none() {
                 continue;
@@ -317,9 +323,11 @@ impl ReseedSteps<'_> {
     }
 
     fn finish_recovery(&mut self, data: &NewData<'_>) {
-        let (c, to) = (self.chosen, self.evidence_dir().join("after"));
+        let c = self.chosen;
+        let to = self.evidence_dir().join("after");
         let voters = if c.alone.is_some() { 1 } else { c.survivors.len() + c.joiners.len() };
-        let (endpoint, files) = (c.client_url(data.source()), data.files());
+        let endpoint = c.client_url(data.source());
+        let files = data.files();
         let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
         self.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
             step.what = format!("Save a snapshot of the recovered cluster to {}", to.display());
@@ -330,7 +338,8 @@ impl ReseedSteps<'_> {
         });
         self.mark_rejoined();
         let Some((name, site)) = c.marked_site() else { return };
-        let (site, slug) = (site.clone(), format!("mark-{name}-finished"));
+        let site = site.clone();
+        let slug = format!("mark-{name}-finished");
         let mark = EndMarker {
             slug: &slug,
             phase: Phase::Finish,

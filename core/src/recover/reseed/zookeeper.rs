@@ -145,7 +145,8 @@ fn refuse_unread(member: &Member, why: Option<&str>) -> Refusal {
 
 impl CopiedData<'_> {
     pub(super) fn notes(&self, is_alone: bool) -> Vec<String> {
-        let (name, position) = (self.source.label(), &self.position);
+        let name = self.source.label();
+        let position = &self.position;
         let copy = match is_alone {
             _ if self.backup.is_some() => {
                 format!("All servers start with the backup, which goes up to {position}.")
@@ -176,8 +177,10 @@ impl ReseedSteps<'_> {
         if let Some(backup) = data.backup {
             return self.copy_backup(backup);
         }
-        let (c, to) = (self.chosen, self.copy_path());
-        let (name, url) = (data.source.label(), c.client_url(data.source));
+        let c = self.chosen;
+        let to = self.copy_path();
+        let name = data.source.label();
+        let url = c.client_url(data.source);
         let save = SaveBackup { endpoint: url, files: Some(data.files()), complete: false, to: to.clone() };
         self.steps.add(&format!("copy-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
             step.what = format!("Copy the files of {name} to {}, and verify them", to.display());
@@ -223,7 +226,8 @@ impl ReseedSteps<'_> {
         files: SeededFiles,
         to: &Path,
     ) {
-        let (host, from) = (site.host.as_str(), self.copy_path().join("version-2"));
+        let host = site.host.as_str();
+        let from = self.copy_path().join("version-2");
         let seed = SeedServer {
             host: host.into(),
             from: from.clone(),
@@ -241,8 +245,8 @@ impl ReseedSteps<'_> {
         };
         let slug =
             if files == SeededFiles::Logs { format!("seed-log-{name}") } else { format!("seed-{name}") };
-        let (given_up, self_copy) =
-            (self.given_up_path(to), data.backup.is_none() && *name == data.source.label());
+        let given_up = self.given_up_path(to);
+        let self_copy = data.backup.is_none() && *name == data.source.label();
         self.steps.add(&slug, Phase::Restore, host, seed, |step| {
             step.what = format!("Create {} from the copy, with epoch {}", to.display(), data.accepted_epoch);
             step.why = match self_copy {

@@ -53,7 +53,8 @@ pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &LoneSurvivor<'_
 /// Refuses where the server could not write its configuration, which it does when `reconfigEnabled` is set: it would not start.
 fn check_writable(config: &ServerConfig, survivor: &LoneSurvivor<'_>) -> Result<(), Refusal> {
     let LoneSurvivor { member, site } = survivor;
-    let (dir, owner) = (config.path.parent().unwrap_or(&config.path), config.dir_owner);
+    let dir = config.path.parent().unwrap_or(&config.path);
+    let owner = config.dir_owner;
     let Some(user) = site.owner().filter(|user| user.uid != 0) else { return Ok(()) };
     let may_write = match () {
         () if owner.uid == user.uid => owner.mode & 0o200 != 0,

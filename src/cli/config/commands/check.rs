@@ -77,9 +77,12 @@ pub(super) fn check_config(args: &CheckArgs, context: &Context) -> Result<u8, Fa
     let worst = compared.iter().map(|setting| setting.result).max();
     let report = ConfigCheckReport { schema: "quorate.config-check/v1", settings: compared };
     context.answer(args.output, &report, |page| {
-        let shown =
-            |setting: &&ComparedSetting| page.style.verbose || setting.result != ComparisonResult::Same;
-        let rows: Vec<Vec<String>> = report.settings.iter().filter(shown).map(to_row).collect();
+        let rows: Vec<Vec<String>> = report
+            .settings
+            .iter()
+            .filter(|setting| page.style.verbose || setting.result != ComparisonResult::Same)
+            .map(to_row)
+            .collect();
         if !rows.is_empty() {
             page.table(&["KEY", "RESULT", "DECLARED", "FOUND"], &rows, &["KEY", "DECLARED", "FOUND"]);
         }
@@ -109,8 +112,11 @@ fn compare_cluster(
     context: &Context,
 ) -> Result<Vec<ComparedSetting>, Failure> {
     let facts = observe_cluster(settings.open_backend(target)?.as_ref(), context)?;
-    let host = |(name, member): (&String, &DeclaredMember)| Some((name.clone(), member.host.clone()?));
-    let hosts: BTreeMap<String, DeclaredHost> = target.members.iter().filter_map(host).collect();
+    let hosts: BTreeMap<String, DeclaredHost> = target
+        .members
+        .iter()
+        .filter_map(|(name, member)| Some((name.clone(), member.host.clone()?)))
+        .collect();
     let machines = inspect_machines(target, &hosts)?;
     let mut compared = compare_members(target, &facts);
     for (name, declared) in &target.members {

@@ -238,6 +238,9 @@ fn quote_value(text: &str) -> String {
 
 /// A key without quotes has only these characters.
 fn quote_key(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
-    if !text.is_empty() && text.chars().all(plain) { text.to_owned() } else { quote_value(text) }
+    if !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
+        text.to_owned()
+    } else {
+        quote_value(text)
+    }
 }

@@ -59,8 +59,8 @@ pub(super) fn show_config(args: &ShowArgs, context: &Context) -> Result<u8, Fail
     };
     for threshold in checks::all_thresholds() {
         if config.policy.override_origin(threshold).is_none() {
-            let (key, value) =
-                (format!("policy.{}", threshold.key), format_limit(config.policy.limit(threshold)));
+            let key = format!("policy.{}", threshold.key);
+            let value = format_limit(config.policy.limit(threshold));
             settings.push(SettingReport { key, value, source: "default".to_owned() });
         }
     }

@@ -39,7 +39,8 @@ pub(super) struct FrameReader<'s> {
 
 impl<'s> FrameReader<'s> {
     pub(super) fn new(source: &'s dyn Source, segment: u64) -> FrameReader<'s> {
-        let (buffer, record) = (Vec::new(), (0, 0));
+        let buffer = Vec::new();
+        let record = (0, 0);
         FrameReader { source, segment, length: source.len(), at: 0, buffer, buffer_at: 0, record }
     }
 

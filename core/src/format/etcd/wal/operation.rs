@@ -288,7 +288,8 @@ fn convert_cluster_request(request: Request) -> EntryOperation {
     }
     if let Some(member) = request.member_attributes {
         let attributes = member.attributes.unwrap_or_default();
-        let (name, client_urls) = (attributes.name, attributes.client_urls);
+        let name = attributes.name;
+        let client_urls = attributes.client_urls;
         return EntryOperation::MemberAttributes { member: member.member, name, client_urls };
     }
     if let Some(downgrade) = request.downgrade {
@@ -354,11 +355,11 @@ fn convert_txn(txn: wire::Txn) -> EntryOperation {
 fn convert_request_op(op: wire::RequestOp) -> Option<EntryOperation> {
     let of_range =
         |range: wire::KeyRange| EntryOperation::Range { key: range.key, range_end: range.range_end };
-    let of_delete =
-        |range: wire::KeyRange| EntryOperation::Delete { key: range.key, range_end: range.range_end };
     op.put
         .map(convert_put)
-        .or(op.delete_range.map(of_delete))
+        .or(op
+            .delete_range
+            .map(|range| EntryOperation::Delete { key: range.key, range_end: range.range_end }))
         .or(op.txn.map(|txn| convert_txn(*txn)))
         .or(op.range.map(of_range))
 }

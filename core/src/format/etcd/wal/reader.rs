@@ -274,7 +274,8 @@ impl<'a, 's> WalReader<'a, 's> {
             self.ending = Some(WalEnding::Clean { at, room });
             return Ok(false);
         }
-        let (this, next) = (self.segments[self.current], self.segments[self.current + 1]);
+        let this = self.segments[self.current];
+        let next = self.segments[self.current + 1];
         if this.sequence.checked_add(1) != Some(next.sequence) {
             let what = format!("segment {:016x} follows: there is a gap in the log", next.sequence);
             return Err(frames.damage_at(at, what));

@@ -71,8 +71,10 @@ fn open_reader<'a, 's>(
     scan: &LogScan,
     wanted: impl Fn(&SegmentContents) -> bool,
 ) -> WalReader<'a, 's> {
-    let ordinal = |contents: &SegmentContents| wanted(contents).then_some(contents.first_ordinal);
-    WalReader::with_selected_segments(segments, scan.contents.iter().map(ordinal).collect())
+    WalReader::with_selected_segments(
+        segments,
+        scan.contents.iter().map(|contents| wanted(contents).then_some(contents.first_ordinal)).collect(),
+    )
 }
 
 impl Iterator for LogReplay<'_, '_> {

@@ -38,7 +38,8 @@ pub fn rewrite_as_committed<'a, 's>(
     cluster: u64,
     applied: u64,
 ) -> Option<RewrittenLog<'a, 's>> {
-    let (own, last) = (scan.identity.filter(|_| scan.is_sound())?, scan.last?);
+    let own = scan.identity.filter(|_| scan.is_sound())?;
+    let last = scan.last?;
     let state = scan.state.unwrap_or_default();
     let term = state.term.max(last.term);
     let vote = if term == state.term { state.vote } else { 0 };

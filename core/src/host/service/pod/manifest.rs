@@ -21,7 +21,8 @@ pub(super) async fn check_manifest(
 ) -> Result<(), ServiceError> {
     let Some(matcher) = service.processes else { return Ok(()) };
     let refuse = |reason| ServiceError::OtherServer { service: service.to_string(), reason };
-    let (host, data_dir) = (service.host, matcher.data.dir.as_path());
+    let host = service.host;
+    let data_dir = matcher.data.dir.as_path();
     let text = host.read_file(manifest, MANIFEST_LIMIT, deadline).await?;
     let containers = parse_manifest(&String::from_utf8_lossy(&text))
         .map_err(|why| refuse(format!("its manifest cannot be read: {why}")))?;

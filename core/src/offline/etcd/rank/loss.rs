@@ -42,7 +42,8 @@ impl AvailableDisks<'_> {
             let why = "the copies do not contain the list of voters: give the number of voters with --voters";
             return PossibleLoss::Unknown { why: why.to_owned() };
         };
-        let (disks, needed) = (self.disks, majority_size(count));
+        let disks = self.disks;
+        let needed = majority_size(count);
         if !is_enough(count, disks) {
             return at_risk(format!(
                 "the disks of {disks} of {count} voters are available, but {} are required: writes that were acknowledged \

@@ -38,7 +38,8 @@ impl Condition for ClusterStuck {
     fn shell(&self, script: &ScriptContext<'_>) -> String {
         let new = self.new_cluster_id.as_ref().or(script.plan.new_cluster_id.as_ref());
         let new = decimal_id(new.map_or("0", String::as_str));
-        let (cluster, needed) = (decimal_id(&self.cluster_id), self.needed.to_string());
+        let cluster = decimal_id(&self.cluster_id);
+        let needed = self.needed.to_string();
         function_call("stuck", &chain_words(&[&cluster, &new, &needed], &self.endpoints))
     }
 
@@ -75,7 +76,9 @@ impl Condition for ClusterStuck {
 impl ClusterStuck {
     /// The error: too few answer, and one of them still sees a leader.
     fn judge(&self, answers: &[(&String, Result<EtcdStatus, Trouble>)]) -> Result<CheckResult, String> {
-        let (mut alive, mut leader, mut unseen) = (0, None, Vec::new());
+        let mut alive = 0;
+        let mut leader = None;
+        let mut unseen = Vec::new();
         for (url, answer) in answers {
             match answer {
                 Ok(status) if status.cluster_id == self.cluster_id => {

@@ -24,7 +24,8 @@ impl Condition for ClusterWhole {
     }
 
     fn shell(&self, _: &ScriptContext<'_>) -> String {
-        let (cluster, voters) = (decimal_id(&self.cluster_id), self.voters.to_string());
+        let cluster = decimal_id(&self.cluster_id);
+        let voters = self.voters.to_string();
         function_call("whole", &chain_words(&[&cluster, &voters], &self.endpoints))
     }
 

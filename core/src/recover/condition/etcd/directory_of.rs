@@ -69,7 +69,8 @@ impl Condition for DirectoryOf {
                         found = format!("{} has no log", dir.display());
                         continue;
                     };
-                    let (cluster, member) = (format!("{:x}", own.cluster), format!("{:x}", own.member));
+                    let cluster = format!("{:x}", own.cluster);
+                    let member = format!("{:x}", own.member);
                     if cluster == self.cluster_id && self.member_id.as_ref().is_none_or(|id| *id == member) {
                         return Ok(CheckResult::Yes);
                     }

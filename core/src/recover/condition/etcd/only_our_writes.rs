@@ -57,7 +57,8 @@ impl Condition for OnlyOurWrites {
     }
 
     fn shell(&self, script: &ScriptContext<'_>) -> String {
-        let (began, bump) = (self.find_first_revision(script), self.bump.to_string());
+        let began = self.find_first_revision(script);
+        let bump = self.bump.to_string();
         let record = self.record.as_deref().map(path_text).unwrap_or_default();
         let locks = self.locks.as_deref().map(path_text).unwrap_or_default();
         let cluster = decimal_id(&self.cluster_id);
@@ -253,7 +254,8 @@ fn judge_log(segments: &[LogSegment<'_>], length: usize, ask: &OnlyOurWrites, wa
         return CheckResult::Unknown(format!("{} is damaged: {}: {}", wal.display(), damage.at, damage.what));
     }
     let own = seen.identity.map(|own| own.member);
-    let (mut written, mut shared) = (0, false);
+    let mut written = 0;
+    let mut shared = false;
     for entry in LogReplay::new(segments, &seen, None, 0) {
         written += i64::from(is_client_write(&entry.operation, ask.key.as_bytes()));
         shared |= adds_other_voter(&entry.operation, own);

@@ -18,7 +18,8 @@ impl Condition for StillAtSnapshot {
     }
 
     fn shell(&self, _: &ScriptContext<'_>) -> String {
-        let (cluster, snapshot) = (decimal_id(&self.cluster_id), path_text(&self.snapshot));
+        let cluster = decimal_id(&self.cluster_id);
+        let snapshot = path_text(&self.snapshot);
         function_call("still_at", &[&self.endpoint, &cluster, &snapshot])
     }
 
@@ -33,7 +34,8 @@ impl Condition for StillAtSnapshot {
             let saved = driver.read_snapshot(&self.snapshot).await?.revision;
             let same = status.cluster_id == self.cluster_id && status.revision as i64 == saved;
             Ok(met_or(same, || {
-                let (cluster, revision) = (status.cluster_id, status.revision);
+                let cluster = status.cluster_id;
+                let revision = status.revision;
                 format!("cluster {cluster} is at revision {revision}, but the snapshot is at {saved}")
             }))
         })

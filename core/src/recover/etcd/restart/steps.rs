@@ -77,7 +77,8 @@ impl RestartSteps<'_> {
     }
 
     fn hold_server(&mut self, one: &OutdatedMember<'_>) {
-        let (site, name) = (one.site, one.member.label());
+        let site = one.site;
+        let name = one.member.label();
         let record = self.record_path(&format!("held-{name}"));
         let stuck = self.still_stuck();
         let stop = site.stop_service(Some(record.clone()));
@@ -92,10 +93,12 @@ impl RestartSteps<'_> {
     }
 
     fn copy_database(&mut self, one: &OutdatedMember<'_>) {
-        let (site, name) = (one.site, one.member.label());
+        let site = one.site;
+        let name = one.member.label();
         let host = site.host.as_str();
         let snap = site.data_dir.join("member/snap");
-        let (from, to) = (snap.join("db"), self.aside_path(&snap.join("db")));
+        let from = snap.join("db");
+        let to = self.aside_path(&snap.join("db"));
         let bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
         let copy = CopyTree { host: host.into(), from: from.clone(), to: to.clone(), below: PathBuf::new() };
         self.steps.add(&format!("copy-database-{name}"), Phase::Evidence, host, copy, |step| {
@@ -117,12 +120,14 @@ impl RestartSteps<'_> {
 
     /// The log without the marks of the newer snapshots, in the place of the old one.
     fn rewind_log(&mut self, one: &OutdatedMember<'_>) {
-        let (name, run) = (one.member.label(), &self.restart.situation.run_id);
+        let name = one.member.label();
+        let run = &self.restart.situation.run_id;
         // Only the log is exchanged, wherever it is.
         let log = one.site.wal_dir.clone().unwrap_or_else(|| one.site.data_dir.join("member/wal"));
         let site = &Site { wal_dir: Some(log.clone()), wal_is_there: true, ..one.site.clone() };
         let Some(new) = site.new_log(run) else { return };
-        let (host, record) = (site.host.as_str(), self.record_path(&format!("log-{name}")));
+        let host = site.host.as_str();
+        let record = self.record_path(&format!("log-{name}"));
         let bytes = self.log_bytes(one);
         let rewind = RewindLog {
             host: host.into(),
@@ -190,7 +195,8 @@ impl RestartSteps<'_> {
             started.iter().map(|(member, _)| self.serves_cluster(member)).collect();
         let stuck = self.still_stuck();
         for (at, (member, site)) in started.iter().enumerate() {
-            let (host, name) = (site.host.as_str(), member.label());
+            let host = site.host.as_str();
+            let name = member.label();
             let last = at + 1 == started.len();
             let start = site.start_service();
             self.steps.add(&format!("start-{name}"), Phase::Start, host, start, |step| {

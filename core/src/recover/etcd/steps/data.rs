@@ -66,7 +66,8 @@ impl RecoverySteps<'_> {
     /// Everything that is worked on is worked on here, and stays with this run as it was there.
     fn fetch_files(&mut self, at: MemberSite<'_>, files: &WorkingFiles) {
         let c = self.chosen;
-        let (site, name) = (at.site, at.member.label());
+        let site = at.site;
+        let name = at.member.label();
         let mut parts = vec![("data", site.data_dir.join("member"), files.data.join("member"))];
         parts.extend(site.wal_dir.iter().map(|wal| ("log", wal.clone(), files.log.clone())));
         for (what, from, to) in parts {
@@ -92,7 +93,9 @@ impl RecoverySteps<'_> {
     /// The file as it was when the plan was made: backups may be pruned meanwhile.
     fn copy_backup(&mut self, backup: &GivenSnapshot) {
         let c = self.chosen;
-        let (from, to, min_revision) = (backup.path.clone(), c.snapshot_path(), c.source().revision());
+        let from = backup.path.clone();
+        let to = c.snapshot_path();
+        let min_revision = c.source().revision();
         let host = LOCAL_HOST.into();
         let copy: AnyOperation = if backup.is_copied_database() {
             // The tool that restores, and every later look, want its digest behind it.
@@ -113,7 +116,8 @@ impl RecoverySteps<'_> {
 
     fn copy_data(&mut self, at: MemberSite<'_>, files: &WorkingFiles) {
         let c = self.chosen;
-        let (host, to) = (&files.host, files.replayed.clone());
+        let host = &files.host;
+        let to = files.replayed.clone();
         let dir = &join_part(&files.data, &files.part);
         let copy =
             CopyTree { host: host.clone(), from: dir.clone(), to: to.clone(), below: files.part.clone() };
@@ -129,7 +133,9 @@ impl RecoverySteps<'_> {
 
     fn decide_log(&mut self, at: MemberSite<'_>, files: &WorkingFiles, last_term: u64, last_index: u64) {
         let c = self.chosen;
-        let (host, from, to) = (&files.host, files.log.clone(), files.replayed_log.clone());
+        let host = &files.host;
+        let from = files.log.clone();
+        let to = files.replayed_log.clone();
         let decide = DecideLog {
             host: host.clone(),
             from: from.clone(),
@@ -163,7 +169,9 @@ impl RecoverySteps<'_> {
 
     fn replay_copy(&mut self, at: MemberSite<'_>, files: &WorkingFiles, program: PathBuf, last_index: u64) {
         let c = self.chosen;
-        let (host, dir, log) = (&files.host, files.replayed.clone(), files.replayed_log.clone());
+        let host = &files.host;
+        let dir = files.replayed.clone();
+        let log = files.replayed_log.clone();
         let record = c.record_path("replayed");
         let replay = ReplayCopy {
             host: host.clone(),

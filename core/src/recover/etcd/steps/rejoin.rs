@@ -13,7 +13,8 @@ use crate::recover::site::{path_absent, path_exists};
 impl RecoverySteps<'_> {
     pub(super) fn rejoin_member(&mut self, member: &Member, site: &Site) {
         let c = self.chosen;
-        let (name, host) = (member.label(), site.host.as_str());
+        let name = member.label();
+        let host = site.host.as_str();
         self.set_aside(&name, site, "data", site.set_data_aside(c.run_id()));
         self.set_aside(&name, site, "log", site.set_log_aside(c.run_id()));
         let peer_url = member.peer_urls.concat();
@@ -69,7 +70,8 @@ impl RecoverySteps<'_> {
 
     fn seed_joiner(&mut self, member: &Member, site: &Site, peer_url: &str) {
         let c = self.chosen;
-        let (name, host) = (member.label(), site.host.as_str());
+        let name = member.label();
+        let host = site.host.as_str();
         let joiner = SeedJoiner {
             host: host.into(),
             through: c.seed_url(),
@@ -83,7 +85,8 @@ impl RecoverySteps<'_> {
             new_log: site.new_log(c.run_id()),
             owner: site.owner().or_else(|| c.seed.site.owner()),
         };
-        let (data, given_up) = (site.data_part(), run_path(&site.data_part(), c.run_id(), "given-up"));
+        let data = site.data_part();
+        let given_up = run_path(&site.data_part(), c.run_id(), "given-up");
         self.steps.add(&format!("prepare-{name}"), Phase::Rejoin, host, joiner, |step| {
             step.what = format!("Create {} with a log that contains the identity of {name}", data.display());
             step.why =
@@ -116,7 +119,9 @@ impl RecoverySteps<'_> {
             step.effect = vec![path_exists(LOCAL_HOST, &c.record_path("whole")), whole];
             step.settle_s = SERVE_TIMEOUT_S;
         });
-        let (endpoint, cluster_id, key) = (c.seed_url(), c.new_cluster_id.clone(), c.scratch_key());
+        let endpoint = c.seed_url();
+        let cluster_id = c.new_cluster_id.clone();
+        let key = c.scratch_key();
         let delete =
             DeleteKey { endpoint: endpoint.clone(), cluster_id: cluster_id.clone(), key: key.clone() };
         self.steps.add("remove-scratch-key", Phase::Finish, LOCAL_HOST, delete, |step| {

@@ -94,7 +94,8 @@ impl RecoverySteps<'_> {
 
     pub(super) fn swap_data(&mut self) {
         let c = self.chosen;
-        let (site, name) = (c.seed.site, c.seed.member.label());
+        let site = c.seed.site;
+        let name = c.seed.member.label();
         if !c.is_seed_stopped() {
             self.stop_seed();
         }
@@ -106,7 +107,8 @@ impl RecoverySteps<'_> {
 
     fn stop_seed(&mut self) {
         let c = self.chosen;
-        let (site, name) = (c.seed.site, c.seed.member.label());
+        let site = c.seed.site;
+        let name = c.seed.member.label();
         let host = site.host.as_str();
         let stop = site.stop_service(None);
         self.steps.add(&format!("stop-{name}"), Phase::Swap, host, stop, |step| {
@@ -163,7 +165,8 @@ impl RecoverySteps<'_> {
 
     fn swap_in(&mut self, name: &str, site: &Site) {
         let c = self.chosen;
-        let (from, to) = (c.restored_dir(), site.data_part());
+        let from = c.restored_dir();
+        let to = site.data_part();
         let host = site.host.as_str();
         let rename = site.rename(&from, &to);
         self.steps.add(&format!("swap-in-{name}"), Phase::Swap, host, rename, |step| {
@@ -179,7 +182,8 @@ impl RecoverySteps<'_> {
 
     pub(super) fn start_seed(&mut self) {
         let c = self.chosen;
-        let (site, name) = (c.seed.site, c.seed.member.label());
+        let site = c.seed.site;
+        let name = c.seed.member.label();
         let start = site.start_service();
         self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, start, |step| {
             step.what = format!("Start {name} as the new cluster");

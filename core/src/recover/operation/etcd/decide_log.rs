@@ -60,7 +60,8 @@ impl Operation for DecideLog {
 impl DecideLog {
     /// Entries that a plan lists are still there if the last one is, with its term.
     fn check_planned_entries(&self, segments: &[LogSegment<'_>], scan: &LogScan) -> Result<(), String> {
-        let (term, index) = (self.last_term, self.last_index);
+        let term = self.last_term;
+        let index = self.last_index;
         if scan.find_term(index) != Some(term) {
             return Err(format!("the log no longer has the entry of term {term} and index {index}"));
         }

@@ -31,7 +31,8 @@ impl Operation for EndLocks {
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        let (cluster, record) = (decimal_id(&self.cluster_id), path_text(&self.record));
+        let cluster = decimal_id(&self.cluster_id);
+        let record = path_text(&self.record);
         let epoch = self.epoch.map(|epoch| epoch.to_string()).unwrap_or_default();
         let words = [self.endpoint.as_str(), &cluster, &self.key, &epoch, &record];
         Some(vec![function_call("end_locks", &words)])
@@ -44,7 +45,8 @@ impl Operation for EndLocks {
     fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
         Box::pin(async move {
             driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            let (etcd, work) = (driver.etcd()?, Deadline::after(SERVER_TIMEOUT));
+            let etcd = driver.etcd()?;
+            let work = Deadline::after(SERVER_TIMEOUT);
             let ended = etcd.end_older_locks(consent, &self.endpoint, &self.key, self.epoch, work).await;
             let found = serde_json::json!({ "writes": ended.map_err(error_text)? });
             driver.write_record(&self.record, &found, consent).await

@@ -23,7 +23,8 @@ impl Operation for MakeRoom {
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        let (cluster, record) = (decimal_id(&self.cluster_id), path_text(&self.record));
+        let cluster = decimal_id(&self.cluster_id);
+        let record = path_text(&self.record);
         Some(vec![function_call("make_room", &[&self.endpoint, &cluster, &record])])
     }
 
@@ -42,7 +43,8 @@ impl Operation for MakeRoom {
             let compacted = etcd.compact_history(&self.endpoint, before.revision, work).await;
             compacted.map_err(error_text)?;
             // What a restore marked compacted is dropped by the server on its own account, after its start.
-            let (mut used, mut stable) = (before.db_in_use, 0);
+            let mut used = before.db_in_use;
+            let mut stable = 0;
             while stable < STABLE_POLLS && !work.remaining().is_zero() {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 let now = fetch_status().await.map_err(error_text)?.db_in_use;

@@ -87,7 +87,8 @@ impl ReplayCopy {
     /// The server on a copy, alone: it listens on sockets in its own directory, and on loopback for its metrics. Nothing of
     /// the environment may tell it otherwise.
     fn command(&self, metrics_port: u16) -> Vec<String> {
-        let (client, peer) = ("unix://client.sock:1", "unix://peer.sock:1");
+        let client = "unix://client.sock:1";
+        let peer = "unix://peer.sock:1";
         let mut argv = to_argv(["env", "-i", &path_text(&self.program)]);
         argv.extend([
             format!("--name={}", self.name),
@@ -186,8 +187,12 @@ fn describe_early_exit(ended: Result<CommandOutput, HostError>) -> String {
         Err(error) => error_text(error),
         Ok(output) => {
             let text = String::from_utf8_lossy(&output.stderr).into_owned();
-            let grave = |line: &&str| ["fatal", "panic", "error"].iter().any(|word| line.contains(word));
-            let line = text.lines().rev().find(grave).or_else(|| text.lines().last()).unwrap_or("");
+            let line = text
+                .lines()
+                .rev()
+                .find(|line| ["fatal", "panic", "error"].iter().any(|word| line.contains(word)))
+                .or_else(|| text.lines().last())
+                .unwrap_or("");
             format!("the server on the copy ended with {}: {}", output.code, line.trim())
         }
     }

@@ -117,7 +117,8 @@ impl Restore {
         let Some(found) = read_log_identity(host, wal).await? else {
             return Err("the tool made no log".into());
         };
-        let (cluster, member) = (format!("{:x}", found.cluster), format!("{:x}", found.member));
+        let cluster = format!("{:x}", found.cluster);
+        let member = format!("{:x}", found.member);
         if cluster == self.cluster_id && member == self.member_id {
             return Ok(());
         }

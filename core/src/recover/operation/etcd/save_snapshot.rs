@@ -23,7 +23,8 @@ impl Operation for SaveSnapshot {
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        let (cluster, lowest) = (decimal_id(&self.cluster_id), self.min_revision.to_string());
+        let cluster = decimal_id(&self.cluster_id);
+        let lowest = self.min_revision.to_string();
         let arguments = [self.endpoint.as_str(), &cluster, &path_text(&self.to), &lowest];
         Some(vec![function_call("save_snapshot", &arguments)])
     }

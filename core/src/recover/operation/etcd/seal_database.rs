@@ -58,7 +58,8 @@ pub(super) fn seal_database(
     let mut options = OpenOptions::new();
     let file = options.write(true).create(true).truncate(true).mode(0o600).open(&part);
     let mut file = file.map_err(name_path(&part))?;
-    let (mut hash, mut piece) = (Sha256::new(), vec![0; WRITE_BYTES]);
+    let mut hash = Sha256::new();
+    let mut piece = vec![0; WRITE_BYTES];
     loop {
         let read = database.read(&mut piece).map_err(name_path(from))?;
         if read == 0 {

@@ -52,7 +52,8 @@ impl Operation for SeedJoiner {
     fn shell(&self, _: &str) -> Option<Vec<String>> {
         let wal = self.new_log.as_deref().map(path_text).unwrap_or_default();
         let (owner, mode) = owner_and_mode(self.owner);
-        let (cluster, dir) = (decimal_id(&self.cluster_id), path_text(&self.dir));
+        let cluster = decimal_id(&self.cluster_id);
+        let dir = path_text(&self.dir);
         let member = [self.through.as_str(), &cluster, &self.cluster_id, &self.peer_url];
         let part = path_text(&self.part);
         let place = [dir.as_str(), &part, &wal, &owner, &mode];

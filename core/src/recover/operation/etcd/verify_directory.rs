@@ -67,7 +67,8 @@ impl VerifyDirectory {
         let db = self.database();
         let read = tokio::task::spawn_blocking(move || read_restored(&db, &wal));
         let (restored, identity) = read.await.map_err(error_text)??;
-        let (keys, revision) = (restored.keys.live, restored.current_revision());
+        let keys = restored.keys.live;
+        let revision = restored.current_revision();
         if expected.keys != keys
             || expected.leases != restored.records.leases.len() as u64
             || revision < expected.revision

@@ -82,7 +82,8 @@ impl VerifyWhole {
     }
 
     async fn fetch_hashes(&self, driver: &LiveDriver) -> Result<(u64, Vec<KvHash>), String> {
-        let (etcd, deadline) = (driver.etcd()?, Deadline::after(QUERY_TIMEOUT));
+        let etcd = driver.etcd()?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
         let asked = self.endpoints.iter().map(|endpoint| etcd.fetch_status(endpoint, deadline));
         let statuses: Result<Vec<_>, _> = join_all(asked).await.into_iter().collect();
         let revisions = statuses.map_err(error_text)?.into_iter().map(|status| status.revision);

@@ -22,7 +22,8 @@ impl Operation for VerifyWrites {
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        let (cluster, record) = (decimal_id(&self.cluster_id), path_text(&self.record));
+        let cluster = decimal_id(&self.cluster_id);
+        let record = path_text(&self.record);
         Some(vec![function_call("verify_writes", &[&self.endpoint, &cluster, &self.key, &record])])
     }
 
