@@ -135,10 +135,10 @@ pub(super) const SAME_KEY: &str = "Set `encrypt` to the key of the others, move 
 
 /// Whether one of them has the other in its gossip pool.
 fn see_each_other(one: &ConsulMember, other: &ConsulMember) -> bool {
-    sees(one, other) || sees(other, one)
+    has_in_gossip(one, other) || has_in_gossip(other, one)
 }
 
-fn sees(one: &ConsulMember, other: &ConsulMember) -> bool {
+fn has_in_gossip(one: &ConsulMember, other: &ConsulMember) -> bool {
     let address = other.settings.known().map(|settings| settings.rpc_advertised.as_str()).unwrap_or_default();
     one.gossip.known().into_iter().flatten().any(|server| {
         server.status == GossipServer::ALIVE

@@ -82,11 +82,11 @@ struct Placeholders {
     #[arg(value_name = "TARGET", value_parser = operand)]
     cluster: Option<String>,
     /// Value that replaces {NAME}
-    #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_assignment)]
     set: Vec<(String, String)>,
 }
 
-fn pair(text: &str) -> Result<(String, String), String> {
+fn parse_assignment(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
     let (name, value) = pair.ok_or_else(|| "write NAME=VALUE".to_owned())?;
     Ok((name.to_owned(), operand(value)?))
@@ -351,14 +351,14 @@ mod tests {
             Ok(vec!["quorate".into(), "check".into(), "a b; c".into()])
         );
         assert_eq!(values.fill_words("quorate member lead {cluster} {member}"), Err("member".into()));
-        assert_eq!(pair("a=b=c"), Ok(("a".into(), "b=c".into())));
-        assert!(pair("=b").is_err() && pair("a").is_err());
+        assert_eq!(parse_assignment("a=b=c"), Ok(("a".into(), "b=c".into())));
+        assert!(parse_assignment("=b").is_err() && parse_assignment("a").is_err());
     }
 
     #[test]
     fn a_value_is_neither_an_option_nor_a_second_command() {
         for text in ["member=--yes", "member=-v"] {
-            assert!(pair(text).is_err_and(|why| why.contains("option")), "{text}");
+            assert!(parse_assignment(text).is_err_and(|why| why.contains("option")), "{text}");
         }
         let option =
             App::try_parse_from(["quorate", "runbook", "run", "etcd-stuck-quorum", "--", "--config=/tmp/x"]);

@@ -59,7 +59,7 @@ fn decline(version: &str) {
     cluster.lab("kill", &[leader[0].as_str()]);
     let lost = cluster.check(&[]).exits(2).json();
     assert_eq!(quorum(&lost)["state"], "lost", "all killed: {lost:#}");
-    // Nobody knows who else there may be.
+    // The other members are unknown.
     let target = format!("etcd://{}", cluster.endpoints()[0].trim_start_matches("http://"));
     let unknown = Home::new().run(&["check", &target, "-o", "json"]).exits(3).json();
     assert_eq!(quorum(&unknown)["state"], "unknown");

@@ -61,8 +61,8 @@ fn recording(name: &str) -> String {
     format!("{}/tests/facts/{name}.json", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Nobody listens there.
-const NOBODY: &str = "etcd://127.0.0.1:1";
+/// No process listens there.
+const CLOSED_PORT: &str = "etcd://127.0.0.1:1";
 
 #[test]
 fn a_check_without_checks_is_no_check() {
@@ -83,7 +83,7 @@ fn a_check_without_checks_is_no_check() {
 #[test]
 fn a_selected_check_that_was_not_evaluated_is_not_ok() {
     let desk = Desk::new();
-    for target in [NOBODY, "zk://127.0.0.1:1", "consul://127.0.0.1:1"] {
+    for target in [CLOSED_PORT, "zk://127.0.0.1:1", "consul://127.0.0.1:1"] {
         for format in ["table", "json", "markdown", "junit", "sarif", "github", "prometheus", "nagios"] {
             for only in ["upgrade-gate", "upgrade-gate,zone-spread", "before-restart", "tls-version"] {
                 let words = ["check", target, "--only", only, "--fail-on", "warning", "-o", format];
@@ -94,7 +94,7 @@ fn a_selected_check_that_was_not_evaluated_is_not_ok() {
             }
         }
     }
-    let junit = desk.run(&["check", NOBODY, "--only", "upgrade-gate", "-o", "junit"]);
+    let junit = desk.run(&["check", CLOSED_PORT, "--only", "upgrade-gate", "-o", "junit"]);
     let text = String::from_utf8_lossy(&junit.stdout);
     assert!(text.contains("tests=\"1\"") && text.contains("errors=\"1\""), "{text}");
 }
@@ -104,7 +104,7 @@ fn a_selected_check_that_was_not_evaluated_is_not_ok() {
 fn hints_about_a_cluster_that_is_named_by_its_url_can_be_typed() {
     let desk = Desk::new();
     let mut typed = 0;
-    for target in [NOBODY, "etcd+https://127.0.0.1:1,127.0.0.1:2", "consul://127.0.0.1:1"] {
+    for target in [CLOSED_PORT, "etcd+https://127.0.0.1:1,127.0.0.1:2", "consul://127.0.0.1:1"] {
         let runs: &[&[&str]] = &[
             &["probe", "commit", target, "--yes"],
             &["snapshot", "save", target],
@@ -131,8 +131,8 @@ fn two_means_critical_and_nothing_else() {
         let path = &report[report.find('/').expect("a path")..];
         desk.refuses(&["check", "--facts", &facts, "--report", report], &[path]);
     }
-    desk.refuses(&["check", NOBODY, "--save-facts", "/nonexistent/f"], &["/nonexistent/f"]);
-    desk.refuses(&["check", NOBODY, "--save-facts", "-"], &["--save-facts", "file name"]);
+    desk.refuses(&["check", CLOSED_PORT, "--save-facts", "/nonexistent/f"], &["/nonexistent/f"]);
+    desk.refuses(&["check", CLOSED_PORT, "--save-facts", "-"], &["--save-facts", "file name"]);
     assert!(!desk.path().join("-").exists());
     let plugin = desk.run(&["check", "--facts", &facts, "-o", "nagios", "--report", "junit=/nonexistent/x"]);
     let text = String::from_utf8_lossy(&plugin.stdout);
@@ -202,11 +202,11 @@ fn secrets_in_addresses_are_not_repeated() {
 fn no_time_at_all_is_refused() {
     let desk = Desk::new();
     let commands: &[&[&str]] = &[
-        &["check", NOBODY, "--timeout"],
-        &["check", NOBODY, "--window"],
-        &["status", NOBODY, "--timeout"],
+        &["check", CLOSED_PORT, "--timeout"],
+        &["check", CLOSED_PORT, "--window"],
+        &["status", CLOSED_PORT, "--timeout"],
         &["probe", "disk", ".", "--timeout"],
-        &["probe", "commit", NOBODY, "--timeout"],
+        &["probe", "commit", CLOSED_PORT, "--timeout"],
         &["probe", "tls", "127.0.0.1:1", "--timeout"],
         &["lab", "up", "etcd", "--timeout"],
         &["lab", "start", "n1", "--wait", "--timeout"],
@@ -321,7 +321,7 @@ fn a_replay_does_not_look_live() {
     assert!(first.contains(&format!("replay of {taken_at}")), "{first}");
     assert_eq!(json["replayed"], true);
     let live: Value =
-        serde_json::from_slice(&desk.run(&["check", NOBODY, "-o", "json"]).stdout).expect("JSON");
+        serde_json::from_slice(&desk.run(&["check", CLOSED_PORT, "-o", "json"]).stdout).expect("JSON");
     assert_eq!(live["replayed"], false);
 }
 
@@ -356,7 +356,7 @@ fn on_a_terminal(variables: &[(&str, &str)], words: &str) -> Vec<u8> {
 fn terminals_that_want_no_escapes_get_none() {
     let check = format!("check --facts {}", recording("lost"));
     let lab = "lab kill";
-    let watch = format!("status {NOBODY} --watch=100ms --count 2");
+    let watch = format!("status {CLOSED_PORT} --watch=100ms --count 2");
     for words in [check.as_str(), watch.as_str(), "--help", "explain quorum-lost", lab, "size 3"] {
         let drawn = on_a_terminal(&[("TERM", "dumb")], words);
         assert!(!drawn.is_empty() && !drawn.contains(&0x1b), "{words}: {}", String::from_utf8_lossy(&drawn));

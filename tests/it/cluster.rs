@@ -315,7 +315,7 @@ impl Cluster {
     }
 }
 
-/// A variable of whoever runs the tests.
+/// A variable of the user who runs the tests.
 pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::vars().find_map(|(found, value)| (found == name).then_some(value))
 }

@@ -8,8 +8,8 @@ use quorate::transport::http::HttpClient;
 use quorate::transport::tls::TlsMaterial;
 use std::os::unix::fs::PermissionsExt;
 
-/// A server whose disk was replaced joins anew and does not vote at first; what was changed and left behind meanwhile is seen.
-/// After a restart without a leader, gossip knows nobody whom raft counts.
+/// A server whose disk was replaced joins again and does not vote at first; what was changed and left behind meanwhile is seen.
+/// After a restart without a leader, gossip knows no server that raft counts.
 #[test]
 fn a_replaced_disk_and_what_was_left_behind() {
     let cluster = consul(NEWEST, 3, &[]);

@@ -69,7 +69,7 @@ impl Client {
         assert_eq!(self.try_put(&format!("/v1/kv/{key}"), value), Some(true.into()), "{key}");
     }
 
-    /// Something of every kind that a plain server can be given. Tokens are returned: nobody may print them.
+    /// Something of every kind that a plain server can be given. Tokens are returned: no output may contain them.
     fn load(&self) -> Vec<String> {
         for n in 0..80 {
             self.key(&format!("app/c{}/k{n}", n % 7), "v".repeat(n * 3).as_bytes());

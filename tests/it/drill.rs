@@ -94,7 +94,7 @@ fn a_stuck_quorum_is_recovered_on_every_version_and_the_evidence_is_one_chain() 
     let checked = || {
         let mut check = shelf.quorate();
         check.env("QUORATE_EVIDENCE", &evidence);
-        // Nobody has to answer there: this is about the evidence.
+        // No server has to answer there: this is about the evidence.
         check.args(["check", "etcd://127.0.0.1:1", "--only", "drill-overdue", "-o", "json"]);
         let ran = CommandResult::new("check".into(), &check.output().expect("quorate starts")).json();
         ran["clusters"][0]["findings"][0].clone()

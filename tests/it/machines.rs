@@ -133,7 +133,7 @@ fn a_rebooted_survivor_with_systemd_is_recovered() {
             "{}",
             plan.stderr
         );
-        // In the first second, systemd answers nobody.
+        // In the first second, systemd does not answer.
         assert!(
             !plan.stderr.contains("no server of etcd") || plan.stderr.contains("systemd did not report"),
             "{}",

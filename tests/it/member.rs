@@ -286,7 +286,7 @@ fn down_to_one_and_no_further() {
 }
 
 #[test]
-fn words_that_mean_nobody() {
+fn words_that_name_no_member() {
     let cluster = Cluster::etcd(VERSIONS[2], 1);
     member(&cluster, &["remove", "n7", "--yes"]).exits(64).says(&["no member `n7`"]);
     member(&cluster, &["add", "n2", "--peer-urls", "10.0.0.1:2380"]).exits(64).says(&["http://HOST:PORT"]);

@@ -146,7 +146,7 @@ async fn commit_says_what_the_server_refuses() {
 
 #[test]
 fn commit_refuses_without_a_quorum() {
-    // Nobody listens there, and no membership is known: that is not enough to call it lost.
+    // No process listens there, and no membership is known: that is not enough to call it lost.
     let output = quorate(&["probe", "commit", "etcd://127.0.0.1:1", "--yes"]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
     assert_eq!(

@@ -163,7 +163,7 @@ fn the_page_for_a_stuck_quorum_recovers_a_real_cluster() {
         std::fs::rename(&dir, dir.with_extension("lost")).expect("the disk is taken away");
     }
     let old = cluster.wait_for_quorum_state("lost").json()["clusters"][0]["cluster_id"].clone();
-    // Nobody is there to be asked: everything up to the first change is looked at, and nothing is changed.
+    // Without a terminal: everything up to the first change is looked at, and nothing is changed.
     cluster.run(&["runbook", "run", "etcd-stuck-quorum", &name]).exits(4).says(&[
         "[look]",
         "[change]",

@@ -66,7 +66,7 @@ fn a_config_file_that_another_user_can_write_is_not_obeyed() {
 }
 
 #[test]
-fn the_files_of_whoever_called_sudo_are_obeyed() {
+fn the_files_of_the_user_who_called_sudo_are_obeyed() {
     let home = Home::new();
     let other_user = OtherUser::with(&[]);
     other_user

@@ -125,7 +125,7 @@ impl FleetLimit {
     }
 
     /// `took_ms`: of a cluster that answered.
-    fn learn(&mut self, took_ms: Option<f64>) {
+    fn adjust_limit(&mut self, took_ms: Option<f64>) {
         let took_ms = took_ms.unwrap_or_default();
         if took_ms > 0.0 {
             self.fastest_ms = self.fastest_ms.min(took_ms);
@@ -163,7 +163,7 @@ async fn run_adaptively<T>(
         }
         tokio::select! {
             Some((number, (took_ms, result))) = running.next() => {
-                limit.learn(took_ms);
+                limit.adjust_limit(took_ms);
                 active_until.remove(&number);
                 on_result(result);
             }
@@ -236,11 +236,11 @@ mod tests {
     #[test]
     fn fewer_run_while_answers_are_slow() {
         let mut limit = FleetLimit::new();
-        (0..100).for_each(|_| limit.learn(Some(100.0)));
+        (0..100).for_each(|_| limit.adjust_limit(Some(100.0)));
         assert_eq!(limit.limit, MAX_WIDTH);
-        (0..100).for_each(|_| limit.learn(Some(1000.0)));
+        (0..100).for_each(|_| limit.adjust_limit(Some(1000.0)));
         assert_eq!(limit.limit, MIN_LIMIT);
-        (0..100).for_each(|_| limit.learn(None));
+        (0..100).for_each(|_| limit.adjust_limit(None));
         assert_eq!(limit.limit, MAX_WIDTH, "silence is no load");
     }
 }

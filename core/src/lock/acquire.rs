@@ -44,7 +44,7 @@ pub async fn acquire<'s, T>(
     notify: &dyn Fn(&str),
 ) -> Result<HeldLock<'s>, NotAcquired<T>> {
     tokio::pin!(give_up);
-    let mut queue = Queue { request, rules, notify, until: None, told: None };
+    let mut queue = Queue { request, rules, notify, until: None, last_notice: None };
     loop {
         let opened = tokio::select! {
             reason = &mut give_up => return Err(NotAcquired::GivenUp(reason)),
@@ -90,7 +90,7 @@ struct Queue<'a> {
     /// Set when the lock was first found taken.
     until: Option<Deadline>,
     /// The last message about a wait.
-    told: Option<String>,
+    last_notice: Option<String>,
 }
 
 impl Queue<'_> {
@@ -112,7 +112,7 @@ impl Queue<'_> {
             return Err(NotAcquired::TimedOut);
         }
         let until = *self.until.get_or_insert(Deadline::after(self.rules.limit.unwrap_or(Duration::MAX)));
-        self.tell(format!("waiting for the lock {}", self.request.name));
+        self.notify_once(format!("waiting for the lock {}", self.request.name));
         let (token, renewal) = until
             .run(wait_and_renew(session, renewal, self.notify))
             .await
@@ -127,19 +127,21 @@ impl Queue<'_> {
     fn explain_retry<T>(&mut self, missed: NotAcquired<T>) -> Result<(), NotAcquired<T>> {
         let is_waiting = self.until.is_some_and(|until| !until.remaining().is_zero());
         match &missed {
-            NotAcquired::Failed(LockError::Lost(why)) => self.tell(format!("joining the queue again: {why}")),
+            NotAcquired::Failed(LockError::Lost(why)) => {
+                self.notify_once(format!("joining the queue again: {why}"))
+            }
             NotAcquired::Failed(error) if (is_waiting || self.rules.for_cluster) && !error.is_final() => {
-                self.tell(format!("waiting for the cluster: {error}"));
+                self.notify_once(format!("waiting for the cluster: {error}"));
             }
             _ => return Err(missed),
         }
         Ok(())
     }
 
-    fn tell(&mut self, message: String) {
-        if self.told.as_ref() != Some(&message) {
+    fn notify_once(&mut self, message: String) {
+        if self.last_notice.as_ref() != Some(&message) {
             (self.notify)(&message);
-            self.told = Some(message);
+            self.last_notice = Some(message);
         }
     }
 }

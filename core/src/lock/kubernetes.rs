@@ -259,12 +259,12 @@ impl<'a> KubernetesEntry<'a> {
         });
         let renewal = Renewal { sent: boot_time(), ttl: self.ttl };
         match self.locks.write(self.name(), &lease, deadline).await? {
-            WriteResult::Done(lease) => Ok(Some((self.hold(lease)?, renewal))),
+            WriteResult::Done(lease) => Ok(Some((self.store_held_lease(lease)?, renewal))),
             WriteResult::Conflict => Ok(None),
         }
     }
 
-    fn hold(&self, mut lease: Value) -> Result<u64, LockError> {
+    fn store_held_lease(&self, mut lease: Value) -> Result<u64, LockError> {
         let token = read_version(&lease)?;
         // Others can read it after the next renewal.
         lease["metadata"]["annotations"][TOKEN_NOTE] = format!("{token} {}", self.request.holder).into();
@@ -449,7 +449,7 @@ mod tests {
         let (locks, requests) = serve(vec![(409, json!({})), (200, lease("another", "9"))]);
         let request = request();
         let entry = KubernetesEntry::new(&locks, &request);
-        entry.hold(lease("us", "7")).expect("a version");
+        entry.store_held_lease(lease("us", "7")).expect("a version");
         // So old that it is renewed before a command.
         let renewal = Renewal { sent: boot_time().before(TTL / 2), ttl: TTL };
         let mut held = HeldLock { session: Box::new(entry), token: 7, epoch: 0, renewal };

@@ -273,7 +273,7 @@ struct ZookeeperEntry<'a> {
 }
 
 impl ZookeeperEntry<'_> {
-    fn own(&self) -> OwnNodes {
+    fn own_nodes(&self) -> OwnNodes {
         self.own.borrow().clone()
     }
 
@@ -366,7 +366,7 @@ fn deleted(own: &OwnNodes) -> LockError {
 
 impl LockSession for ZookeeperEntry<'_> {
     fn key(&self) -> String {
-        self.own().path
+        self.own_nodes().path
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
@@ -384,7 +384,7 @@ impl LockSession for ZookeeperEntry<'_> {
 
     fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
         Box::pin(async move {
-            let own = self.own();
+            let own = self.own_nodes();
             loop {
                 match self.take_turn(&own).await.map_err(explain_error) {
                     Ok(Some(token)) => return Ok((token, None)),
@@ -398,7 +398,7 @@ impl LockSession for ZookeeperEntry<'_> {
 
     fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
         Box::pin(async move {
-            let own = self.own();
+            let own = self.own_nodes();
             let sent = boot_time();
             answer(deadline, self.session.client.sync(&own.path)).await?;
             // The answer to the second request proves that the leader has received the heartbeat after the first.
@@ -417,7 +417,7 @@ impl LockSession for ZookeeperEntry<'_> {
     fn watch_loss(&self) -> LocalBoxFuture<'_, String> {
         Box::pin(async move {
             tokio::time::sleep(WATCH_DELAY).await;
-            let own = self.own();
+            let own = self.own_nodes();
             loop {
                 match self.session.client.check_and_watch_stat(&own.path).await.map_err(explain_error) {
                     Ok((None, _)) => return deleted(&own).to_string(),
@@ -432,7 +432,7 @@ impl LockSession for ZookeeperEntry<'_> {
 
     fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
         Box::pin(async move {
-            let own = self.own();
+            let own = self.own_nodes();
             let path = record_path(&self.request.name);
             let client = &self.session.client;
             let write = async {
@@ -458,7 +458,7 @@ impl LockSession for ZookeeperEntry<'_> {
         Self: 'a,
     {
         Box::pin(async move {
-            let own = self.own();
+            let own = self.own_nodes();
             let nodes = [own.path.clone(), own.twin.clone()];
             let ours = answer(deadline, delete_nodes(&self.session.client, &nodes)).await;
             self.session.close(deadline).await;

@@ -79,7 +79,7 @@ async fn a_dead_host_is_named_in_time() {
         let destination = format!("ssh://nobody@{address}");
         let host = SshHost::new(&destination, options).expect("a destination");
         let deadline = Deadline::after(Duration::from_secs(4));
-        let error = host.stat(Path::new("/"), deadline).await.expect_err("nobody is there");
+        let error = host.stat(Path::new("/"), deadline).await.expect_err("no server is there");
         assert!(matches!(error, HostError::Unreachable { .. }), "{error}");
         assert!(error.to_string().contains(&address.port().to_string()), "{error}");
         assert!(deadline.elapsed_ms() < 4500.0, "after {} ms", deadline.elapsed_ms());

@@ -29,7 +29,7 @@ impl Sshd {
         keygen(&dir.path().join("host_key"));
         keygen(&dir.path().join("user_key"));
         let port = free_port();
-        // The first of several settings counts. Without a home, no start-up file of whoever runs this has a say.
+        // The first of several settings counts. Without a home, no start-up file of the user who runs this has a say.
         let mut config: String = more.iter().map(|line| format!("{line}\n")).collect();
         config.push_str(&format!(
             "Port {port}\nListenAddress 127.0.0.1\nHostKey {dir}/host_key\nAuthorizedKeysFile {dir}/user_key.pub\n\

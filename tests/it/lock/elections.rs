@@ -47,7 +47,7 @@ fn another_candidate_takes_over_with_a_larger_token() {
         assert_eq!(leader.wait_with_output().expect("it ends").status.code(), code);
         wait("the next one runs the job", || terms().len() == begun + 1);
     }
-    // Without a quorum nobody leads; then the same candidate does again.
+    // Without a quorum no candidate leads; then the same candidate does again.
     cluster.lab("kill", &["n1", "n2"]);
     std::thread::sleep(Duration::from_secs(6));
     cluster.lab("start", &["n1", "n2"]);

@@ -57,7 +57,7 @@ fn every_mutation_of_a_packed_snapshot_is_seen() {
         let kind = KINDS[round as usize % 4];
         let source = watched(mutate(&packed, kind, &mut Random(round)));
         let found = summarize_snapshot(&source, ZookeeperCompression::Gz);
-        // The header of a gzip file has a time, a name and flags that nobody proves.
+        // The header of a gzip file has a time, a name and flags that no checksum covers.
         let same = found == original || kind == Kind::Truncate && same_tree(&found, &original);
         assert!(found.damage.is_some() || same, "{kind:?} {round}: {found:?}");
     }

@@ -49,7 +49,7 @@ pub(super) struct EmptyProxy {
 impl EmptyProxy {
     pub(super) fn at(endpoint: &str, ending: Ending) -> EmptyProxy {
         let address = endpoint.strip_prefix("http://").expect("a plain URL");
-        let listener = TcpListener::bind(address).expect("nobody is there");
+        let listener = TcpListener::bind(address).expect("no server is there");
         listener.set_nonblocking(true).expect("set");
         let stops = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&stops);

@@ -75,12 +75,12 @@ fn old_members_that_come_back_afterwards_are_named_and_can_do_nothing_to_the_new
         let brain = findings.iter().find(|f| f["check"] == "split-brain" && f["status"] == "fail");
         brain.is_some_and(|found| found.to_string().contains(&old))
     });
-    assert_eq!(survivor.does(&["member", "list"]), members, "nobody joined");
+    assert_eq!(survivor.does(&["member", "list"]), members, "no member joined");
     assert_eq!(survivor.keys("new/"), wrote);
     survivor.puts("more/", 5);
     let theirs = Ctl::new(&cluster, leader);
     wait("they lead themselves, as the old cluster", || theirs.run(&["put", "old/x", "v"]).status.success());
-    assert!(survivor.keys("old/").is_empty(), "what they write reaches nobody of the new cluster");
+    assert!(survivor.keys("old/").is_empty(), "what they write reaches no member of the new cluster");
     assert!(theirs.keys("more/").is_empty());
     let found = cluster.run(&["recover", "status", "etcd", "-o", "json"]).exits(2).json();
     let members = found["runs"][0]["old_members"].as_array().expect("members").clone();
@@ -107,7 +107,7 @@ struct EmptyProxy {
 impl EmptyProxy {
     fn at(endpoint: &str) -> EmptyProxy {
         let address = endpoint.strip_prefix("http://").expect("a plain URL");
-        let listener = TcpListener::bind(address).expect("nobody is there");
+        let listener = TcpListener::bind(address).expect("no server is there");
         listener.set_nonblocking(true).expect("set");
         let stops = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&stops);

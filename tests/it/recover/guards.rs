@@ -1,4 +1,4 @@
-//! Two at once, another word than the cluster's id, a server that nobody knows of.
+//! Two at once, another word than the cluster's id, an undeclared server.
 
 use super::helpers::{Running, config_with_command, disk, stuck, with};
 use super::oracle::{cluster_id, data_dir, signal};

@@ -189,7 +189,7 @@ impl Line {
             let mut listener = Some(listener);
             loop {
                 std::thread::sleep(Duration::from_millis(5));
-                // Where nobody listens behind it, nobody listens here.
+                // Where no process listens behind it, no process listens here.
                 let Ok(server) = TcpStream::connect(&target) else {
                     listener = None;
                     continue;

@@ -35,7 +35,7 @@ fn a_damaged_journal_blocks_only_the_cluster_that_it_may_concern() {
     assert!(status.stdout.contains("20200101t000000z-aaaa"), "{}", status.stdout);
     assert!(status.stdout.contains("damaged"), "{}", status.stdout);
 
-    // Of this one, or of nobody knows which: looking goes on with a warning, changing does not.
+    // Of this one, or of an unknown one: looking goes on with a warning, changing does not.
     let here = damaged_run(&cluster, "20200101t000000z-bbbb", Some(&plan));
     let unknown = damaged_run(&cluster, "20200101t000000z-cccc", None);
     for (dir, run) in [(here, "20200101t000000z-bbbb"), (unknown, "20200101t000000z-cccc")] {

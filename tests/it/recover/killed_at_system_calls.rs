@@ -3,7 +3,7 @@
 //! A recovery that is killed once takes as long as a whole one. So kills are chained: a process is killed at its first
 //! call of a kind, the next one, which resumes, at its second, and so on until one has finished a step; then again from
 //! the first. Each call is a kill in the middle of what all the kills before it left, and one recovery is enough for one
-//! kind of call. strace counts the calls of each thread, and each process begins to count anew.
+//! kind of call. strace counts the calls of each thread, and each process begins to count again.
 //!
 //! By default only some calls are taken, always the same. `QUORATE_SWEEP=all` takes every one; `QUORATE_SWEEP_SEED=N`
 //! takes others.

@@ -84,7 +84,7 @@ impl Oracle {
         self.acknowledged.difference(found).cloned().collect()
     }
 
-    /// Fails when a member has lost an acknowledged write, or has one that nobody began.
+    /// Fails when a member has lost an acknowledged write, or has one that no client began.
     #[track_caller]
     pub(super) fn judges(&self, endpoint: &str) {
         let found = keys(endpoint, None);

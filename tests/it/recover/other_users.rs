@@ -51,7 +51,7 @@ fn a_program_on_the_path_that_another_user_can_change_is_not_run() {
     let other_user = OtherUser::with(&["etcd", "etcdutl"]);
     let path = format!("{}:/usr/bin:/bin", other_user.path("").display());
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
-    // Nobody says where the programs of the members are.
+    // The config file does not say where the programs of the members are.
     let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("program")).collect();
     let config = cluster.home.file("bare.toml", &(lines.join("\n") + "\n")).display().to_string();
     let output =

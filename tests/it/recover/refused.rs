@@ -46,7 +46,7 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
         &["n2 (its host is not declared) does not answer, but it may still be running"],
     );
 
-    // Nobody types the id.
+    // The id is not typed.
     refused(cluster.run(&["recover", "run"]), &["needs confirmation"]);
 
     // Another data directory than the server's.

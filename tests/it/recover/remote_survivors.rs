@@ -83,7 +83,7 @@ fn a_running_survivor_on_another_host_keeps_what_it_has_not_applied() {
 }
 
 #[test]
-fn disks_alone_are_enough_when_nobody_answers_also_with_tls_and_a_log_of_its_own() {
+fn disks_alone_are_enough_when_no_server_answers_also_with_tls_and_a_log_of_its_own() {
     let cluster = Cluster::etcd_with("3.5.35", 3, &["--tls", "--server-arg=--wal-dir=wal-{member}"]);
     let (leader, others) = roles(&cluster);
     let survivor = others[0];

@@ -88,7 +88,7 @@ fn the_operator_is_asked_about_members_that_cannot_be_seen() {
     cluster.home.run(&[&words[..], &["--yes"]].concat()).exits(0);
     let list = cluster.home.run(&["member", "list", "-o", "json", "--config", &config]).exits(0).json();
     assert_eq!(list["members"].as_array().map(Vec::len), Some(2), "{list:#}");
-    // Whoever does not know it recovers nothing.
+    // Without it, the recovery is refused.
     let other = stuck(VERSION, &[]);
     let config = config_with(&other, "blind.toml", &edits);
     let mut run = Running::at_a_terminal(&other, &["recover", "run", "--config", &config]);

@@ -261,7 +261,7 @@ fn a_consul_server_that_does_not_start_gets_its_old_files_back() {
     rolled_back("consul", "raft");
 }
 
-/// A member that nobody could reach comes back with its old disk: it takes the data that was written since.
+/// A member that quorate could not reach comes back with its old disk: it takes the data that was written since.
 fn left_out_and_back(backend: &str, version: &str) {
     let (cluster, client) = filled(backend, version);
     cluster.lab("kill", &["n3"]);

@@ -27,7 +27,7 @@ fn a_script_waits_until_the_survivor_sees_no_leader() {
     assert!(!sees_leader(&survivor));
 }
 
-/// What nobody can have been told, for nothing was ever written to its log, is no loss.
+/// A server with an empty log has acknowledged nothing, so nothing is lost.
 #[test]
 fn a_new_cluster_that_never_answered_does_not_forbid_the_way_back() {
     let tried = |cluster: &Cluster| cluster.home.path("tried").display().to_string();

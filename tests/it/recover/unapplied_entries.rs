@@ -62,7 +62,7 @@ pub(super) fn running_with_a_tail(version: &str) -> (Cluster, Oracle) {
     let writers = Writers::start(cluster.endpoints()[leader], 4);
     let mut enough = 200;
     wait("the survivor holds an entry that is not committed", || {
-        // Stopped again before it has served, it would lead nobody in the end, and nothing would be written.
+        // Stopped again before it has served, it would lead no member in the end, and nothing would be written.
         writers.reach(enough);
         signal(&cluster, "-STOP", &[leader]);
         // What is under way arrives and is written; the leader says no more.

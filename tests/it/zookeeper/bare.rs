@@ -85,7 +85,7 @@ fn a_danger_that_is_seen_counts_and_a_page_that_was_promised_and_is_silent_is_a_
     assert!(says(&report, "unsafe-flags").contains("skipACL=yes"), "{report:#}");
     assert_eq!(failing(&report, "critical"), ["unsafe-flags"], "{report:#}");
 
-    // From elsewhere nothing is seen: the only check that was asked for is not answered. Whoever names the page expects it
+    // From elsewhere nothing is seen: the only check that was asked for is not answered. A user who names the page expects it
     // to answer, and is told why it does not.
     let endpoint = cluster.endpoints()[0];
     let config = |admin: &str| {

@@ -50,7 +50,7 @@ fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads() {
     }
 }
 
-/// Somebody types the port of clients wrong, and nobody answers who could correct it: three refusals, and a sound quorum.
+/// The client port is mistyped, and no server answers that could correct it: three refusals, and a sound quorum.
 #[test]
 fn three_refusals_are_no_lost_quorum_when_servers_run_there() {
     if !rustix::process::geteuid().is_root() {

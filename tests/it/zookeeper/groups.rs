@@ -26,11 +26,11 @@ fn groups_decide_and_not_the_number_of_servers() {
     assert!(word(&cluster.endpoint_of("n5"), "srvr").contains("Mode: "), "the server says so itself");
     cluster.check(&["--before-restart", "n5"]).exits(4);
 
-    // Three of five are there, which is a majority, and nobody serves: they are one group.
+    // Three of five are there, which is a majority, and no server serves: they are one group.
     cluster.lab("kill", &["n4", "n5"]);
     cluster.lab("start", &["n1", "n2", "n3"]);
     let mut lost = cluster.check(&[]);
-    crate::cluster::wait("three servers answer and serve nobody", || {
+    crate::cluster::wait("three servers answer and serve no client", || {
         lost = cluster.check(&[]);
         let members = lost.json()["clusters"][0]["members"].as_array().cloned().unwrap_or_default();
         members.iter().filter(|m| m["role"] == "leaderless").count() == 3
@@ -44,9 +44,9 @@ fn groups_decide_and_not_the_number_of_servers() {
     cluster.wait_for_quorum_state("at-risk");
 }
 
-/// Nobody serves, and no page tells of groups: the files that the servers run by do, and addresses do not.
+/// No server serves, and no page tells of groups: the files that the servers run by do, and addresses do not.
 #[test]
-fn groups_are_read_from_files_when_nobody_serves() {
+fn groups_are_read_from_files_when_no_server_serves() {
     let groups = ["--server-arg=group.1=1", "--server-arg=group.2=2", "--server-arg=group.3=3"];
     let arguments = [&groups[..], &["--server-arg=admin.enableServer=false"]].concat();
     let cluster = Cluster::zookeeper("3.8.3", 3, &arguments);

@@ -95,7 +95,7 @@ fn a_machine_shows_its_disks_its_files_and_its_heap() {
     assert!(says(&policy("1%"), "jvm").contains("its heap is"), "{}", policy("1%"));
     assert_eq!(found(&policy("99%"), "fail", "warning"), [""; 0]);
 
-    // Whoever opens its directory to everybody hears of it, and of no more than that.
+    // A directory that all users can read is reported, and nothing else.
     let open = |path: &Path, mode: u32| {
         std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode)).expect("permissions");
     };
@@ -202,7 +202,7 @@ fn snapshots_that_are_gone_and_files_that_are_another_servers() {
     assert_eq!(other, twice.join("\n"));
 }
 
-/// How long nobody was served: seen by the server that waited, since the check before.
+/// How long no client was served: seen by the server that waited, since the check before.
 #[test]
 fn an_election_that_waits_for_a_server_to_start() {
     let cluster = Cluster::zookeeper("3.8.3", 3, &["--server-arg=4lw.commands.whitelist=srvr,mntr"]);

@@ -59,7 +59,7 @@ fn what_the_peers_do_not_see_is_seen() {
     cluster.wait_for_quorum_state("at-risk");
     assert_eq!(mixins_alert(&cluster), Some(1.0), "one server gone is seen");
 
-    // Two of four are left, and three are needed: nobody serves, and both have noticed.
+    // Two of four are left, and three are needed: no server serves, and both have noticed.
     cluster.lab("kill", &[&leader]);
     let deadline = Deadline::after(PATIENCE);
     let silent = |endpoint: &str| {

@@ -34,7 +34,7 @@ fn servers_that_authenticate_to_each_other_all_do_or_it_is_said() {
         "{of_it}"
     );
 
-    // One server no longer demands it: whoever reaches it may follow it. The others still authenticate to it.
+    // One server no longer demands it: any server that reaches it may follow it. The others still authenticate to it.
     let follower = cluster.with_role("follower").remove(0);
     rewrite(&cluster, &follower, |line| {
         (line != "quorum.auth.serverRequireSasl=true").then(|| line.to_owned())

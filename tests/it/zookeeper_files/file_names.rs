@@ -51,7 +51,7 @@ pub(super) fn restore_from_logs_alone(cluster: &Cluster, data: &Path) {
     assert_eq!(starts(cluster, &copy(&bare, &home.path("refused"))), None);
     let served = starts_with(cluster, &copy(&bare, &home.path("trusted")), "snapshot.trust.empty=true\n");
     assert_eq!(served, starts(cluster, &copy(data, &home.path("all"))));
-    // Once the oldest log is gone too, nobody is told to start like that.
+    // Once the oldest log is gone too, that start is no longer advised.
     let oldest = names(&whole, "logs").remove(0);
     std::fs::remove_file(bare.join("version-2").join(oldest)).expect("removed");
     let start = inspect(home, &bare).exits(2).json()["start"].clone();

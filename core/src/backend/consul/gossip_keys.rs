@@ -28,7 +28,7 @@ pub(super) fn number_keys(status: &MemberStatus, responses: &Responses) -> Vec<u
     let details = responses
         .statuses
         .iter()
-        .filter(|other| other.address == status.address || other.sees(status))
+        .filter(|other| other.address == status.address || other.has_in_gossip(status))
         .filter_map(|other| responses.details.get(&other.address.url()));
     let keys: BTreeSet<&String> = details.flat_map(|details| &details.gossip_keys).collect();
     all.iter().enumerate().filter(|(_, key)| keys.contains(*key)).map(|(number, _)| number).collect()

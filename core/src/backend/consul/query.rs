@@ -109,7 +109,7 @@ impl MemberStatus {
     }
 
     /// Whether this server's gossip pool has the other one.
-    pub(super) fn sees(&self, other: &MemberStatus) -> bool {
+    pub(super) fn has_in_gossip(&self, other: &MemberStatus) -> bool {
         let address = other.rpc_address().unwrap_or_default();
         self.gossip.iter().flatten().any(|server| {
             server.status == GossipServer::ALIVE

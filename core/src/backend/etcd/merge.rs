@@ -41,7 +41,7 @@ pub(super) fn merge_facts(
     add_cluster_ids(&mut statuses, &peers);
     let mut cluster_ids = rank_reported_clusters(&statuses);
     if cluster_ids.is_empty() {
-        cluster_ids = rank_cluster_ids(peers.lists().map(|(id, _)| id.clone()));
+        cluster_ids = rank_cluster_ids(peers.member_lists().map(|(id, _)| id.clone()));
     }
     let main = cluster_ids.first().cloned();
     let (list, membership) = choose_membership(etcd, &statuses, &peers, main.as_deref(), last.as_ref());
@@ -108,7 +108,7 @@ fn add_cluster_ids(statuses: &mut [Arc<MemberStatus>], peers: &PeerResponses) {
         (!answer.cluster_id.is_empty()).then_some((&answer.cluster_id, members))
     });
     let lists: Vec<(String, BTreeSet<String>)> = reports
-        .chain(peers.lists())
+        .chain(peers.member_lists())
         .map(|(id, members)| (id.clone(), members.keys().cloned().collect()))
         .collect();
     for status in statuses.iter_mut() {
@@ -134,7 +134,8 @@ fn choose_membership(
         statuses.iter().filter(|status| status.is_in_cluster(main)).map(|status| &status.members).collect();
     let mut lists: Vec<&ListedMembers> = reports.iter().filter_map(|report| report.as_ref().ok()).collect();
     if lists.is_empty() {
-        lists = peers.lists().filter(|(id, _)| Some(id.as_str()) == main).map(|(_, list)| list).collect();
+        lists =
+            peers.member_lists().filter(|(id, _)| Some(id.as_str()) == main).map(|(_, list)| list).collect();
     }
     // Of equal ones, the first: given addresses come first.
     let most_common =

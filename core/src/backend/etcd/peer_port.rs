@@ -134,7 +134,7 @@ impl PeerResponses {
     }
 
     /// Clusters whose peer ports answered, each with the list that one of its members has.
-    pub(super) fn lists(&self) -> impl Iterator<Item = (&String, &ListedMembers)> {
+    pub(super) fn member_lists(&self) -> impl Iterator<Item = (&String, &ListedMembers)> {
         let answers = self.0.values().filter_map(|response| response.answer.as_ref().ok());
         answers.filter_map(|answer| Some((answer.cluster_id.as_ref()?, &answer.members)))
     }

@@ -98,7 +98,7 @@ struct StartSettings<'a> {
 }
 
 impl StartSettings<'_> {
-    fn has(&self, key: &str) -> bool {
+    fn has_setting(&self, key: &str) -> bool {
         self.files.file.contains_key(key)
     }
 
@@ -111,7 +111,7 @@ impl StartSettings<'_> {
     }
 
     fn has_dynamic_file(&self) -> bool {
-        self.has("dynamicConfigFile")
+        self.has_setting("dynamicConfigFile")
     }
 
     /// The file with the member list.
@@ -147,13 +147,13 @@ impl StartSettings<'_> {
         if self.files.file.get("dataDir").is_none_or(String::is_empty) {
             refusals.push(refuse("dataDir is not set"));
         }
-        let wrong = NUMBERS.into_iter().filter(|key| self.has(key) && self.number(key).is_none());
+        let wrong = NUMBERS.into_iter().filter(|key| self.has_setting(key) && self.number(key).is_none());
         refusals.extend(wrong.map(|key| refuse(format!("{key} is not a number"))));
         let is_switch = |key: &&&str| self.is_set_to(key, "true") || self.is_set_to(key, "false");
-        let wrong = SWITCHES.iter().filter(|key| self.has(key) && !is_switch(key));
+        let wrong = SWITCHES.iter().filter(|key| self.has_setting(key) && !is_switch(key));
         refusals.extend(wrong.map(|key| refuse(format!("{key} is neither true nor false"))));
         for key in ["clientPort", "secureClientPort"] {
-            if self.has(&format!("{key}Address")) && !self.has(key) {
+            if self.has_setting(&format!("{key}Address")) && !self.has_setting(key) {
                 refusals.push(refuse(format!("{key}Address is set, but {key} is not")));
             }
         }
@@ -232,7 +232,7 @@ impl StartSettings<'_> {
 
     fn check_limits(&self) -> Vec<StartRefusal> {
         let needed = if self.is_ensemble() { &["initLimit", "syncLimit"][..] } else { &[] };
-        let missing = needed.iter().filter(|key| !self.has(key) || self.number(key) == Some(0));
+        let missing = needed.iter().filter(|key| !self.has_setting(key) || self.number(key) == Some(0));
         missing.map(|key| refuse(format!("{key} is not set, or 0"))).collect()
     }
 

@@ -121,7 +121,7 @@ pub(super) fn choose_recovery<'a>(
 fn check_replacements(situation: &Situation, joiners: &[(&Member, &Site)]) -> Result<(), Refusal> {
     let joins = |member: &&Member| joiners.iter().any(|(joiner, _)| joiner.name == member.name);
     let mut new = situation.replacements.iter().map(|one| &one.new);
-    let Some(missing) = new.find(|member| !joins(member)) else { return Ok(()) };
+    let Some(missing) = new.find(|member| !is_joiner(member)) else { return Ok(()) };
     let site = situation.sites.get(&missing.name);
     let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not known");
     Err(Refusal::new(

@@ -115,7 +115,7 @@ impl Site {
     }
 
     /// Whether its server runs, or may run at any moment. One that its service starts again and again without a log is lost.
-    pub(super) fn runs(&self) -> Option<bool> {
+    pub(super) fn is_running(&self) -> Option<bool> {
         let tries_in_vain = self.process.is_none() && self.has_lost_log();
         self.running.known().map(|running| *running && !tries_in_vain)
     }

@@ -137,17 +137,17 @@ impl RecoveryChoice<'_> {
 
     /// No member but the seed serves as the old cluster.
     pub(super) fn others_silent(&self) -> Vec<AnyCondition> {
-        let held = self.others.iter().copied().filter(|member| self.joins(member));
+        let held = self.others.iter().copied().filter(|member| self.is_joiner(member));
         self.old_cluster_silent(held, true).into_iter().chain(self.left_out_silent()).collect()
     }
 
     /// No member that does not join serves as the old cluster. Those that join are held, and their directories are new.
     pub(super) fn left_out_silent(&self) -> Option<AnyCondition> {
-        self.old_cluster_silent(self.others.iter().copied().filter(|member| !self.joins(member)), false)
+        self.old_cluster_silent(self.others.iter().copied().filter(|member| !self.is_joiner(member)), false)
     }
 
     /// A new member has no id yet.
-    pub(super) fn joins(&self, member: &Member) -> bool {
+    pub(super) fn is_joiner(&self, member: &Member) -> bool {
         self.joiners.iter().any(|(joiner, _)| joiner.id == member.id && joiner.name == member.name)
     }
 

@@ -15,7 +15,7 @@ const PRINT_JOIN_COMMAND: &str = "kubeadm token create --print-join-command --ce
 
 impl RecoveryChoice<'_> {
     pub(super) fn member_plan(&self, member: &Member) -> MemberPlan {
-        let joins = self.joins(member);
+        let joins = self.is_joiner(member);
         let becomes = match () {
             () if member.id == self.seed.member.id => MemberOutcome::Seed,
             () if joins => MemberOutcome::Rejoins,
@@ -164,8 +164,10 @@ impl RecoveryChoice<'_> {
                     .into(),
             );
         }
-        let left_out: Vec<String> =
-            (self.others.iter()).filter(|member| !self.joins(member)).map(|member| member.label()).collect();
+        let left_out: Vec<String> = (self.others.iter())
+            .filter(|member| !self.is_joiner(member))
+            .map(|member| member.label())
+            .collect();
         if left_out.len() > self.situation.replacements.len() {
             notes.push(format!("Not recovered: {}. {}", left_out.join(", "), self.advise_new_members()));
         }

@@ -49,7 +49,7 @@ impl Operation for CopyRaftDir {
                     host.copy_tree(consent, &from, &part.join(name), work).await.map_err(error_text)?;
                 }
             }
-            // The server can write its log, whoever owns the directory.
+            // The server can write its log, also if the directory belongs to root.
             let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
             let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
             publish_dir(host, consent, &part, &self.to, owner).await

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_an_attempt_left_is_used_where_it_is_right_and_made_anew_where_it_is_not() {
+    async fn what_an_attempt_left_is_used_where_it_is_right_and_made_again_where_it_is_not() {
         let dir = tempfile::tempdir().expect("a directory");
         let (from, to) = (dir.path().join("member"), dir.path().join("copy.part"));
         create_dir_all(from.join("snap")).expect("made");

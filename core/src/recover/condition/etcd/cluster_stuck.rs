@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_is_stuck_only_while_nobody_has_recovered_it_and_enough_can_be_seen() {
+    fn a_cluster_is_stuck_only_while_no_run_has_recovered_it_and_enough_can_be_seen() {
         use TroubleKind::{ConnectionRefused, ConnectionReset, Garbage, NoAnswer};
         let gone = || trouble(ConnectionRefused);
         assert_eq!(judge_answers([status("old", None), gone(), gone()]), Ok(CheckResult::Yes));
