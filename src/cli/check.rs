@@ -1,5 +1,7 @@
 //! `quorate check`: every check of the catalogue; the CI gate and the first thing on call.
 
+mod facts_file;
+
 use super::config::{Config, closest_match};
 use super::failure::{Failure, FailureKind};
 use super::files::write_failure;
@@ -8,7 +10,7 @@ use super::settings::load_settings;
 use super::{Context, TargetArgs};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
-use crate::facts::{FACTS_FORMAT, Facts, FileFacts, FilesVerdict, Member};
+use crate::facts::{Facts, FileFacts, FilesVerdict, Member};
 use crate::finding::{Finding, Severity};
 use crate::host;
 use crate::quote;
@@ -16,9 +18,9 @@ use crate::render::{self, Page, Style};
 use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster};
 use crate::snapshot;
 use crate::target::Target;
-use crate::trust;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, ValueEnum};
+use facts_file::{read_facts, save_facts};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -440,33 +442,6 @@ fn parse_outputs(args: &CheckArgs, verbose: bool) -> Result<Outputs, Failure> {
         reports.push(ReportFile { format: format(name)?, path: PathBuf::from(path), verbose });
     }
     Ok(Outputs { stdout: format(&args.output)?, reports })
-}
-
-fn read_facts(path: &Path) -> Result<Vec<Facts>, Failure> {
-    let bytes = trust::read_given(path, trust::RECORD_LIMIT)
-        .map_err(|error| Failure::usage(format!("cannot read the facts file {}: {error}", path.display())))?;
-    let facts: Vec<Facts> = serde_json::from_slice(&bytes).map_err(|error| {
-        Failure::usage(format!("{} is not a facts file of this version: {error}", path.display()))
-            .hint("make one with `quorate check … --save-facts FILE`")
-    })?;
-    if facts.is_empty() {
-        return Err(Failure::usage(format!("{} contains no cluster", path.display()))
-            .hint("make a new one with `quorate check … --save-facts FILE`"));
-    }
-    match facts.iter().find(|f| f.format > FACTS_FORMAT) {
-        Some(newer) => Err(Failure::usage(format!(
-            "{} was written by a newer quorate ({})",
-            path.display(),
-            newer.quorate
-        ))),
-        None => Ok(facts),
-    }
-}
-
-fn save_facts(path: &Path, clusters: &[Facts]) -> Result<(), Failure> {
-    let bytes = Page::draw(Style::FILE, |page| page.json(&clusters))?;
-    super::files::replace_private_file(path, &bytes)
-        .map_err(|error| write_failure("--save-facts: cannot write the facts file", path, &error))
 }
 
 fn exit_code(report: &CheckReport, fail_on: FailOn) -> u8 {

@@ -4,7 +4,6 @@ use super::failure::Failure;
 use super::nearest::closest_match;
 use super::{Context, OutputFormat};
 use crate::checks;
-use crate::finding::Check;
 use crate::quote;
 use crate::render::{self, escape};
 use crate::runbook::{BlockKind, CommandBlock, PAGES, Page, find_runbook};

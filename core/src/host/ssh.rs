@@ -239,15 +239,6 @@ fn unexpected_reply(operation: HostOperation) -> HostError {
     operation.refused_error("unexpected output: the host needs GNU coreutils, grep and find")
 }
 
-/// Options of `grep` for lines with this prefix, so that only the requested variables are transferred.
-fn grep_prefix_pattern(prefix: &str) -> [String; 2] {
-    let literal = prefix.chars().flat_map(|char| match char {
-        '.' | '*' | '[' | ']' | '^' | '$' | '\\' => vec!['\\', char],
-        char => vec![char],
-    });
-    ["-e".to_owned(), format!("^{}", literal.collect::<String>())]
-}
-
 fn format_octal(mode: u32) -> String {
     format!("{mode:04o}")
 }
@@ -353,7 +344,7 @@ impl Host for SshHost {
         Box::pin(async move {
             let operation = HostOperation::new(&self.destination, "list", "processes");
             let patterns: Vec<String> =
-                prefixes.iter().flat_map(|prefix| grep_prefix_pattern(prefix)).collect();
+                prefixes.iter().flat_map(|prefix| script::grep_prefix_pattern(prefix)).collect();
             let patterns: Vec<&OsStr> = patterns.iter().map(OsStr::new).collect();
             let printed = self
                 .run_script(&operation, script::PROCESSES, &patterns, ChildInput::Nothing, deadline)

@@ -12,9 +12,7 @@ mod start_files;
 mod start_settings;
 
 use super::recognise::{Unrecognised, unexpected_content, unreadable_path};
-use crate::facts::{
-    FilesVerdict, StoredDamage, ZookeeperFiles, ZookeeperFilesKind, ZookeeperReplay, ZookeeperStartFiles,
-};
+use crate::facts::{FilesVerdict, StoredDamage, ZookeeperFiles, ZookeeperFilesKind, ZookeeperStartFiles};
 use crate::format::source::{Damage, Damages};
 use crate::format::zookeeper::{FileName, Zxid};
 use layout::ZookeeperLayout;

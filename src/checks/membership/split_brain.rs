@@ -1,7 +1,7 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member};
+use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -136,6 +136,7 @@ fn describe_cluster(id: &str, urls: &[String], names: &BTreeMap<&String, String>
 mod tests {
     use super::*;
     use crate::checks::testing::{assert_problems, assert_unknown, etcd_cluster};
+    use crate::facts::Member;
     use crate::facts::{Observed, Role};
 
     #[test]

@@ -4,7 +4,6 @@ use super::merge::{Responses, first_known};
 use super::query::MemberStatus;
 use crate::facts::{GossipKeys, Observed};
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 /// The keys of the largest gossip pool; empty if no server encrypts.
 pub(super) fn merge_keyring(responses: &Responses) -> Observed<Vec<GossipKeys>> {

@@ -137,3 +137,12 @@ grep -zZHa '' /proc/[0-9]*/stat /proc/[0-9]*/status /proc/[0-9]*/cmdline
 find /proc/[0-9]*/cwd /proc/[0-9]*/exe -maxdepth 0 -printf '%p\0%l\0'
 exit 0
 "#;
+
+/// Options of `grep` for lines with this prefix, so that only the requested variables are transferred.
+pub(super) fn grep_prefix_pattern(prefix: &str) -> [String; 2] {
+    let literal = prefix.chars().flat_map(|char| match char {
+        '.' | '*' | '[' | ']' | '^' | '$' | '\\' => vec!['\\', char],
+        char => vec![char],
+    });
+    ["-e".to_owned(), format!("^{}", literal.collect::<String>())]
+}

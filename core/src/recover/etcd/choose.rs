@@ -119,7 +119,7 @@ pub(super) fn choose_recovery<'a>(
 
 /// A member that was asked for and cannot join must not be left out in silence.
 fn check_replacements(situation: &Situation, joiners: &[(&Member, &Site)]) -> Result<(), Refusal> {
-    let joins = |member: &&Member| joiners.iter().any(|(joiner, _)| joiner.name == member.name);
+    let is_joiner = |member: &&Member| joiners.iter().any(|(joiner, _)| joiner.name == member.name);
     let mut new = situation.replacements.iter().map(|one| &one.new);
     let Some(missing) = new.find(|member| !is_joiner(member)) else { return Ok(()) };
     let site = situation.sites.get(&missing.name);
@@ -231,7 +231,7 @@ fn check_quorum_lost(
         let name = member.label();
         let site = situation.sites.get(&member.name);
         let whole = survivors.iter().any(|survivor| survivor.member.id == member.id);
-        let runs = site.and_then(Site::runs);
+        let runs = site.and_then(Site::is_running);
         let may_help = can_vote(&member) && enough;
         let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
         match runs {

@@ -1,7 +1,7 @@
 //! Who is in the cluster when no member can be asked: what the disks say. A server that has no quorum when it starts
 //! answers no client, so after a crash of all that is left no member answers, however whole the disks are.
 
-use super::{MemberDisk, Refusal, RefusalRule, Site, Situation};
+use super::{Refusal, RefusalRule, Site, Situation};
 use crate::facts::{BackendKind, CommonFacts, Member, MembershipSource, Observed, Trouble, TroubleKind};
 use crate::offline::{EtcdFiles, EtcdStoredMember};
 use std::cmp::Reverse;
@@ -96,7 +96,7 @@ impl Site {
         }
         self.wal_unknown.is_none()
             && !self.wal_is_there
-            && !disk.as_ref().is_some_and(|disk| disk.copy.known().is_some_and(|copy| copy.log.is_some()))
+            && disk.as_ref().is_none_or(|disk| disk.copy.known().is_none_or(|copy| copy.log.is_none()))
     }
 
     /// Why no server of the cluster can be running on its files, as a phrase.

@@ -19,7 +19,7 @@ pub use given_snapshot::GivenSnapshot;
 use super::lost_members::describe_assumed_dead;
 use super::plan::{CopyTree, Plan};
 use super::refusal::{Refusal, RefusalRule};
-use super::situation::{MemberDisk, Site, Situation};
+use super::situation::{Site, Situation};
 use crate::facts::{CommonFacts, Member};
 use crate::quorum;
 use crate::recover::check_declarations::check_declarations;
