@@ -6,6 +6,8 @@ use super::situation::Situation;
 
 /// More than etcd or Consul commit.
 pub(super) const WRITES_PER_SECOND: u64 = 100_000;
+/// More than a cluster finishes over a longer time.
+pub(super) const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// 2026-01-01, in seconds since 1970.
 const CLOCK_START: u64 = 1_767_225_600;

@@ -23,7 +23,7 @@ pub mod plan;
 mod prelude;
 pub mod rehearse;
 pub mod refusal;
-pub mod reseed;
+pub mod zookeeper_consul;
 mod server_logs;
 mod service;
 mod site;

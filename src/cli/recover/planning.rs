@@ -19,7 +19,7 @@ use crate::recover::etcd;
 use crate::recover::plan::{Plan, Resource};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::{GivenBackup, Replacement, Situation};
-use crate::recover::{gather, reseed};
+use crate::recover::{gather, zookeeper_consul};
 use crate::target::{DeclaredHost, DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -256,7 +256,7 @@ pub(in crate::cli) async fn plan_recovery(
     (situation.backup, situation.files_backup) = (backup.clone(), files_backup.clone());
     let plan_recovery = match target.backend {
         BackendKind::Etcd => etcd::plan_recovery,
-        BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery,
+        BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery,
     };
     let mut planned = plan_recovery(&situation);
     if planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
@@ -368,7 +368,7 @@ async fn observe_situation(
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
     };
-    reseed::adopt_listed_ids(&mut situation);
+    zookeeper_consul::adopt_listed_ids(&mut situation);
     Ok(situation)
 }
 
@@ -407,6 +407,12 @@ fn read_files_backup(path: &Path, backend: BackendKind, context: &Context) -> Re
     if files.verdict() != FilesVerdict::Sound {
         let details = quote::command_line("quorate inspect", &[&full.display().to_string()]);
         return Err(refused("it is damaged or incomplete".to_owned()).hint(format!("see `{details}`")));
+    }
+    let is_unpacked =
+        full.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| full.ends_with(name));
+    if backend == BackendKind::Consul && is_unpacked {
+        return Err(refused("this is not a snapshot archive".to_owned())
+            .hint("give a file from `quorate snapshot save` or `consul snapshot save`"));
     }
     Ok(GivenBackup { path: full, files })
 }

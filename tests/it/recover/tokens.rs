@@ -1,6 +1,6 @@
 //! Jobs take a lock again and again while the cluster is recovered from older data: their tokens only grow.
 
-use super::oracle::{runs_until, take_disks};
+use super::oracle::{data_dir, runs_until, take_disks};
 use super::reseed::{Store, filled, has_keys, take_token};
 use crate::cluster::{Cluster, wait};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -118,4 +118,31 @@ fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
         restored.ask_consul("status/peers", None).matches("127.0.0.").count() == 3
     });
     assert!(client.put("original") && !client.keys().contains(&"after".to_owned()));
+}
+
+/// Its log has writes from after the backup, and its vote is needed.
+#[test]
+fn an_old_consul_disk_does_not_outvote_a_restored_server() {
+    let (cluster, client) = filled("consul", "1.14.11");
+    let backup = cluster.home.path("backup.snap").display().to_string();
+    cluster.run(&["snapshot", "save", "--to", &backup]).exits(0);
+    client.fill("lost");
+    cluster.lab("kill", &["n1", "n2", "n3"]);
+    let raft = data_dir(&cluster, 2).join("raft");
+    std::fs::rename(&raft, cluster.home.path("old")).expect("renamed");
+    take_disks(&cluster, &[0, 1, 2]);
+    cluster.run(&["recover", "plan", "--snapshot", "old"]).exits(4).says(&["not a snapshot archive"]);
+    cluster.run(&["recover", "run", "--yes", "--snapshot", &backup]).exits(0);
+    assert!(client.put("after"));
+    let token = take_token(&cluster, cluster.endpoints()[0]);
+    has_keys(&cluster, &["after"]);
+    cluster.lab("kill", &["n1", "n2", "n3"]);
+    std::fs::rename(&raft, cluster.home.path("restored")).expect("renamed");
+    std::fs::rename(cluster.home.path("old"), &raft).expect("renamed");
+    cluster.lab("start", &["n1", "n3"]);
+    let returned = Store::open(cluster.endpoints()[2]);
+    wait("there is a leader", || returned.put("later"));
+    wait("it has the restored data", || returned.keys().contains(&"after".to_owned()));
+    assert!(!returned.keys().iter().any(|key| key.starts_with("lost")));
+    assert!(take_token(&cluster, cluster.endpoints()[2]) > token);
 }

@@ -22,6 +22,6 @@ pub use archive::{
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use log_store::{COMMAND_PART, read_log_store};
 pub use peers::parse_peers;
-pub use seed::{SeedSnapshot, append_key_write};
+pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
 pub use settings::parse_settings;
 pub use snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};

@@ -7,7 +7,7 @@ use super::snapshot::Crc64;
 use super::streams::HashingReader;
 use super::tar::TarReader;
 use crate::format::base64::encode_base64;
-use crate::format::bbolt::{Database, EditedDatabase};
+use crate::format::bbolt::{Database, EditedDatabase, build_database_file};
 use crate::format::source::{Source, SourceReader};
 use crate::value::format_hex;
 use flate2::bufread::MultiGzDecoder;
@@ -16,16 +16,15 @@ use sha2::Digest;
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 
-/// Without a log, servers begin with this term. raft starts from the snapshot with the highest one.
-const FIRST_TERM: u64 = 1;
 /// Lost servers have gone through fewer elections since. raft takes entries with the same index and term for the same entry.
-const TERM_JUMP: u64 = 100_000;
+pub const TERM_JUMP: u64 = 100_000;
 
 /// The snapshot from which all servers of a restored cluster start.
 pub struct SeedSnapshot<'a> {
     /// Name of its directory.
     pub name: &'a str,
     pub index: u64,
+    pub term: u64,
     /// Addresses of the voters, by node id.
     pub voters: &'a BTreeMap<String, String>,
     pub key: &'a str,
@@ -33,9 +32,9 @@ pub struct SeedSnapshot<'a> {
 }
 
 impl SeedSnapshot<'_> {
-    /// `millis`: since 1970.
-    pub fn format_name(index: u64, millis: i64) -> String {
-        format!("{FIRST_TERM}-{index}-{millis}")
+    /// A `raft.db` without entries. Without it, servers would begin with term 1, and lose elections against every old log.
+    pub fn build_empty_log(&self) -> Vec<u8> {
+        build_database_file(4096, &[(b"conf", &[(b"CurrentTerm", &self.term.to_be_bytes())]), (b"logs", &[])])
     }
 
     /// Writes `state.bin`, and returns `meta.json`. `sha256`: of the state in the archive, hex.
@@ -45,7 +44,7 @@ impl SeedSnapshot<'_> {
         sha256: &str,
         state: &mut dyn Write,
     ) -> io::Result<String> {
-        let changed = || io::Error::other("it was changed after the plan was made");
+        let changed = || io::Error::other("it cannot be read, or was changed after the plan was made");
         let mut plain = BufReader::new(MultiGzDecoder::new(BufReader::new(SourceReader::new(archive))));
         let mut files = TarReader::new(&mut plain);
         while files.next_file().ok().flatten().ok_or_else(changed)?.name != STATE_FILE {}
@@ -72,7 +71,7 @@ impl SeedSnapshot<'_> {
             "Version": 1,
             "ID": self.name,
             "Index": self.index,
-            "Term": FIRST_TERM,
+            "Term": self.term,
             "Configuration": { "Servers": servers },
             "ConfigurationIndex": 1,
             "Size": size,

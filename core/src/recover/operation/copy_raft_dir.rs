@@ -24,10 +24,6 @@ pub struct CopyRaftDir {
 }
 
 impl Operation for CopyRaftDir {
-    fn commands(&self) -> Vec<Vec<String>> {
-        vec![to_argv(["cp", "-a", &path_text(&self.from), &path_text(&self.to)])]
-    }
-
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }

@@ -3,6 +3,7 @@ use super::seed_server::make_parent;
 use crate::format::consul::{META_FILE, STATE_FILE};
 use crate::host::HostError;
 use crate::recover::prelude::*;
+use crate::recover::server_logs::CONSUL_LOG;
 
 /// Makes the directory `raft` of a Consul server, and the one above it if that is missing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -67,7 +68,7 @@ async fn send_snapshot(
     let dir = all.join(snapshot.file_name().unwrap_or_default());
     host.make_dir(consent, &all, 0o700, work).await?;
     host.make_dir(consent, &dir, 0o700, work).await?;
-    for name in [STATE_FILE, META_FILE] {
+    for (dir, name) in [(&*dir, STATE_FILE), (&dir, META_FILE), (raft_dir, CONSUL_LOG)] {
         host.write_new_file(consent, &dir.join(name), FileContent::File(&snapshot.join(name)), 0o600, work)
             .await?;
     }

@@ -3,6 +3,7 @@ use crate::backend::LOCK_EPOCH_KEY;
 use crate::files::FileSource;
 use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot};
 use crate::recover::prelude::*;
+use crate::recover::server_logs::CONSUL_LOG;
 use crate::snapshot::WRITE_BYTES;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -22,6 +23,8 @@ pub struct UnpackBackup {
     pub to: PathBuf,
     /// The index of raft after which the cluster continues.
     pub index: u64,
+    /// The term after which it continues.
+    pub term: u64,
     /// `HOST:PORT` of the voters, by node id.
     pub voters: BTreeMap<String, String>,
     /// The epoch of fencing tokens from now on.
@@ -39,23 +42,26 @@ impl Operation for UnpackBackup {
             let work = Deadline::after(TRANSFER_TIMEOUT);
             let part = new_part_path(&self.to)?;
             host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            let meta = self.write_state(&part.join(STATE_FILE));
-            let meta = meta.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?;
-            let content = FileContent::Bytes(meta.as_bytes());
-            host.write_new_file(consent, &part.join(META_FILE), content, 0o600, work)
-                .await
-                .map_err(error_text)?;
+            let files = self.write_state(&part.join(STATE_FILE));
+            for (name, bytes) in
+                files.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?
+            {
+                host.write_new_file(consent, &part.join(name), FileContent::Bytes(&bytes), 0o600, work)
+                    .await
+                    .map_err(error_text)?;
+            }
             publish_dir(host, consent, &part, &self.to, None).await
         })
     }
 }
 
 impl UnpackBackup {
-    /// Returns the text of `meta.json`.
-    fn write_state(&self, path: &Path) -> io::Result<String> {
+    /// Returns names and contents of the other files.
+    fn write_state(&self, path: &Path) -> io::Result<[(&'static str, Vec<u8>); 2]> {
         let snapshot = SeedSnapshot {
             name: &self.to.file_name().unwrap_or_default().to_string_lossy(),
             index: self.index,
+            term: self.term,
             voters: &self.voters,
             key: LOCK_EPOCH_KEY,
             value: &self.lock_epoch.to_string(),
@@ -64,6 +70,6 @@ impl UnpackBackup {
         let mut state = BufWriter::with_capacity(WRITE_BYTES, file);
         let meta = snapshot.unpack_state(&FileSource::open(&self.from)?, &self.sha256, &mut state)?;
         state.into_inner()?.sync_all()?;
-        Ok(meta)
+        Ok([(META_FILE, meta.into_bytes()), (CONSUL_LOG, snapshot.build_empty_log())])
     }
 }

@@ -4,8 +4,8 @@ use super::ReseedChoice;
 use super::consul::is_node_id;
 use super::steps::ReseedSteps;
 use crate::facts::{ConsulSnapshot, FileFacts, Member};
-use crate::format::consul::SeedSnapshot;
-use crate::recover::jump::WRITES_PER_SECOND;
+use crate::format::consul::TERM_JUMP;
+use crate::recover::jump::{ELECTIONS_PER_SECOND, WRITES_PER_SECOND};
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{LOCAL_HOST, Phase, UnpackBackup};
 use crate::recover::refusal::Refusal;
@@ -21,6 +21,7 @@ pub(super) struct RestoredData<'a> {
     pub(super) snapshot: &'a ConsulSnapshot,
     /// The cluster continues after it.
     pub(super) index: u64,
+    term: u64,
     /// By name of the member.
     pub(super) node_ids: BTreeMap<String, String>,
 }
@@ -36,6 +37,9 @@ pub(super) fn choose_restored_data<'a>(
     let snapshot = snapshot.ok_or_else(|| refuse_undecided("the backup is not a snapshot of Consul"))?;
     let last = snapshot.index.unwrap_or_default();
     let jump = chosen.situation.plan_jump(last, WRITES_PER_SECOND, chosen.situation.bump);
+    let term = snapshot.term.unwrap_or_default();
+    let term =
+        term.saturating_add(chosen.situation.plan_jump(term, ELECTIONS_PER_SECOND, TERM_JUMP).distance);
     let mut node_ids = BTreeMap::new();
     for (member, site) in &chosen.joiners {
         let id =
@@ -45,7 +49,7 @@ pub(super) fn choose_restored_data<'a>(
             id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),
         );
     }
-    Ok(RestoredData { backup, snapshot, index: last.saturating_add(jump.distance), node_ids })
+    Ok(RestoredData { backup, snapshot, index: last.saturating_add(jump.distance), term, node_ids })
 }
 
 /// The best first. A configured id cannot be changed. The restored catalog reserves each name for the id that it had.
@@ -64,8 +68,12 @@ fn derive_node_id(random: &str, member: &Member) -> String {
 
 impl ReseedSteps<'_> {
     pub(super) fn unpacked_path(&self, data: &RestoredData<'_>) -> PathBuf {
-        self.evidence_dir()
-            .join(SeedSnapshot::format_name(data.index, self.chosen.situation.now.as_millisecond()))
+        self.evidence_dir().join(format!(
+            "{}-{}-{}",
+            data.term,
+            data.index,
+            self.chosen.situation.now.as_millisecond()
+        ))
     }
 
     pub(super) fn unpack_backup(&mut self, data: &RestoredData<'_>) {
@@ -82,6 +90,7 @@ impl ReseedSteps<'_> {
             sha256: data.snapshot.sha256.clone(),
             to: to.clone(),
             index: data.index,
+            term: data.term,
             voters: voters.collect(),
             lock_epoch: c.situation.next_lock_epoch(),
         };

@@ -5,6 +5,7 @@ use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
 use super::{NewData, ReseedChoice};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
+use crate::recover::jump::ELECTIONS_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{
     LOCAL_HOST, MemberDirs, Phase, SaveBackup, SeedServer, SeededFiles, ServerSeeded, WriteFile,
@@ -16,8 +17,6 @@ use std::path::Path;
 
 /// How much the epoch is raised: lost servers that come back have gone through fewer elections since.
 const EPOCH_JUMP: u64 = 1000;
-/// More than an ensemble finishes over a longer time.
-const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// A copy of a survivor's files.
 pub(super) struct CopiedData<'a> {

@@ -22,7 +22,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     if let Some(left) = without_vote {
         return Err(refuse_older_backup(&left.label(), chosen.common.backend));
     }
-    // A lost server of Consul that starts with its old log would win the election against the restored ones.
+    // The restored Consul cluster consists of the servers that start.
     let needed = if chosen.common.backend == BackendKind::Consul { chosen.voters } else { chosen.needed };
     let places = chosen.joiners.len();
     if places >= needed && places > 0 {
