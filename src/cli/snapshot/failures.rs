@@ -54,7 +54,7 @@ impl SaveRun<'_> {
     /// What can log in, which depends on whether there is a quorum.
     fn hint_credentials(&self, failure: Failure) -> Failure {
         if self.target.backend == BackendKind::Consul {
-            return failure.hint("give a management token with --token-file FILE, or CONSUL_HTTP_TOKEN");
+            return failure.hint("give a management token with --token-file FILE");
         }
         if self.target.backend == BackendKind::Zookeeper {
             return failure.hint(
