@@ -628,6 +628,8 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Member that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l snapshot -d 'Recover from this snapshot' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
+false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s o -l output -d 'Output format' -r -f -a "table\t'For people'
 json\t'For scripts, as in `quorate schema plan`'
 markdown\t'For a ticket'
@@ -654,6 +656,8 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Member that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l snapshot -d 'Recover from this snapshot' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
+false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F

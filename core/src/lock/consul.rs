@@ -167,9 +167,10 @@ impl LockService for ConsulLocks {
             });
             let sent = boot_time();
             let body = body.to_string();
-            let (created, found) = tokio::join!(
+            let (created, found, ()) = tokio::join!(
                 self.put("session/create", body.as_bytes(), deadline),
-                self.read_key(&key, deadline)
+                self.read_key(&key, deadline),
+                self.mark_locks_used(deadline)
             );
             let created: CreatedSession = parse_json(&created.map_err(explain_short_ttl)?, "the session")?;
             let entry: Box<dyn LockSession + 'a> = Box::new(ConsulEntry {

@@ -38,6 +38,10 @@ pub struct Situation {
     pub assumed_dead: Vec<String>,
     /// Whether the survivor is to go on as the only voter, even if lost members could start again. Never with a backup.
     pub alone: bool,
+    /// Consul: whether the survivor is to restart with a new epoch of fencing tokens. `None` leaves it to the plan.
+    pub restart_survivor: Option<bool>,
+    /// Consul: whether quorate has taken locks in the cluster. `None` if no server can report it.
+    pub has_locks: Option<bool>,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
     /// Whether a user with a password, or a client certificate, is given.

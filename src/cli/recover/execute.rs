@@ -135,7 +135,10 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
 fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Result<Consent, Failure> {
     let what = match way {
         RunMode::Run if plan.members.iter().any(|member| member.becomes == MemberOutcome::Reseeded) => {
-            format!("This gives lost members of {} new data, and starts them.", plan.cluster)
+            let restarted = plan.members.iter().find(|member| member.becomes == MemberOutcome::Restarts);
+            let restart =
+                restarted.map(|member| format!(" It also restarts {}.", member.name)).unwrap_or_default();
+            format!("This gives lost members of {} new data, and starts them.{restart}", plan.cluster)
         }
         RunMode::Run
             if plan.keeps_cluster() && plan.members.iter().any(|one| one.becomes == MemberOutcome::Alone) =>

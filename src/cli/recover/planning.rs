@@ -125,6 +125,7 @@ pub(super) fn make_plan(
             snapshot: args.snapshot.as_deref(),
             replacements: &replacements,
             alone: args.alone,
+            restart_survivor: args.restart_survivor,
             for_scripts: purpose == PlanPurpose::Scripts,
         };
         block_on(plan_recovery(&target, operator, &run_dirs, context))
@@ -189,6 +190,9 @@ fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failur
                  `data_dir` and `service` in the config file; or recover with --alone, then use `quorate member add`",
             ))
         }
+BackendKind::Etcd | BackendKind::Zookeeper if args.restart_survivor.is_some() => {
+Err(Failure::usage("--restart-survivor is only for Consul").hint("leave it out: fencing tokens of this system grow without it"))
+}
         _ => Ok(()),
     }
 }
@@ -235,6 +239,7 @@ pub(in crate::cli) struct OperatorInput<'a> {
     pub(in crate::cli) snapshot: Option<&'a Path>,
     pub(in crate::cli) replacements: &'a [Replacement],
     pub(in crate::cli) alone: bool,
+    pub(in crate::cli) restart_survivor: Option<bool>,
     pub(in crate::cli) for_scripts: bool,
 }
 
@@ -332,13 +337,16 @@ async fn observe_situation(
     let members = &facts.common.members;
     let copies = scratch.as_ref().map(ScratchDir::path);
     let mut server_files = BTreeMap::new();
+    let mut has_locks = None;
     match target.backend {
         BackendKind::Etcd => {
             gather::find_data_dirs(&mut sites, members).await;
             gather::find_logs(&mut sites, members, copies).await;
         }
         BackendKind::Zookeeper => server_files = gather::read_server_files(&sites, members, copies).await,
-        BackendKind::Consul => {}
+        BackendKind::Consul => {
+            has_locks = Consul::open(target.clone())?.has_locks(&facts, Deadline::after(QUERY_TIMEOUT)).await;
+        }
     }
     let earlier_runs = find_earlier_runs(&sites, |run| run_dirs.is_run_over(run)).await;
     let program_here = gather::find_local_program(&sites).await;
@@ -357,6 +365,8 @@ async fn observe_situation(
         assumed_dead: operator.dead.to_vec(),
         replacements: operator.replacements.to_vec(),
         alone: operator.alone,
+        restart_survivor: operator.restart_survivor,
+        has_locks,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         has_certificate: target.tls.cert.is_some(),
         etcdctl: commands::build_etcdctl_call(target, context),

@@ -174,6 +174,7 @@ fn two_lost_disks(backend: &str, version: &str) {
     assert_eq!((&plan["backend"], &plan["loss"]["kind"]), (&backend.into(), &"at-risk".into()));
     let script = cluster.run(&["recover", "plan", "-o", "script"]).exits(4);
     script.says(&["cannot be written as scripts", &format!("{backend}-stuck-quorum")]);
+    assert_eq!(plan["members"][0]["becomes"], "unchanged");
     cluster.run(&["recover", "run", "--dry-run"]).exits(0);
     recover(&cluster, "run").exits(0);
     let report = cluster.wait_for_quorum_state("healthy").json();
@@ -397,7 +398,7 @@ fn a_consul_server_that_was_restarted_without_a_leader() {
 }
 
 /// Killed at every rename, and with `QUORATE_SWEEP=all` at every call that writes, it comes to the same end.
-fn killed_again_and_again(backend: &str, version: &str) {
+fn killed_again_and_again(backend: &str, version: &str, has_locks: bool) {
     let calls = [
         "renameat2",
         "fsync",
@@ -408,6 +409,9 @@ fn killed_again_and_again(backend: &str, version: &str) {
     ];
     for call in calls.into_iter().take(if is_all() { calls.len() } else { 1 }) {
         let (cluster, client) = filled(backend, version);
+        if has_locks {
+            take_token(&cluster, cluster.endpoints()[0]);
+        }
         lose_two(&cluster);
         let config = cluster.config().to_owned();
         let runs = KilledRuns { cluster, config };
@@ -422,10 +426,15 @@ fn killed_again_and_again(backend: &str, version: &str) {
 
 #[test]
 fn killed_at_any_call_zookeeper_is_recovered() {
-    killed_again_and_again("zookeeper", "3.9.5");
+    killed_again_and_again("zookeeper", "3.9.5", false);
 }
 
 #[test]
 fn killed_at_any_call_consul_is_recovered() {
-    killed_again_and_again("consul", "1.14.11");
+    killed_again_and_again("consul", "1.14.11", false);
+}
+
+#[test]
+fn killed_at_any_call_consul_is_recovered_with_a_restart() {
+    killed_again_and_again("consul", "1.14.11", true);
 }

@@ -13,7 +13,7 @@ pub(super) fn name_last_run(cluster: &Cluster) -> String {
     format!("--run={}", last["run"].as_str().expect("an id"))
 }
 
-fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str) {
+fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[&str]]) {
     let (cluster, _) = filled(backend, version);
     cluster.lab("kill", &["n1"]);
     wait("the others go on", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
@@ -28,10 +28,10 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str) {
     let compared = usize::from(backend == "consul")..3;
     let read_disks =
         || compared.clone().map(|at| files(&data_dir(cluster, at).join(part))).collect::<Vec<_>>();
-    for way in [&["--yes"][..], &["--yes", "--alone"]] {
+    for &way in ways {
         wait("n1 answers", || cluster.run(&[&["recover", "plan"][..], &dead].concat()).code == 0);
         let before = read_disks();
-        cluster.run(&[&["recover", "run"], way, &dead].concat()).exits(0);
+        cluster.run(&[&["recover", "run", "--yes"], way, &dead].concat()).exits(0);
         assert!(!Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned()));
         roll_back_with_kills(&runs);
         assert!(!cluster.run(&["recover", "status"]).stdout.contains("finished"));
@@ -58,12 +58,17 @@ fn roll_back_with_kills(runs: &KilledRuns) {
 
 #[test]
 fn zookeeper_returns_to_its_old_disks() {
-    roll_back_to_newer_disks("zookeeper", "3.9.5", "version-2");
+    roll_back_to_newer_disks("zookeeper", "3.9.5", "version-2", &[&[], &["--alone"]]);
 }
 
 #[test]
 fn consul_returns_to_its_old_disks() {
-    roll_back_to_newer_disks("consul", "1.14.11", "raft");
+    roll_back_to_newer_disks(
+        "consul",
+        "1.14.11",
+        "raft",
+        &[&["--restart-survivor=no"], &["--restart-survivor"], &["--alone"]],
+    );
 }
 
 #[test]

@@ -98,6 +98,30 @@ fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch() {
     assert!(new > old, "{new:?} after {old:?}");
 }
 
+/// n1 never stops, so it can report that locks are used.
+#[test]
+fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
+    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
+    let survivor = Store::open(cluster.endpoints()[0]);
+    take_token(&cluster, cluster.endpoints()[0]);
+    survivor.fill("w");
+    has_keys(&cluster, &[]);
+    cluster.lab("pause", &["n1"]);
+    wait("the others go on", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
+    let client = Store::open(cluster.endpoints()[1]);
+    // More than a leader sends without an answer.
+    (0..4).for_each(|round| client.fill(&format!("lost{round}")));
+    let old = take_token(&cluster, cluster.endpoints()[1]);
+    cluster.lab("kill", &["n2", "n3"]);
+    take_disks(&cluster, &[1, 2]);
+    cluster.lab("resume", &["n1"]);
+    wait("it answers", || cluster.run(&["recover", "plan"]).code == 0);
+    let new = take_token_in_killed_recovery(&cluster, "start-n2", &[]);
+    assert!(new.1 < old.1, "n1 did not lag: {new:?} after {old:?}");
+    assert!(new > old, "{new:?} after {old:?}");
+    has_keys(&cluster, &["after"]);
+}
+
 /// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.
 #[test]
 fn other_consul_servers_start_with_a_backup_and_higher_tokens() {

@@ -5,10 +5,11 @@ use super::connect::{ServerConnection, require_success};
 use super::parse::parse_gossip_servers;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
-use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, ObserveOptions};
+use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, LOCKS_USED_KEY, ObserveOptions};
 use crate::consent::Consent;
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Facts, Member, Trouble, TroubleKind};
 use crate::transport::Deadline;
+use futures_util::future::join_all;
 use std::time::Duration;
 
 /// Time that is left for the write after the wait for a leader.
@@ -23,6 +24,20 @@ impl Consul {
         super::merge::add_declared_names(&mut members, self);
         self.connection
             .save_last_run(options, &LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
+    }
+
+    /// Whether quorate has taken locks in the cluster. `None` if a server that is left cannot report it.
+    pub async fn has_locks(&self, facts: &Facts, deadline: Deadline) -> Option<bool> {
+        let ask = async |member: &Member| {
+            // A server that has had no leader since its start holds the request, and then fails.
+            facts.native.consul()?.find_member(&member.id)?.raft.known()?.last_contact_ms?;
+            let server = ServerConnection::open(self, member.endpoint.as_ref()?).ok()?;
+            let answer = server.api().get(&format!("kv/{LOCKS_USED_KEY}?stale"), deadline).await.ok()?;
+            [200, 404].contains(&answer.status).then_some(answer.status == 200)
+        };
+        let left = facts.common.members.iter().filter(|member| member.reachable);
+        let answers: Option<Vec<bool>> = join_all(left.map(ask)).await.into_iter().collect();
+        Some(answers?.contains(&true))
     }
 
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for

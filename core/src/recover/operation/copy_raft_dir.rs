@@ -6,8 +6,7 @@ use crate::recover::prelude::*;
 use crate::recover::server_logs::{CONSUL_LOG, find_consul_snapshot, is_present, open_host_file};
 use tempfile::NamedTempFile;
 
-/// Copies the directory `raft` of a stopped Consul server that becomes the only voter. The last entry in the copy's log raises the
-/// epoch of fencing tokens.
+/// Copies the directory `raft` of a stopped Consul server. The last entry in the copy's log raises the epoch of fencing tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CopyRaftDir {

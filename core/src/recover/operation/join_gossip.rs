@@ -1,8 +1,8 @@
 use crate::recover::prelude::*;
 use std::time::Duration;
 
-/// How long a server that was just started may refuse.
-const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a server that was just started may refuse: with ACLs, until the election is over.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Tells a Consul server the gossip address of another one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -35,6 +35,10 @@ impl Operation for JoinGossip {
                 .is_err()
                 && !limit.remaining().is_zero()
             {
+                let status = consul.fetch_gossip_status(&self.through, &self.address, limit).await;
+                if status.is_ok_and(|status| status == "alive") {
+                    break;
+                }
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
             Ok(())

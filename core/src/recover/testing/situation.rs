@@ -87,6 +87,8 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         backup: None,
         files_backup: None,
         alone: false,
+        restart_survivor: None,
+        has_locks: Some(false),
         bump: 1000,
         for_scripts: false,
     }

@@ -13,14 +13,14 @@ use crate::recover::site::{free_space, path_absent, path_exists};
 use crate::recover::situation::Site;
 use std::path::PathBuf;
 
-/// The survivor and where it is.
+/// A survivor that the recovery stops. It starts again with a copy of its files.
 #[derive(Clone, Copy)]
-pub(super) struct LoneSurvivor<'a> {
+pub(super) struct StoppedSurvivor<'a> {
     pub(super) member: &'a Member,
     pub(super) site: &'a Site,
 }
 
-impl LoneSurvivor<'_> {
+impl StoppedSurvivor<'_> {
     /// `None` for the log store `wal` of Consul 1.15 and later, which quorate cannot read.
     pub(super) fn log_replayable(&self) -> Option<AnyCondition> {
         let log = LogReplayable { host: self.site.host.clone(), raft_dir: self.site.data_part() };
@@ -29,9 +29,18 @@ impl LoneSurvivor<'_> {
 }
 
 impl ReseedChoice<'_> {
-    /// Whether a lone Consul server starts with the new epoch of fencing tokens in its log.
+    pub(super) fn stopped_survivor(&self) -> Option<StoppedSurvivor<'_>> {
+        self.alone.or(self.restarted)
+    }
+
+    pub(super) fn is_stopped(&self, member: &Member) -> bool {
+        self.stopped_survivor().is_some_and(|survivor| survivor.member.id == member.id)
+    }
+
+    /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
     pub(super) fn appends_lock_epoch(&self) -> bool {
-        !self.is_lossless() && self.alone.is_some_and(|alone| alone.site.consul.has_raft_file(CONSUL_LOG))
+        !self.is_lossless()
+            && self.stopped_survivor().is_some_and(|survivor| survivor.site.consul.has_raft_file(CONSUL_LOG))
     }
 
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.
@@ -46,7 +55,7 @@ impl ReseedChoice<'_> {
 pub(super) fn choose_survivor<'a>(
     chosen: &ReseedChoice<'a>,
     member: &'a Member,
-) -> Result<LoneSurvivor<'a>, Refusal> {
+) -> Result<StoppedSurvivor<'a>, Refusal> {
     let name = member.label();
     let refuse = |why: String, instead: &str| Refusal::new(RefusalRule::NoSite, why, instead);
     if !member.voter {
@@ -83,7 +92,7 @@ pub(super) fn choose_survivor<'a>(
     if site.backend == BackendKind::Zookeeper {
         chosen.retired.iter().try_for_each(|(lost, site)| site.check_identity(lost))?;
     }
-    Ok(LoneSurvivor { member, site })
+    Ok(StoppedSurvivor { member, site })
 }
 
 impl ReseedSteps<'_> {
@@ -100,12 +109,12 @@ impl ReseedSteps<'_> {
         }
     }
 
-    pub(super) fn prepare_lone_consul(&mut self, survivor: LoneSurvivor<'_>) {
-        let LoneSurvivor { member, site } = survivor;
+    pub(super) fn prepare_consul_survivor(&mut self, survivor: StoppedSurvivor<'_>) {
+        let StoppedSurvivor { member, site } = survivor;
         let name = member.label();
         let raft = site.data_part();
-        self.hold_server(member, site, "Its raft configuration can only be changed while it is stopped.");
-        self.require(survivor.log_replayable());
+        self.hold_server(member, site, "Its files can only be changed while it is stopped.");
+        self.require(self.chosen.alone.and_then(|alone| alone.log_replayable()));
         let Some(aside) = site.set_data_aside(&self.chosen.situation.run_id) else { return };
         let kept = aside.to.clone();
         self.change_name(&format!("aside-data-{name}"), site, &raft, aside);
@@ -113,8 +122,8 @@ impl ReseedSteps<'_> {
     }
 
     /// The next step waits for the election.
-    pub(super) fn start_alone(&mut self, survivor: LoneSurvivor<'_>, data: &NewData<'_>) {
-        let LoneSurvivor { member, site } = survivor;
+    pub(super) fn start_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+        let StoppedSurvivor { member, site } = survivor;
         let name = member.label();
         let host = site.host.as_str();
         let raft = site.data_part();

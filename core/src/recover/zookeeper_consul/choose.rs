@@ -51,6 +51,7 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
         needed: quorum.needed,
         voters: quorum.voters,
         alone: None,
+        restarted: None,
     };
     for member in lost() {
         match situation.sites.get(&member.name).filter(|site| site.running.known().is_some()) {

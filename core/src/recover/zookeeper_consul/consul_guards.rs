@@ -1,7 +1,7 @@
 //! Settings and files of Consul servers with which a recovery would lose data, or stop halfway.
 
 use super::ReseedChoice;
-use super::alone::LoneSurvivor;
+use super::alone::StoppedSurvivor;
 use super::consul::is_node_id;
 use crate::facts::{ConsulFacts, ConsulSnapshot, FileFacts, Member};
 use crate::recover::refusal::{Refusal, RefusalRule};
@@ -70,7 +70,7 @@ fn check_no_peers_file(site: &Site) -> Result<(), Refusal> {
     refuse_start(why, &format!("Run `{rename}`"), site)
 }
 
-pub(super) fn check_peers_info(survivor: &LoneSurvivor<'_>) -> Result<(), Refusal> {
+pub(super) fn check_peers_info(survivor: &StoppedSurvivor<'_>) -> Result<(), Refusal> {
     if survivor.site.consul.has_raft_file("peers.info") {
         return Ok(());
     }

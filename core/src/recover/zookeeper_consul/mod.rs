@@ -1,4 +1,4 @@
-//! Recovery of ZooKeeper and Consul: the cluster goes on as the same one. Its survivors are not changed. Servers of lost
+//! Recovery of ZooKeeper and Consul: the cluster goes on as the same one. Its survivors keep their data. Servers of lost
 //! members start with new data in their old places, until there is a quorum again. Pure: the same situation always gives
 //! the same plan.
 
@@ -8,6 +8,7 @@ mod choose;
 mod consul;
 mod consul_backup;
 mod consul_guards;
+mod consul_restart;
 mod listed_ids;
 mod rollback;
 mod steps;
@@ -22,7 +23,7 @@ use super::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan};
 use super::refusal::Refusal;
 use super::situation::{Site, Situation};
 use crate::facts::{BackendKind, CommonFacts, Member};
-use alone::LoneSurvivor;
+use alone::StoppedSurvivor;
 use choose::choose_members;
 pub use listed_ids::adopt_listed_ids;
 
@@ -49,6 +50,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         }
         chosen.alone = Some(survivor);
     }
+    chosen.restarted = chosen.choose_restart(&data)?;
     let id = &chosen.cluster_id;
     let steps = steps::build_steps(&chosen, &data);
     let plan = situation.new_plan(id, id, chosen.expected_loss(&data), steps);
@@ -81,7 +83,9 @@ struct ReseedChoice<'a> {
     needed: usize,
     voters: usize,
     /// The survivor that becomes the only voter, where no lost one can start again.
-    alone: Option<LoneSurvivor<'a>>,
+    alone: Option<StoppedSurvivor<'a>>,
+    /// The Consul survivor that restarts with a new epoch of fencing tokens, and with the same voters.
+    restarted: Option<StoppedSurvivor<'a>>,
 }
 
 /// The data that the lost members get.
@@ -162,6 +166,7 @@ impl ReseedChoice<'_> {
         let becomes = match () {
             () if self.joiners.iter().any(|(joiner, _)| joiner.id == member.id) => MemberOutcome::Reseeded,
             () if self.alone.is_some_and(|alone| alone.member.id == member.id) => MemberOutcome::Alone,
+            () if self.is_stopped(member) => MemberOutcome::Restarts,
             () if self.left_out.iter().any(|lost| lost.id == member.id) => MemberOutcome::LeftOut,
             () => MemberOutcome::Unchanged,
         };
@@ -182,21 +187,14 @@ impl ReseedChoice<'_> {
             NewData::Consul(data) => data.notes(self.alone.is_some()),
         };
         notes.extend(match self.alone {
-            None if self.survivors.is_empty() => None,
+            None if self.survivors.is_empty() || self.restarted.is_some() => None,
             None => Some("Servers that are left are neither stopped nor changed.".into()),
             Some(alone) => Some(format!(
                 "{} becomes the only voter. Until other servers join, the cluster stops if it fails.",
                 alone.member.label()
             )),
         });
-        let may_repeat_tokens = !self.is_lossless() && data.backup().is_none() && !self.appends_lock_epoch();
-        if may_repeat_tokens && matches!(data, NewData::Consul(_)) {
-            notes.push(
-                "Stop jobs that use fencing tokens of this cluster until the recovery ends: their epoch can be raised only \
-                 after the election. See `quorate runbook show fencing`."
-                    .into(),
-            );
-        }
+        notes.extend(self.describe_tokens(data));
         notes.push(self.describe_rollback(data).into());
         if !self.left_out.is_empty() {
             let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();

@@ -54,7 +54,7 @@ impl ReseedSteps<'_> {
         NoClientWrite {
             servers: sites.map(|site| MemberDirs { dir: site.data_part(), ..site.dirs() }).collect(),
             members: c.common.members.iter().map(|member| member.name.clone()).collect(),
-            kept: left.iter().flat_map(|(_, site)| self.list_kept_dirs(site)).collect(),
+            kept: left.iter().flat_map(|(member, site)| self.list_kept_dirs(member, site)).collect(),
             after: match data {
                 NewData::Zookeeper(data) => (data.accepted_epoch + 1) << 32,
                 NewData::Consul(_) => data.restored_index().unwrap_or_default(),
@@ -65,9 +65,9 @@ impl ReseedSteps<'_> {
         .into()
     }
 
-    fn list_kept_dirs(&self, site: &Site) -> Vec<KeptDir> {
-        // A lone survivor starts with a copy, and its own files are set aside.
-        let suffix = if self.chosen.alone.is_some() { "" } else { "before" };
+    fn list_kept_dirs(&self, member: &Member, site: &Site) -> Vec<KeptDir> {
+        // A stopped survivor starts with a copy, and its own files are set aside.
+        let suffix = if self.chosen.is_stopped(member) { "" } else { "before" };
         let dirs = std::iter::once(site.data_part()).chain(site.wal_dir.clone());
         dirs.map(|dir| KeptDir {
             host: site.host.clone(),
@@ -82,8 +82,10 @@ impl ReseedSteps<'_> {
     /// a client may have written until then.
     pub(super) fn prepare_rollback(&mut self, data: &NewData<'_>) {
         let Some(left) = self.chosen.list_restorable_servers(data) else { return };
-        if self.chosen.alone.is_none() {
-            left.iter().for_each(|(member, site)| self.keep_files(member, site));
+        for (member, site) in left {
+            if !self.chosen.is_stopped(member) {
+                self.keep_files(member, site);
+            }
         }
         let condition = self.rollback_condition(data);
         if let Some(step) = self.steps.0.last_mut() {
@@ -93,7 +95,7 @@ impl ReseedSteps<'_> {
 
     fn keep_files(&mut self, member: &Member, site: &Site) {
         let name = member.label();
-        let dirs = self.list_kept_dirs(site);
+        let dirs = self.list_kept_dirs(member, site);
         let [kept, restored] = ["kept", "put-back"].map(|what| self.record_path(&format!("{what}-{name}")));
         let keep = KeepFiles { dirs: dirs.clone(), record: kept.clone() };
         let put_back = PutFilesBack {

@@ -1,6 +1,6 @@
 //! The steps, in order. Each names what must be so before it, and an effect that stays so to the end of the plan.
 
-use super::{NewData, ReseedChoice, consul::SentData};
+use super::{NewData, ReseedChoice, StoppedSurvivor, consul::SentData};
 use crate::facts::Member;
 use crate::recover::earlier_runs::{FINISHED, REJOINED, StartMarker, no_other_run_condition, run_path};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
@@ -22,7 +22,7 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
     if let (Some(survivor), NewData::Consul(SentData { sends_snapshot: false, .. })) = (chosen.alone, data) {
         list.require(survivor.log_replayable());
     }
-    if chosen.alone.is_some() {
+    if chosen.stopped_survivor().is_some() {
         list.require(chosen.lost_ports_closed());
     }
     list.mark_begun();
@@ -31,42 +31,12 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
         NewData::Consul(SentData { restored: Some(restored), .. }) => list.unpack_backup(restored),
         NewData::Consul(data) => list.save_stale_snapshot(data),
     }
-    if let Some(survivor) = chosen.alone {
-        list.retire_lost_servers();
-        match data {
-            NewData::Zookeeper(data) => list.prepare_lone_zookeeper(survivor, data),
-            NewData::Consul(_) => list.prepare_lone_consul(survivor),
+    match chosen.alone {
+        Some(survivor) => list.recover_alone(survivor, data),
+        None => {
+            list.prepare_servers(data);
+            list.start_servers(data);
         }
-        list.prepare_rollback(data);
-        list.start_alone(survivor, data);
-        list.verify_quorum(data, 1);
-        list.finish_recovery(data);
-        return list.steps.0;
-    }
-    let why = "It must not start with old data, or with none, while its data is exchanged.";
-    for (member, site) in &chosen.joiners {
-        list.hold_server(member, site, why);
-        list.set_old_data_aside(member, site);
-    }
-    for (member, site) in &chosen.joiners {
-        match data {
-            NewData::Zookeeper(data) => list.seed_server(member, site, data),
-            NewData::Consul(data) => list.prepare_consul_server(member, site, data),
-        }
-    }
-    list.prepare_rollback(data);
-    let (first, later) = chosen.joiners.split_at(match data {
-        // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
-        NewData::Consul(SentData { restored: None, .. }) => chosen.first_joiners(),
-        // With equal data, any of them can lead: all start at once.
-        NewData::Zookeeper(_) | NewData::Consul(_) => chosen.joiners.len(),
-    });
-    for (member, site) in first {
-        list.start_member(member, site, data, None);
-    }
-    list.verify_quorum(data, chosen.survivors.len() + first.len());
-    for (at, (member, site)) in later.iter().enumerate() {
-        list.start_member(member, site, data, Some(chosen.needed + at + 1));
     }
     list.finish_recovery(data);
     list.steps.0
@@ -117,6 +87,56 @@ impl ReseedChoice<'_> {
 }
 
 impl ReseedSteps<'_> {
+    fn recover_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+        self.retire_lost_servers();
+        match data {
+            NewData::Zookeeper(data) => self.prepare_lone_zookeeper(survivor, data),
+            NewData::Consul(_) => self.prepare_consul_survivor(survivor),
+        }
+        self.prepare_rollback(data);
+        self.start_alone(survivor, data);
+        self.verify_quorum(data, 1);
+    }
+
+    fn prepare_servers(&mut self, data: &NewData<'_>) {
+        let chosen = self.chosen;
+        let why = "It must not start with old data, or with none, while its data is exchanged.";
+        for (member, site) in &chosen.joiners {
+            self.hold_server(member, site, why);
+            self.set_old_data_aside(member, site);
+        }
+        for (member, site) in &chosen.joiners {
+            match data {
+                NewData::Zookeeper(data) => self.seed_server(member, site, data),
+                NewData::Consul(data) => self.prepare_consul_server(member, site, data),
+            }
+        }
+        if let Some(survivor) = chosen.restarted {
+            self.prepare_consul_survivor(survivor);
+        }
+        self.prepare_rollback(data);
+    }
+
+    fn start_servers(&mut self, data: &NewData<'_>) {
+        let chosen = self.chosen;
+        if let Some(survivor) = chosen.restarted {
+            self.start_survivor(survivor, data);
+        }
+        let (first, later) = chosen.joiners.split_at(match data {
+            // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
+            NewData::Consul(SentData { restored: None, .. }) => chosen.first_joiners(),
+            // With equal data, any of them can lead: all start at once.
+            NewData::Zookeeper(_) | NewData::Consul(_) => chosen.joiners.len(),
+        });
+        for (member, site) in first {
+            self.start_member(member, site, data, None);
+        }
+        self.verify_quorum(data, chosen.survivors.len() + first.len());
+        for (at, (member, site)) in later.iter().enumerate() {
+            self.start_member(member, site, data, Some(chosen.needed + at + 1));
+        }
+    }
+
     /// Adds preconditions to the last step.
     pub(super) fn require(&mut self, conditions: impl IntoIterator<Item = AnyCondition>) {
         if let Some(step) = self.steps.0.last_mut() {
@@ -206,7 +226,9 @@ impl ReseedSteps<'_> {
             step.what = format!("Rename {} to {}", from.display(), change.to.display());
             step.why = "Nothing is deleted: a rollback moves the old data back.".into();
             // Once the only survivor is stopped, no server tells anything.
-            step.pre = if c.alone.is_some() { vec![c.no_other_run()] } else { c.still_as_planned() };
+            let is_stopped =
+                c.alone.is_some() || c.restarted.is_some_and(|survivor| survivor.site.dirs() == site.dirs());
+            step.pre = if is_stopped { vec![c.no_other_run()] } else { c.still_as_planned() };
             step.pre.extend(site.unused_conditions());
             step.pre.extend(change.pre);
             step.effect = change.effect;
@@ -274,6 +296,10 @@ impl ReseedSteps<'_> {
         let c = self.chosen;
         let record = self.record_path("locks");
         let (what, why) = match (data, data.backup()) {
+            (NewData::Consul(_), None) if c.appends_lock_epoch() => (
+                "Wait for a leader, and end the locks of quorate",
+                "Their holders have the old epoch of fencing tokens.",
+            ),
             (NewData::Consul(_), None) if !c.is_lossless() => (
                 "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
                 "The lost servers may have given higher indexes as tokens than the survivor has.",

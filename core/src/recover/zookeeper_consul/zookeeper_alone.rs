@@ -2,7 +2,7 @@
 //! only itself.
 
 use super::ReseedChoice;
-use super::alone::LoneSurvivor;
+use super::alone::StoppedSurvivor;
 use super::steps::ReseedSteps;
 use super::zookeeper::CopiedData;
 use crate::quote::shell_join;
@@ -28,7 +28,7 @@ impl ServerConfig {
 }
 
 /// Refuses where the survivor's configuration cannot be exchanged.
-pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &LoneSurvivor<'_>) -> Result<(), Refusal> {
+pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &StoppedSurvivor<'_>) -> Result<(), Refusal> {
     let name = survivor.member.label();
     let refuse = |why: String| {
         let instead = "Set up new machines at the old addresses, with the same configuration and an empty data directory. Then \
@@ -51,8 +51,8 @@ pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &LoneSurvivor<'_
 }
 
 /// Refuses where the server could not write its configuration, which it does when `reconfigEnabled` is set: it would not start.
-fn check_writable(config: &ServerConfig, survivor: &LoneSurvivor<'_>) -> Result<(), Refusal> {
-    let LoneSurvivor { member, site } = survivor;
+fn check_writable(config: &ServerConfig, survivor: &StoppedSurvivor<'_>) -> Result<(), Refusal> {
+    let StoppedSurvivor { member, site } = survivor;
     let dir = config.path.parent().unwrap_or(&config.path);
     let owner = config.dir_owner;
     let Some(user) = site.owner().filter(|user| user.uid != 0) else { return Ok(()) };
@@ -79,8 +79,8 @@ fn check_writable(config: &ServerConfig, survivor: &LoneSurvivor<'_>) -> Result<
 }
 
 impl ReseedSteps<'_> {
-    pub(super) fn prepare_lone_zookeeper(&mut self, survivor: LoneSurvivor<'_>, data: &CopiedData<'_>) {
-        let LoneSurvivor { member, site } = survivor;
+    pub(super) fn prepare_lone_zookeeper(&mut self, survivor: StoppedSurvivor<'_>, data: &CopiedData<'_>) {
+        let StoppedSurvivor { member, site } = survivor;
         let Some(config) = site.server_config.known() else { return };
         self.hold_server(member, site, "It reads its list of members only when it starts.");
         self.set_old_data_aside(member, site);
