@@ -68,6 +68,8 @@ impl LabServer for ZookeeperServer {
             // Fewer pages are touched, and no file is left in /tmp by a killed server.
             "-Xmn8m".to_owned(),
             "-XX:-UsePerfData".to_owned(),
+            // A server would parse all CA certificates of the system at its start.
+            "-Djavax.net.ssl.trustStore=NONE".to_owned(),
             format!("-Dlogback.configurationFile={}", location.member_dir().join(LOGBACK).display()),
             format!("-Dlog4j.configuration=file:{}", location.member_dir().join(LOG4J).display()),
         ];

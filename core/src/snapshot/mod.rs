@@ -10,6 +10,7 @@ mod server_files;
 mod store;
 mod stream;
 mod temporary;
+mod trim_log;
 
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,

@@ -6,6 +6,7 @@ use super::error::{SaveError, file_error};
 use super::placement::UnnamedSnapshot;
 use super::stream::{RESERVED_FREE_BYTES, check_free_space};
 use super::temporary::{TemporaryDirectory, TemporaryItem};
+use super::trim_log::trim_log;
 use crate::backend::snapshots::SnapshotStream;
 use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_settings};
 use crate::facts::{BackendKind, FilesVerdict, ZookeeperFiles};
@@ -13,7 +14,7 @@ use crate::files::FileSource;
 use crate::format::etcd::read_digest;
 use crate::format::source::{Damage, Location};
 use crate::format::zookeeper::{
-    FileName, LogReader, NodeHandler, Zxid, read_log_nodes, read_snapshot_nodes, summarize_snapshot,
+    FileName, NodeHandler, Zxid, read_log_nodes, read_snapshot_nodes, summarize_snapshot,
 };
 use crate::host::{Host, HostError, Process};
 use crate::offline::zookeeper::read_zookeeper_files;
@@ -97,7 +98,7 @@ fn create_directory(dir: &Path) -> Result<TemporaryDirectory, SaveError> {
     Ok(made)
 }
 
-fn create_file(path: &Path) -> Result<File, SaveError> {
+pub(super) fn create_file(path: &Path) -> Result<File, SaveError> {
     File::options()
         .write(true)
         .create_new(true)
@@ -196,7 +197,7 @@ impl<'a> FileCopy<'a> {
             let below = Path::new(VERSION_DIR).join(name);
             self.copy_file(&from.join(name), &below).await?;
             let copy = self.made.path().join(&below);
-            trim_log(&copy).map_err(|error| file_error("shorten", &copy, error))?;
+            trim_log(&copy, zxid)?;
         }
         Ok(logs.len())
     }
@@ -269,20 +270,6 @@ fn config_path(process: &Process) -> Option<PathBuf> {
     let class = process.argv.iter().position(|word| SERVER_CLASSES.iter().any(|class| word == class))?;
     let path = PathBuf::from(process.argv.get(class + 1)?);
     if path.is_absolute() { Some(path) } else { Some(process.cwd.as_ref()?.join(path)) }
-}
-
-/// Removes the preallocated zeros after the last record, and a record that was being written.
-fn trim_log(path: &Path) -> io::Result<()> {
-    let source = FileSource::open(path)?;
-    let Ok((mut reader, _)) = LogReader::open(&source) else { return Ok(()) };
-    while let Some(next) = reader.next_record() {
-        if next.is_err() {
-            // Damage is reported when all files are verified.
-            return Ok(());
-        }
-    }
-    let end = reader.ending().at;
-    File::options().write(true).open(path)?.set_len(end)
 }
 
 /// Verifies the directory as a server would read it, and makes it durable.

@@ -8,7 +8,7 @@ use simd_adler32::Adler32;
 /// `ZKLG`.
 const MAGIC: [u8; 4] = *b"ZKLG";
 /// Length of a file's head.
-const FILE_HEADER_BYTES: u64 = 16;
+pub const FILE_HEADER_BYTES: u64 = 16;
 /// Checksum and length before a record.
 const RECORD_HEADER_BYTES: usize = 12;
 /// The last byte of every record.

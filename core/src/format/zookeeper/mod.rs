@@ -12,7 +12,7 @@ mod snapshot;
 mod summary;
 mod txn;
 
-pub use log::{LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
+pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};

@@ -1,6 +1,12 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::format::zookeeper::FileName;
+use crate::host::HostError;
 use crate::recover::prelude::*;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use std::ffi::OsString;
+
+/// One file is copied while another one is synced.
+const PARALLEL_COPIES: usize = 2;
 
 /// The file with the highest epoch that a server of ZooKeeper has agreed to.
 pub(super) const ACCEPTED_EPOCH: &str = "acceptedEpoch";
@@ -74,16 +80,7 @@ impl Operation for SeedServer {
             make_parent(host, consent, &self.to, self.owner).await?;
             let part = new_part_path(&self.to)?;
             host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            for name in names.iter().filter(|name| name.to_str().is_some_and(|name| self.files.contain(name)))
-            {
-                if name != ACCEPTED_EPOCH {
-                    let from = self.from.join(name);
-                    let content = FileContent::File(&from);
-                    host.write_new_file(consent, &part.join(name), content, 0o600, work)
-                        .await
-                        .map_err(error_text)?;
-                }
-            }
+            self.copy_files(host, consent, &names, &part).await.map_err(error_text)?;
             if self.files != SeededFiles::Logs {
                 let epoch = self.accepted_epoch.to_string();
                 let content = FileContent::Bytes(epoch.as_bytes());
@@ -93,6 +90,25 @@ impl Operation for SeedServer {
             }
             publish_dir(host, consent, &part, &self.to, self.owner).await
         })
+    }
+}
+
+impl SeedServer {
+    async fn copy_files(
+        &self,
+        host: &dyn Host,
+        consent: &Consent,
+        names: &[OsString],
+        to: &Path,
+    ) -> Result<(), HostError> {
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let names = names.iter().filter_map(|name| name.to_str());
+        let copies =
+            names.filter(|name| *name != ACCEPTED_EPOCH && self.files.contain(name)).map(async |name| {
+                let from = self.from.join(name);
+                host.write_new_file(consent, &to.join(name), FileContent::File(&from), 0o600, work).await
+            });
+        stream::iter(copies).buffer_unordered(PARALLEL_COPIES).try_collect().await
     }
 }
 
