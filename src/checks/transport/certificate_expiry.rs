@@ -70,6 +70,9 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         }
         for served in served_certificates(member) {
             ends.push(served.certificate.not_after);
+            if is_renewed_by_consul(served.certificate, now) {
+                continue;
+            }
             let (messages, warn) = if served.leaf { (LEAF_MESSAGES, &WARN) } else { (CA_MESSAGES, &CA_WARN) };
             let problem = check_expiry(served.certificate, messages, warn, policy, now);
             tally.add_problems(problem.map(|problem| {
@@ -83,6 +86,14 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_evidence("first_to_expire", Value::Time(*first));
     }
     tally.into_outcome().clear_only_if(first.is_some(), "no listener uses TLS")
+}
+
+/// Consul's own CA issues certificates for three days. An agent renews them before 90 % of that time has passed
+/// (`calculateSoftExpiry` in its agent/cache-types/connect_ca_leaf.go): only a late renewal is a problem.
+fn is_renewed_by_consul(certificate: &Certificate, now: Timestamp) -> bool {
+    let is_from_consul = certificate.issuer.contains(".ca.") && certificate.issuer.ends_with(".consul");
+    let used = 1.0 - days_left(certificate, now) / days_left(certificate, certificate.not_before);
+    is_from_consul && !certificate.ca && now < certificate.not_after && (0.0..0.95).contains(&used)
 }
 
 /// A certificate, and where a member serves it.
@@ -252,6 +263,24 @@ mod tests {
         };
         assert_eq!(problems[0].member.as_deref(), Some("n2"));
         assert!(problems[0].sentence().starts_with("the client certificate expires in 5 days"));
+    }
+
+    #[test]
+    fn a_certificate_that_consul_renews_is_reported_when_that_is_late() {
+        for (hours_left, expected) in
+            [(71, &[][..]), (8, &[]), (2, &[Severity::Critical]), (-1, &[Severity::Critical])]
+        {
+            let mut sample = etcd_cluster(1);
+            let not_after = sample.0.taken_at + SignedDuration::from_hours(hours_left);
+            let leaf = Certificate {
+                issuer: "CN=pri-9fr1jfd1.consul.ca.0387b6c9.consul".into(),
+                not_before: not_after - SignedDuration::from_hours(72),
+                not_after,
+                ..certificate("10.0.0.1")
+            };
+            sample.member_mut("n1").listeners[0].chain = Observed::Known(vec![leaf]);
+            assert_problems(&CHECK, &sample, expected);
+        }
     }
 
     #[test]
