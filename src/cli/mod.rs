@@ -97,42 +97,41 @@ pub enum ColorChoice {
     Never,
 }
 
+// clap defers only arguments, so verbs are wrapped in them.
+#[derive(Debug, Args)]
+struct Verbs<T: Subcommand> {
+    #[command(subcommand)]
+    verb: T,
+}
+
+// Building all commands takes a tenth of the CPU time of a check.
 #[derive(Debug, Subcommand)]
+#[command(defer = true)]
 enum Command {
     Check(check::CheckArgs),
     Status(status::StatusArgs),
     Inspect(inspect::InspectArgs),
     Lab(lab::LabArgs),
     /// Measure disk fsync and commit latency; show a listener's TLS
-    #[command(subcommand)]
-    Probe(probe::ProbeCommand),
+    Probe(Verbs<probe::ProbeCommand>),
     /// List, add, remove, promote and replace members safely
-    #[command(subcommand)]
-    Member(member::MemberCommand),
+    Member(Verbs<member::MemberCommand>),
     /// Save, verify, compare and prune snapshots
-    #[command(subcommand)]
-    Snapshot(snapshot::SnapshotCommand),
+    Snapshot(Verbs<snapshot::SnapshotCommand>),
     /// Recover a cluster that lost its quorum: plan, run, roll back
-    #[command(subcommand)]
-    Recover(recover::RecoverCommand),
+    Recover(Verbs<recover::RecoverCommand>),
     /// Run a command while no other client does
-    #[command(subcommand)]
-    Lock(lock::LockCommand),
+    Lock(Verbs<lock::LockCommand>),
     /// Elect one of several machines to run a job
-    #[command(subcommand)]
-    Elect(elect::ElectCommand),
+    Elect(Verbs<elect::ElectCommand>),
     /// Make a database refuse writers that have lost their lock
-    #[command(subcommand)]
-    Fence(fence::FenceCommand),
+    Fence(Verbs<fence::FenceCommand>),
     /// Practise recovery on temporary clusters and keep the evidence
-    #[command(subcommand)]
-    Drill(drill::DrillCommand),
+    Drill(Verbs<drill::DrillCommand>),
     /// Write, show and check the config file
-    #[command(subcommand)]
-    Config(config::commands::ConfigCommand),
+    Config(Verbs<config::commands::ConfigCommand>),
     /// Built-in runbooks for on-call
-    #[command(subcommand)]
-    Runbook(runbook::RunbookCommand),
+    Runbook(Verbs<runbook::RunbookCommand>),
     Explain(explain::ExplainArgs),
     Size(size::SizeArgs),
     #[command(hide = true)]
@@ -158,7 +157,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     }
     let plugin = check::is_plugin_run(&args);
     let passes_code_on = lock::passes_code_on(&args);
-    let app = match App::try_parse_from(args) {
+    let app = match parse_arguments(&args) {
         Ok(app) => app,
         Err(error) if plugin && error.use_stderr() => {
             return print_plugin_unknown(&describe_clap_error(&error), context);
@@ -177,6 +176,15 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     }
 }
 
+/// Help and errors come from the whole tree: a deferred command has no description yet.
+fn parse_arguments(args: &[OsString]) -> Result<App, clap::Error> {
+    App::try_parse_from(args).map_err(|error| {
+        let mut tree = command_tree();
+        tree.build();
+        tree.try_get_matches_from(args).err().unwrap_or(error)
+    })
+}
+
 /// As clap answers it, without making the whole command tree first: scripts ask for nothing else before each run.
 fn print_version(context: &Context) -> u8 {
     let line = concat!(env!("CARGO_PKG_NAME"), " ", env!("CARGO_PKG_VERSION"), "\n");
@@ -193,7 +201,7 @@ fn print_plugin_unknown(message: &str, context: &Context) -> u8 {
     FailureKind::Undecided.exit_code()
 }
 
-/// The clap definition, for help, completions and manual pages.
+/// The clap definition, for help, completions and manual pages. Commands are complete after `build`.
 pub(crate) fn command_tree() -> clap::Command {
     App::command()
 }
@@ -219,16 +227,16 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Lab(args) => lab::run(args, context),
         Command::Status(args) => status::run(args, context),
         Command::Inspect(args) => inspect::run(args, context),
-        Command::Probe(probe) => probe::run(probe, context),
-        Command::Recover(verb) => recover::run(verb, context),
-        Command::Runbook(verb) => runbook::run(verb, context),
-        Command::Member(verb) => member::run(verb, context),
-        Command::Snapshot(snapshot) => snapshot::run_snapshot_command(snapshot, context),
-        Command::Lock(verb) => lock::run(verb, context),
-        Command::Elect(verb) => elect::run(verb, context),
-        Command::Fence(verb) => fence::run(verb, context),
-        Command::Drill(verb) => drill::run(verb, context),
-        Command::Config(verb) => config::commands::run(verb, context),
+        Command::Probe(Verbs { verb }) => probe::run(verb, context),
+        Command::Recover(Verbs { verb }) => recover::run(verb, context),
+        Command::Runbook(Verbs { verb }) => runbook::run(verb, context),
+        Command::Member(Verbs { verb }) => member::run(verb, context),
+        Command::Snapshot(Verbs { verb }) => snapshot::run_snapshot_command(verb, context),
+        Command::Lock(Verbs { verb }) => lock::run(verb, context),
+        Command::Elect(Verbs { verb }) => elect::run(verb, context),
+        Command::Fence(Verbs { verb }) => fence::run(verb, context),
+        Command::Drill(Verbs { verb }) => drill::run(verb, context),
+        Command::Config(Verbs { verb }) => config::commands::run(verb, context),
         Command::Explain(args) => explain::run(args, context),
         Command::Size(args) => size::run(args, context),
         Command::Schema(args) => schema::run(args, context),

@@ -13,7 +13,6 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
-/// The verbs of `quorate runbook`.
 #[derive(Debug, Subcommand)]
 pub(super) enum RunbookCommand {
     List(ListArgs),

@@ -10,7 +10,6 @@ use super::Context;
 use super::failure::Failure;
 use clap::Subcommand;
 
-/// The verbs of `quorate elect`.
 #[derive(Debug, Subcommand)]
 pub(super) enum ElectCommand {
     Run(run::RunArgs),
