@@ -68,12 +68,23 @@ pub async fn find_servers(
     all: bool,
     deadline: Deadline,
 ) -> Result<Inventory, HostError> {
-    let running = running::find_running_servers(host, deadline).await?;
+    find_servers_of(&BackendKind::ALL, host, at, all, deadline).await
+}
+
+/// The same for some systems. Over ssh, each server that is found takes dozens of commands.
+pub async fn find_servers_of(
+    systems: &[BackendKind],
+    host: &dyn Host,
+    at: &DeclaredHost,
+    all: bool,
+    deadline: Deadline,
+) -> Result<Inventory, HostError> {
+    let running = running::find_running_servers(host, systems, deadline).await?;
     let manifest_dirs = kubelet::find_manifest_dirs(host, &running.kubelets, deadline).await;
     let pods = pods::find_pod_servers(host, &manifest_dirs, deadline).await;
     let mut found = Inventory { servers: Vec::new(), unused: running.unused.clone() };
     found.unused.extend(running.describe_unknown_pods(&pods, &manifest_dirs));
-    for server in pods.iter().chain(&running.servers) {
+    for server in pods.iter().filter(|pod| systems.contains(&pod.backend)).chain(&running.servers) {
         if let Some(server) = found.describe(server, host, deadline).await {
             found.add(server);
         }
@@ -81,7 +92,7 @@ pub async fn find_servers(
     // A client agent of Consul runs, but is no server.
     let is_found = |system: &BackendKind| found.servers.iter().any(|server| server.backend == *system);
     let systems: Vec<BackendKind> =
-        BackendKind::ALL.into_iter().filter(|system| all || !is_found(system)).collect();
+        systems.iter().copied().filter(|system| all || !is_found(system)).collect();
     match units::find_unit_servers(host, &systems, deadline).await {
         Ok(units) => found.add_units(&units, all, host, deadline).await,
         Err(why) => found.unused.push(format!("systemd did not report which servers it starts: {why}")),

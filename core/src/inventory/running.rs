@@ -22,6 +22,7 @@ pub(super) struct RunningServers {
 
 pub(super) async fn find_running_servers(
     host: &dyn Host,
+    systems: &[BackendKind],
     deadline: Deadline,
 ) -> Result<RunningServers, HostError> {
     let processes = host.list_processes(&VARIABLES, deadline).await?;
@@ -29,7 +30,7 @@ pub(super) async fn find_running_servers(
     let mut found = RunningServers::default();
     for process in &processes {
         let command = LaunchCommand::from_process(process);
-        let system = recognise_server(&command);
+        let system = recognise_server(&command).filter(|system| systems.contains(system));
         if system.is_none() && command.program() != "kubelet" {
             continue;
         }

@@ -177,9 +177,7 @@ async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<I
         HostSpec::Local => DeclaredHost::Local,
         HostSpec::Ssh(destination) => DeclaredHost::Ssh(destination.clone()),
     };
-    let mut found = inventory::find_servers(host, &at, true, deadline).await.unwrap_or_default().servers;
-    found.retain(|server| server.backend == site.backend);
-    found
+    inventory::find_servers_of(&[site.backend], host, &at, true, deadline).await.unwrap_or_default().servers
 }
 
 /// The server that has the declared data directory, possibly by a link.
