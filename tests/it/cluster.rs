@@ -286,9 +286,10 @@ impl Cluster {
         member["endpoint"].as_str().expect("an endpoint").to_owned()
     }
 
-    /// Checks until the cluster is healthy and no quorum read is slow: a Java server's first answers are.
+    /// Checks until the cluster is healthy and answers in time: a Java server's first answers are slow. On a busy
+    /// machine, a warning about a slow read can stay.
     #[track_caller]
-    pub(crate) fn settles_calm(&self) -> CommandResult {
+    pub(crate) fn wait_until_warm(&self) -> CommandResult {
         let deadline = Deadline::after(PATIENCE * 2);
         loop {
             let asked = Instant::now();
@@ -296,7 +297,9 @@ impl Cluster {
             let report = ran.json();
             let findings = report["clusters"][0]["findings"].as_array().expect("findings").clone();
             let slow = |f: &Value| {
-                f["status"] != "pass" && f["check"] == "linearizable-read"
+                f["status"] != "pass"
+                    && f["check"] == "linearizable-read"
+                    && (f["severity"] == "critical" || f["status"] == "unknown")
                     || f["status"] == "unknown" && f["severity"] == "critical"
             };
             if !findings.iter().any(slow) || deadline.remaining().is_zero() {
@@ -351,9 +354,9 @@ pub(crate) fn wait(what: &str, mut is: impl FnMut() -> bool) {
     }
 }
 
-/// A pause of twice the time that a question took: what is waited for needs the processors too.
+/// A pause of three times the time that a question took: what is waited for needs the processors too.
 pub(crate) fn pause_since(asked: Instant) {
-    std::thread::sleep((asked.elapsed() * 2).clamp(Duration::from_millis(20), Duration::from_secs(1)));
+    std::thread::sleep((asked.elapsed() * 3).clamp(Duration::from_millis(20), Duration::from_secs(1)));
 }
 
 /// A loopback address whose port was free a moment ago.
@@ -362,13 +365,13 @@ pub(crate) fn free_address() -> std::net::SocketAddr {
     listener.local_addr().expect("its address")
 }
 
-/// Processes that keep the processors busy until dropped.
+/// Processes that use all idle time of the processors until dropped.
 pub(crate) struct BusyMachine(Vec<Child>);
 
 impl BusyMachine {
     pub(crate) fn new() -> BusyMachine {
         let loops = std::iter::repeat_with(|| {
-            Command::new("nice").args(["sh", "-c", "while :; do :; done"]).spawn().expect("sh runs")
+            Command::new("nice").args(["-n19", "sh", "-c", "while :; do :; done"]).spawn().expect("sh runs")
         });
         BusyMachine(loops.take(2 * std::thread::available_parallelism().map_or(2, usize::from)).collect())
     }

@@ -32,7 +32,7 @@ fn outcomes(report: &Value) -> Vec<&str> {
 #[test]
 fn a_zookeeper_server_by_reconfig() {
     let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=reconfigEnabled=true", SUPER]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     // Without a login, nothing is changed.
     member(&cluster, "remove", &["n3", "--yes"]).exits(2).says(&["/zookeeper/config", "super user"]);
     let password = cluster.home.file("password", "secret\n");
@@ -67,9 +67,9 @@ fn a_zookeeper_server_by_reconfig() {
 }
 
 #[test]
-fn an_ensemble_without_reconfig_is_told_the_lines() {
+fn zookeeper_without_reconfig_is_told_the_lines() {
     let cluster = Cluster::zookeeper("3.8.3", 3, &[]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let add = ["n4", "--peer-urls", "zk4:2888,zk4:3888", "--dry-run"];
     member(&cluster, "add", &add).exits(4).says(&["server.4=zk4:2888:3888:participant;", "last"]);
     member(&cluster, "remove", &["n2", "--yes"]).exits(4).says(&["server.2", "--before-restart"]);

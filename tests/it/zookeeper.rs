@@ -73,7 +73,7 @@ fn beyond_plain(report: &Value) -> Vec<String> {
 fn an_ensemble_declines_and_ruok_does_not_notice() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
     let cluster = Cluster::zookeeper("3.9.5", 3, &[words]);
-    let healthy = cluster.settles_calm().exits(0).json();
+    let healthy = cluster.wait_until_warm().exits(0).json();
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], "3.9.5");
     assert_eq!((failing(&healthy, "critical"), beyond_plain(&healthy)), (vec![], vec![]), "{healthy:#}");
@@ -143,7 +143,7 @@ fn an_ensemble_declines_and_ruok_does_not_notice() {
 #[test]
 fn an_ensemble_with_tls_everywhere() {
     let cluster = Cluster::zookeeper("3.9.5", 3, &["--tls"]);
-    let healthy = cluster.settles_calm().json();
+    let healthy = cluster.wait_until_warm().json();
     assert_eq!(failing(&healthy, "critical"), [""; 0], "{healthy:#}");
     for check in
         ["client-tls", "client-cert-auth", "peer-tls", "auth", "certificate-expiry", "certificate-names"]
@@ -198,7 +198,7 @@ fn rewrite(cluster: &Cluster, member: &str, change: impl Fn(&str) -> Option<Stri
 #[test]
 fn observers_and_lists_that_differ_and_a_server_alone() {
     let cluster = Cluster::zookeeper("3.8.3", 4, &[]);
-    let even = cluster.settles_calm().json();
+    let even = cluster.wait_until_warm().json();
     assert!(failing(&even, "warning").contains(&"even-voters".to_owned()), "{even:#}");
     assert!(says(&even, "version-known-bug").contains("ZOOKEEPER-4785"), "{even:#}");
     let members = ["n1", "n2", "n3", "n4"];
@@ -217,7 +217,7 @@ fn observers_and_lists_that_differ_and_a_server_alone() {
         });
     }
     restart(&members);
-    let observed = cluster.settles_calm().json();
+    let observed = cluster.wait_until_warm().json();
     assert_eq!((&quorum(&observed)["voters"], &quorum(&observed)["state"]), (&3.into(), &"healthy".into()));
     let fourth = &observed["clusters"][0]["members"][3];
     assert_eq!((&fourth["role"], &fourth["voter"]), (&"learner".into(), &false.into()), "{observed:#}");
@@ -273,7 +273,7 @@ fn settings_that_endanger_the_data_and_tell_secrets() {
     let cluster = Cluster::zookeeper("3.9.4", 1, &arguments);
     let facts = cluster.home.path("facts.json");
     let saved = facts.to_str().expect("a path");
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let report = cluster.check(&["--save-facts", saved]).exits(2).json();
     assert_eq!(quorum(&report)["state"], "healthy", "one server that was asked for alone: {report:#}");
     let flags = says(&report, "unsafe-flags");
@@ -324,7 +324,7 @@ fn a_version_that_loses_data_and_sizes_that_waste_a_server() {
         "--server-arg=4lw.commands.whitelist=srvr,mntr",
     ];
     let two = Cluster::zookeeper("3.9.3", 2, &arguments);
-    let mut report = two.settles_calm().exits(2).json();
+    let mut report = two.wait_until_warm().exits(2).json();
     // This provider changes the spelling of mntr.
     assert!(word(two.endpoints()[0], "mntr").contains("zk_fsynctime_count"), "the other spelling");
     crate::cluster::wait("syncs of the log are counted", || {
@@ -337,7 +337,7 @@ fn a_version_that_loses_data_and_sizes_that_waste_a_server() {
     two.wait_for_quorum_state("lost").exits(2);
     drop(two);
     let six = Cluster::zookeeper("3.8.0", 6, &[]);
-    let report = six.settles_calm().json();
+    let report = six.wait_until_warm().json();
     assert_eq!(quorum(&report)["failures_until_stuck"], 2, "{report:#}");
     assert!(failing(&report, "warning").contains(&"even-voters".to_owned()));
 }

@@ -41,9 +41,9 @@ impl Deadline {
         self.started.elapsed().as_secs_f64() * 1000.0
     }
 
-    /// The pause before the next question while something is waited for: 2 % of the wait so far, at least `shortest`, at most 1 s.
+    /// The pause before the next question while something is waited for: 4 % of the wait so far, at least `shortest`, at most 1 s.
     pub fn poll_interval(&self, shortest: Duration) -> Duration {
-        (self.started.elapsed() / 50).min(Duration::from_secs(1)).max(shortest)
+        (self.started.elapsed() / 25).min(Duration::from_secs(1)).max(shortest)
     }
 
     /// `None` if the deadline passed first.

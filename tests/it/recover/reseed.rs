@@ -367,7 +367,7 @@ fn zookeeper_with_tls() {
         ];
         cluster.home.run(&lock).exits(0).stdout.trim().parse::<u64>().expect("a token")
     };
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let before = take_lock();
     lose_two(&cluster);
     recover(&cluster, "run").exits(0);

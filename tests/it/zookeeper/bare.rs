@@ -19,7 +19,7 @@ fn check_without_config(cluster: &Cluster, home: &Home, options: &[&str]) -> cra
 fn srvr_alone_decides_what_it_tells_and_names_the_rest() {
     for version in ["3.9.5", "3.8.3"] {
         let cluster = Cluster::zookeeper(version, 3, &[NO_PAGE]);
-        cluster.settles_calm();
+        cluster.wait_until_warm();
         let refused = word(cluster.endpoints()[0], "mntr");
         assert!(refused.contains("not in the whitelist"), "{refused}");
         let home = Home::new();
@@ -79,7 +79,7 @@ fn srvr_alone_decides_what_it_tells_and_names_the_rest() {
 #[test]
 fn a_danger_that_is_seen_counts_and_a_page_that_was_promised_and_is_silent_is_a_fault() {
     let cluster = Cluster::zookeeper("3.9.5", 1, &[NO_PAGE, "--server-arg=skipACL=yes"]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     // Seen from its machine, without any page.
     let report = cluster.check(&[]).exits(2).json();
     assert!(says(&report, "unsafe-flags").contains("skipACL=yes"), "{report:#}");

@@ -25,7 +25,7 @@ fn complaints(cluster: &Cluster) -> usize {
 fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads() {
     for version in ["3.9.5", "3.8.3"] {
         let cluster = Cluster::zookeeper(version, 3, &[]);
-        cluster.settles_calm();
+        cluster.wait_until_warm();
         // Their own elections, and looks before all answered, may have left some.
         let before = complaints(&cluster);
         (0..3).for_each(|_| drop(cluster.check(&[]).exits(0)));
@@ -58,7 +58,7 @@ fn three_refusals_are_no_lost_quorum_when_servers_run_there() {
         return;
     }
     let cluster = Cluster::zookeeper("3.9.5", 3, &["--isolated"]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let wrong: Vec<String> =
         cluster.endpoints().iter().map(|endpoint| endpoint.replace(":2181", ":2182")).collect();
     let check_without_config =

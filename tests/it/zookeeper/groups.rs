@@ -9,7 +9,7 @@ fn groups_decide_and_not_the_number_of_servers() {
     // Three groups, one of three servers and two of one: any two groups are a quorum.
     let groups = ["--server-arg=group.1=1:2:3", "--server-arg=group.2=4", "--server-arg=group.3=5"];
     let cluster = Cluster::zookeeper("3.9.5", 5, &groups);
-    let healthy = cluster.settles_calm().json();
+    let healthy = cluster.wait_until_warm().json();
     // A majority would allow two losses; here n4 and n5 are two groups of three.
     assert_eq!(
         (&quorum(&healthy)["needed"], &quorum(&healthy)["failures_until_stuck"]),
@@ -50,7 +50,7 @@ fn groups_are_read_from_files_when_no_server_serves() {
     let groups = ["--server-arg=group.1=1", "--server-arg=group.2=2", "--server-arg=group.3=3"];
     let arguments = [&groups[..], &["--server-arg=admin.enableServer=false"]].concat();
     let cluster = Cluster::zookeeper("3.8.3", 3, &arguments);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     cluster.lab("kill", &["n2", "n3"]);
     crate::cluster::wait("the survivor has given up", || {
         word(&cluster.endpoint_of("n1"), "srvr").contains("not currently serving")

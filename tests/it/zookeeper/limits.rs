@@ -22,7 +22,7 @@ fn connections(endpoint: &str, count: usize) -> Vec<TcpStream> {
 fn a_client_that_may_open_no_further_connection_does_not_see_a_dead_ensemble() {
     let arguments = ["--server-arg=maxClientCnxns=20", "--server-arg=4lw.commands.whitelist=srvr,mntr,conf"];
     let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
-    let healthy = cluster.settles_calm().json();
+    let healthy = cluster.wait_until_warm().json();
     assert!(!failing(&healthy, "warning").contains(&"client-connections".to_owned()));
     assert!(says(&healthy, "client-connections").contains("Can every"), "{healthy:#}");
 
@@ -50,7 +50,7 @@ fn a_client_that_may_open_no_further_connection_does_not_see_a_dead_ensemble() {
         );
     }
     drop((held, others, more));
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     // A home without earlier checks: the counters are judged since the servers started.
     let after = Home::new().run(&["check", &cluster.endpoints().join(","), "-o", "json"]).json();
     assert!(says(&after, "server-errors").contains("connections were refused"), "{after:#}");
@@ -69,7 +69,7 @@ fn a_machine_shows_its_disks_its_files_and_its_heap() {
     ];
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let cluster = Cluster::zookeeper("3.8.3", 1, &arguments);
-    let report = cluster.settles_calm().json();
+    let report = cluster.wait_until_warm().json();
     assert!(says(&report, "data-dir-permissions").contains("Are the data files protected"), "{report:#}");
     let room = says(&report, "disk-space");
     assert!(
@@ -137,7 +137,7 @@ fn a_check_needs_one_connection_for_each_client() {
         let page = format!("--server-arg=admin.enableServer={page}");
         let words = "--server-arg=4lw.commands.whitelist=srvr,mntr,conf";
         let cluster = Cluster::zookeeper("3.9.5", 3, &[&limit, &page, words]);
-        cluster.settles_calm();
+        cluster.wait_until_warm();
         let busy = BusyMachine::new();
         // The servers' own lists name the same ports otherwise.
         let named = cluster.endpoints().join(",").replace("127.0.0.1", "localhost");
@@ -167,7 +167,7 @@ fn a_check_needs_one_connection_for_each_client() {
 #[test]
 fn snapshots_that_are_gone_and_files_that_are_another_servers() {
     let cluster = Cluster::zookeeper("3.9.5", 3, &["--server-arg=snapCount=20"]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let write = |count: &str| cluster.run(&["probe", "commit", "--count", count, "--yes"]).exits(0);
     write("200");
     let report = cluster.check(&[]).exits(0).json();
@@ -206,7 +206,7 @@ fn snapshots_that_are_gone_and_files_that_are_another_servers() {
 #[test]
 fn an_election_that_waits_for_a_server_to_start() {
     let cluster = Cluster::zookeeper("3.8.3", 3, &["--server-arg=4lw.commands.whitelist=srvr,mntr"]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");
     let strict =
         cluster.home.file("strict.toml", &format!("{text}\n[policy]\nelection_time_warn = \"50ms\"\n"));

@@ -10,7 +10,7 @@ const FORMATS: [&str; 8] = ["table", "json", "junit", "sarif", "github", "markdo
 #[test]
 fn every_output_tells_the_same_of_an_ensemble() {
     let cluster = Cluster::zookeeper("3.9.4", 3, &["--server-arg=4lw.commands.whitelist=srvr,mntr,conf"]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     let gone = cluster.with_role("follower").remove(0);
     for (killed, word) in [(false, "healthy"), (true, "at-risk")] {
         if killed {
@@ -81,7 +81,7 @@ fn a_leader_that_is_cut_off_gives_up_and_comes_back() {
     }
     let arguments = ["--isolated", "--server-arg=tickTime=500", "--server-arg=reconfigEnabled=true"];
     let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
-    let calm = cluster.settles_calm().json();
+    let calm = cluster.wait_until_warm().json();
     // Each server has an address of its own, and this is none of their machines.
     let open = says(&calm, "quorum-ports");
     assert!(

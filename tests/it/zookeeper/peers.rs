@@ -50,7 +50,7 @@ fn probes_say_ok(cluster: &Cluster) -> Vec<bool> {
 fn what_the_peers_do_not_see_is_seen() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
     let cluster = Cluster::zookeeper("3.8.3", 4, &[words]);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     // While all is well the rules say so, too: what comes is no fault of how they are computed here.
     assert_eq!((exporters_leaders(&cluster), mixins_alert(&cluster)), (1, None));
     let leader = cluster.with_role("leader").remove(0);

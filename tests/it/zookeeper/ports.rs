@@ -81,7 +81,7 @@ fn numbers_come_from_the_page_that_the_config_file_names() {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     // The other pinned versions come without the provider.
     let cluster = Cluster::zookeeper("3.9.3", 1, &arguments);
-    cluster.settles_calm();
+    cluster.wait_until_warm();
     assert!(word(cluster.endpoints()[0], "mntr").contains("not in the whitelist"));
     let endpoint = cluster.endpoints()[0];
     let judged = |metrics: &str| {

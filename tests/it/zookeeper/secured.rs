@@ -25,7 +25,7 @@ fn servers_that_authenticate_to_each_other_all_do_or_it_is_said() {
         "--server-arg=fips-mode=false",
     ];
     let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
-    let whole = cluster.settles_calm().json();
+    let whole = cluster.wait_until_warm().json();
     assert_eq!(quorum(&whole)["state"], "healthy");
     let of_it = says(&whole, "quorum-auth");
     assert!(
