@@ -5,6 +5,7 @@ use super::failure::Failure;
 use crate::lock::POSTGRES_FENCE;
 use clap::{Args, Subcommand, ValueEnum};
 
+/// The verbs of `quorate fence`.
 #[derive(Debug, Subcommand)]
 pub(super) enum FenceCommand {
     Sql(SqlArgs),

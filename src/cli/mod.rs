@@ -97,41 +97,42 @@ pub enum ColorChoice {
     Never,
 }
 
-// clap defers only arguments, so verbs are wrapped in them.
-#[derive(Debug, Args)]
-struct Verbs<T: Subcommand> {
-    #[command(subcommand)]
-    verb: T,
-}
-
-// Building all commands takes a tenth of the CPU time of a check.
 #[derive(Debug, Subcommand)]
-#[command(defer = true)]
 enum Command {
     Check(check::CheckArgs),
     Status(status::StatusArgs),
     Inspect(inspect::InspectArgs),
     Lab(lab::LabArgs),
     /// Measure disk fsync and commit latency; show a listener's TLS
-    Probe(Verbs<probe::ProbeCommand>),
+    #[command(subcommand)]
+    Probe(probe::ProbeCommand),
     /// List, add, remove, promote and replace members safely
-    Member(Verbs<member::MemberCommand>),
+    #[command(subcommand)]
+    Member(member::MemberCommand),
     /// Save, verify, compare and prune snapshots
-    Snapshot(Verbs<snapshot::SnapshotCommand>),
+    #[command(subcommand)]
+    Snapshot(snapshot::SnapshotCommand),
     /// Recover a cluster that lost its quorum: plan, run, roll back
-    Recover(Verbs<recover::RecoverCommand>),
+    #[command(subcommand)]
+    Recover(recover::RecoverCommand),
     /// Run a command while no other client does
-    Lock(Verbs<lock::LockCommand>),
+    #[command(subcommand)]
+    Lock(lock::LockCommand),
     /// Elect one of several machines to run a job
-    Elect(Verbs<elect::ElectCommand>),
+    #[command(subcommand)]
+    Elect(elect::ElectCommand),
     /// Make a database refuse writers that have lost their lock
-    Fence(Verbs<fence::FenceCommand>),
+    #[command(subcommand)]
+    Fence(fence::FenceCommand),
     /// Practise recovery on temporary clusters and keep the evidence
-    Drill(Verbs<drill::DrillCommand>),
+    #[command(subcommand)]
+    Drill(drill::DrillCommand),
     /// Write, show and check the config file
-    Config(Verbs<config::commands::ConfigCommand>),
+    #[command(subcommand)]
+    Config(config::commands::ConfigCommand),
     /// Built-in runbooks for on-call
-    Runbook(Verbs<runbook::RunbookCommand>),
+    #[command(subcommand)]
+    Runbook(runbook::RunbookCommand),
     Explain(explain::ExplainArgs),
     Size(size::SizeArgs),
     #[command(hide = true)]
@@ -176,13 +177,31 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     }
 }
 
-/// Help and errors come from the whole tree: a deferred command has no description yet.
+/// Commands that monitoring and labs run again and again. Building all commands takes a tenth of the CPU time of a check.
+#[derive(Parser)]
+struct FrequentApp {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(subcommand)]
+    command: FrequentCommand,
+}
+
+#[derive(Subcommand)]
+enum FrequentCommand {
+    Check(Box<check::CheckArgs>),
+    Lab(Box<lab::LabArgs>),
+}
+
+/// Help and errors always come from the whole tree.
 fn parse_arguments(args: &[OsString]) -> Result<App, clap::Error> {
-    App::try_parse_from(args).map_err(|error| {
-        let mut tree = command_tree();
-        tree.build();
-        tree.try_get_matches_from(args).err().unwrap_or(error)
-    })
+    let Ok(FrequentApp { global, command }) = FrequentApp::try_parse_from(args) else {
+        return App::try_parse_from(args);
+    };
+    let command = match command {
+        FrequentCommand::Check(args) => Command::Check(*args),
+        FrequentCommand::Lab(args) => Command::Lab(*args),
+    };
+    Ok(App { global, command })
 }
 
 /// As clap answers it, without making the whole command tree first: scripts ask for nothing else before each run.
@@ -201,7 +220,7 @@ fn print_plugin_unknown(message: &str, context: &Context) -> u8 {
     FailureKind::Undecided.exit_code()
 }
 
-/// The clap definition, for help, completions and manual pages. Commands are complete after `build`.
+/// The clap definition, for help, completions and manual pages.
 pub(crate) fn command_tree() -> clap::Command {
     App::command()
 }
@@ -227,16 +246,16 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Lab(args) => lab::run(args, context),
         Command::Status(args) => status::run(args, context),
         Command::Inspect(args) => inspect::run(args, context),
-        Command::Probe(Verbs { verb }) => probe::run(verb, context),
-        Command::Recover(Verbs { verb }) => recover::run(verb, context),
-        Command::Runbook(Verbs { verb }) => runbook::run(verb, context),
-        Command::Member(Verbs { verb }) => member::run(verb, context),
-        Command::Snapshot(Verbs { verb }) => snapshot::run_snapshot_command(verb, context),
-        Command::Lock(Verbs { verb }) => lock::run(verb, context),
-        Command::Elect(Verbs { verb }) => elect::run(verb, context),
-        Command::Fence(Verbs { verb }) => fence::run(verb, context),
-        Command::Drill(Verbs { verb }) => drill::run(verb, context),
-        Command::Config(Verbs { verb }) => config::commands::run(verb, context),
+        Command::Probe(probe) => probe::run(probe, context),
+        Command::Recover(verb) => recover::run(verb, context),
+        Command::Runbook(verb) => runbook::run(verb, context),
+        Command::Member(verb) => member::run(verb, context),
+        Command::Snapshot(snapshot) => snapshot::run_snapshot_command(snapshot, context),
+        Command::Lock(verb) => lock::run(verb, context),
+        Command::Elect(verb) => elect::run(verb, context),
+        Command::Fence(verb) => fence::run(verb, context),
+        Command::Drill(verb) => drill::run(verb, context),
+        Command::Config(verb) => config::commands::run(verb, context),
         Command::Explain(args) => explain::run(args, context),
         Command::Size(args) => size::run(args, context),
         Command::Schema(args) => schema::run(args, context),

@@ -13,6 +13,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 
+/// The verbs of `quorate runbook`.
 #[derive(Debug, Subcommand)]
 pub(super) enum RunbookCommand {
     List(ListArgs),

@@ -7,7 +7,7 @@ use crate::facts::BackendKind;
 use crate::quote;
 use crate::target::{Auth, Target};
 use std::path::Path;
-use std::sync::{LazyLock, Mutex};
+use std::sync::OnceLock;
 
 /// A command to suggest about a cluster, as the user can type it: with its name in the config file, else with its URL and
 /// the connection options that were given.
@@ -113,13 +113,13 @@ fn complete_command(line: &str, target: Option<&Target>, config: Option<&Path>) 
 }
 
 /// The operands of a command that takes a cluster.
-struct Operands {
+struct Operands<'a> {
     /// As the usage shows them: `TARGET`, or `[TARGET] MEMBER`.
-    shape: String,
+    shape: &'a str,
     given: usize,
 }
 
-impl Operands {
+impl Operands<'_> {
     /// What the command needs beside the cluster.
     fn needed(&self) -> Option<&str> {
         self.shape.strip_prefix("[TARGET] ")
@@ -135,14 +135,10 @@ impl Operands {
 }
 
 /// Splits a command line behind its verb; `None` if the verb does not take a cluster.
-fn split_verb(line: &str) -> Option<(&str, &str, Operands)> {
-    static TREE: LazyLock<Mutex<clap::Command>> = LazyLock::new(|| Mutex::new(command_tree()));
-    let name = line.split_whitespace().nth(1)?;
-    let mut tree = TREE.lock().ok()?;
-    let first = tree.find_subcommand_mut(name)?;
-    first.build();
-    let mut command = &*first;
-    let mut end = "quorate ".len() + name.len();
+fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
+    static TREE: OnceLock<clap::Command> = OnceLock::new();
+    let mut command = TREE.get_or_init(command_tree);
+    let mut end = "quorate".len();
     while let Some(word) = line[end..].split_whitespace().next()
         && let Some(verb) = command.find_subcommand(word)
     {
@@ -150,7 +146,7 @@ fn split_verb(line: &str) -> Option<(&str, &str, Operands)> {
         end += 1 + word.len();
     }
     let words = command.get_positionals().find(|argument| argument.get_id() == "targets")?;
-    let shape = words.get_value_names()?.first()?.to_string();
+    let shape = words.get_value_names()?.first()?.as_str();
     let (verb, rest) = line.split_at(end);
     Some((verb, rest, Operands { shape, given: count_operands(command, rest) }))
 }

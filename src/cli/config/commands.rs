@@ -11,6 +11,7 @@ pub(in crate::cli) use check::ConfigCheckReport;
 use clap::Subcommand;
 pub(in crate::cli) use show::ConfigShowReport;
 
+/// The verbs of `quorate config`.
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum ConfigCommand {
     Init(init::InitArgs),

@@ -19,6 +19,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
+/// The verbs of `quorate drill`.
 #[derive(Debug, Subcommand)]
 pub(super) enum DrillCommand {
     List(history::ListArgs),

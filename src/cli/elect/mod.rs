@@ -10,6 +10,7 @@ use super::Context;
 use super::failure::Failure;
 use clap::Subcommand;
 
+/// The verbs of `quorate elect`.
 #[derive(Debug, Subcommand)]
 pub(super) enum ElectCommand {
     Run(run::RunArgs),

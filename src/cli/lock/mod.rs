@@ -20,6 +20,7 @@ use clap::{Arg, Args, Subcommand};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+/// The verbs of `quorate lock`.
 #[derive(Debug, Subcommand)]
 pub(super) enum LockCommand {
     Exec(exec::ExecArgs),

@@ -19,6 +19,7 @@ use clap::{Arg, Subcommand};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+/// The verbs of `quorate member`.
 #[derive(Debug, Subcommand)]
 pub(super) enum MemberCommand {
     List(list::ListArgs),

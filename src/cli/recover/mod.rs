@@ -26,6 +26,7 @@ pub(super) use status::RunsReport;
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// The verbs of `quorate recover`.
 #[derive(Debug, Subcommand)]
 pub(super) enum RecoverCommand {
     Plan(PlanArgs),
