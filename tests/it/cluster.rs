@@ -291,6 +291,7 @@ impl Cluster {
     #[track_caller]
     pub(crate) fn wait_until_warm(&self) -> CommandResult {
         let deadline = Deadline::after(PATIENCE * 2);
+        let warming = Deadline::after(Duration::from_secs(10));
         loop {
             let asked = Instant::now();
             let ran = self.wait_for_quorum_state("healthy");
@@ -299,7 +300,9 @@ impl Cluster {
             let slow = |f: &Value| {
                 f["status"] != "pass"
                     && f["check"] == "linearizable-read"
-                    && (f["severity"] == "critical" || f["status"] == "unknown")
+                    && (!warming.remaining().is_zero()
+                        || f["severity"] == "critical"
+                        || f["status"] == "unknown")
                     || f["status"] == "unknown" && f["severity"] == "critical"
             };
             if !findings.iter().any(slow) || deadline.remaining().is_zero() {

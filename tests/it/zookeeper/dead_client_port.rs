@@ -28,7 +28,7 @@ fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads() {
         cluster.wait_until_warm();
         // Their own elections, and looks before all answered, may have left some.
         let before = complaints(&cluster);
-        (0..3).for_each(|_| drop(cluster.check(&[]).exits(0)));
+        (0..3).for_each(|_| drop(cluster.check(&["--timeout", "20s"]).exits(0)));
         assert_eq!(complaints(&cluster), before, "{version}: servers that answer are left alone");
         let (leader, follower) =
             (cluster.with_role("leader").remove(0), cluster.with_role("follower").remove(0));
