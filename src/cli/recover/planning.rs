@@ -190,9 +190,10 @@ fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failur
                  `data_dir` and `service` in the config file; or recover with --alone, then use `quorate member add`",
             ))
         }
-BackendKind::Etcd | BackendKind::Zookeeper if args.restart_survivor.is_some() => {
-Err(Failure::usage("--restart-survivor is only for Consul").hint("leave it out: fencing tokens of this system grow without it"))
-}
+        BackendKind::Etcd | BackendKind::Zookeeper if args.restart_survivor.is_some() => {
+            Err(Failure::usage("--restart-survivor is only for Consul")
+                .hint("leave it out: fencing tokens of this system grow without it"))
+        }
         _ => Ok(()),
     }
 }
