@@ -210,14 +210,14 @@ fn even_numbers_of_servers() {
 }
 
 /// A cluster with TLS, tokens and a gossip key, and the API of its first server.
-struct Secured {
-    cluster: Cluster,
+pub(crate) struct Secured {
+    pub(crate) cluster: Cluster,
     http: HttpClient,
     token: String,
 }
 
 impl Secured {
-    fn new(nodes: usize, options: &[&str]) -> Secured {
+    pub(crate) fn new(nodes: usize, options: &[&str]) -> Secured {
         let options: Vec<&str> = ["--tls"].iter().chain(options).copied().collect();
         let cluster = consul(NEWEST, nodes, &options);
         let file = |key: &str| PathBuf::from(cluster.lab["tls"][key].as_str().expect("a path"));
@@ -242,15 +242,26 @@ impl Secured {
         serde_json::from_slice(&answer.body).expect("JSON")
     }
 
-    /// `check` with the lab's config, in which the token's file is another one, or none.
+    /// The file of a new token with these rules.
+    pub(crate) fn create_token(&self, name: &str, rules: &str) -> PathBuf {
+        self.put("acl/policy", &json!({ "Name": name, "Rules": rules }));
+        let token = self.put("acl/token", &json!({ "Policies": [{ "Name": name }] }));
+        self.cluster.home.file(name, token["SecretID"].as_str().expect("a token"))
+    }
+
     fn check_as(&self, token: Option<&Path>) -> CommandResult {
+        self.cluster.home.run(&["check", "-o", "json", "--config", &self.write_config(token)])
+    }
+
+    /// The path of a copy of the lab's config, in which the token's file is another one, or none.
+    pub(crate) fn write_config(&self, token: Option<&Path>) -> String {
         let config = std::fs::read_to_string(self.cluster.config()).expect("a config");
         let auth = token.map_or_else(String::new, |file| {
             format!("auth = {{ token_file = {:?} }}", file.display().to_string())
         });
         let lines = config.lines().map(|line| if line.starts_with("auth = ") { auth.as_str() } else { line });
         let config = self.cluster.home.file("other.toml", &lines.collect::<Vec<_>>().join("\n"));
-        self.cluster.home.run(&["check", "-o", "json", "--config", &config.display().to_string()])
+        config.display().to_string()
     }
 }
 
@@ -312,9 +323,7 @@ fn tokens(secured: &Secured) {
 
     // Reads everything that quorate wants, and nothing else.
     let rules = r#"operator = "read" keyring = "read" agent_prefix "" { policy = "read" } node_prefix "" { policy = "read" }"#;
-    secured.put("acl/policy", &json!({ "Name": "quorate", "Rules": rules }));
-    let made = secured.put("acl/token", &json!({ "Policies": [{ "Name": "quorate" }] }));
-    let least = home.file("least", made["SecretID"].as_str().expect("a token"));
+    let least = secured.create_token("quorate", rules);
     // Followers learn of a new token a moment later.
     let deadline = Deadline::after(PATIENCE);
     while quorum(&secured.check_as(Some(&least)).json())["state"] != "healthy" {
@@ -324,10 +333,7 @@ fn tokens(secured: &Secured) {
     assert_eq!(found(&report, "token-rights"), [""; 0], "{report:#}");
 
     // Agents only: who is a member is read from what each server says of itself, and gossip stays unseen.
-    secured
-        .put("acl/policy", &json!({ "Name": "agents", "Rules": "agent_prefix \"\" { policy = \"read\" }" }));
-    let made = secured.put("acl/token", &json!({ "Policies": [{ "Name": "agents" }] }));
-    let agents = home.file("agents", made["SecretID"].as_str().expect("a token"));
+    let agents = secured.create_token("agents", r#"agent_prefix "" { policy = "read" }"#);
     let deadline = Deadline::after(PATIENCE);
     while quorum(&secured.check_as(Some(&agents)).json())["state"] != "healthy" {
         assert!(!deadline.remaining().is_zero(), "the new token is not taken");

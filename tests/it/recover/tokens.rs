@@ -1,8 +1,9 @@
 //! Jobs take a lock again and again while the cluster is recovered from older data: their tokens only grow.
 
 use super::oracle::{data_dir, runs_until, take_disks};
-use super::reseed::{Store, filled, has_keys, take_token};
+use super::reseed::{Store, filled, has_keys, lose_two, take_token};
 use crate::cluster::{Cluster, wait};
+use crate::consul::Secured;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -120,6 +121,34 @@ fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
     assert!(new.1 < old.1, "n1 did not lag: {new:?} after {old:?}");
     assert!(new > old, "{new:?} after {old:?}");
     has_keys(&cluster, &["after"]);
+}
+
+/// Its token has only the rights that the hint of `lock exec` names, so it cannot note that locks are used.
+#[test]
+fn a_job_with_few_rights_makes_a_consul_survivor_restart() {
+    let secured = Secured::new(3, &[]);
+    let cluster = &secured.cluster;
+    let rules = r#"session_prefix "" { policy = "write" } key_prefix "job/" { policy = "write" }
+        key_prefix "quorate.lock/" { policy = "read" }"#;
+    let config = secured.write_config(Some(&secured.create_token("job", rules)));
+    let plan_for_survivor = |options: &[&str]| {
+        let plan = cluster.run(&[&["recover", "plan", "-o", "json"], options].concat()).exits(0).json();
+        plan["members"][0]["becomes"].clone()
+    };
+    cluster.wait_for_quorum_state("healthy");
+    cluster.lab("kill", &["n2", "n3"]);
+    cluster.wait_for_quorum_state("lost");
+    assert_eq!(plan_for_survivor(&["--assume-dead=n2", "--assume-dead=n3"]), "unchanged");
+    cluster.lab("start", &["n2", "n3"]);
+    cluster.wait_for_quorum_state("healthy");
+    let lock = ["lock", "exec", "--config", &config, "job", "--", "sh", "-c", "echo $FENCE_EPOCH"];
+    let read_epoch = || cluster.home.run(&lock).exits(0).stdout.trim().parse::<u64>().expect("a number");
+    let old = read_epoch();
+    lose_two(cluster);
+    assert_eq!(plan_for_survivor(&[]), "restarts");
+    runs_until(cluster, "start-n2: done", &[]);
+    wait("there is a leader", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
+    assert!(read_epoch() > old);
 }
 
 /// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.

@@ -30,10 +30,18 @@ impl Consul {
     pub async fn has_locks(&self, facts: &Facts, deadline: Deadline) -> Option<bool> {
         let ask = async |member: &Member| {
             // A server that has had no leader since its start holds the request, and then fails.
-            facts.native.consul()?.find_member(&member.id)?.raft.known()?.last_contact_ms?;
+            let native = facts.native.consul()?.find_member(&member.id)?;
+            native.raft.known()?.last_contact_ms?;
             let server = ServerConnection::open(self, member.endpoint.as_ref()?).ok()?;
             let answer = server.api().get(&format!("kv/{LOCKS_USED_KEY}?stale"), deadline).await.ok()?;
-            [200, 404].contains(&answer.status).then_some(answer.status == 200)
+            let has_acls = native.settings.known().and_then(|settings| settings.acls_enabled) != Some(false);
+            match answer.status {
+                200 => Some(true),
+                // The token of a job may lack the right to write the key, but every lock needs a session.
+                404 if has_acls && has_had_sessions(&server, deadline).await? => None,
+                404 => Some(false),
+                _ => None,
+            }
         };
         let left = facts.common.members.iter().filter(|member| member.reachable);
         let answers: Option<Vec<bool>> = join_all(left.map(ask)).await.into_iter().collect();
@@ -121,4 +129,10 @@ impl Consul {
         let server = ServerConnection::open(self, endpoint)?;
         require_success(server.api().put(&format!("agent/join/{address}"), b"", deadline).await?).map(drop)
     }
+}
+
+/// Also if all have ended. With the sessions of any node, Consul reports the index of the last change of all sessions, or 1.
+async fn has_had_sessions(server: &ServerConnection, deadline: Deadline) -> Option<bool> {
+    let answer = server.api().get_ok("session/node/quorate.none?stale", deadline).await.ok()?;
+    Some(answer.header("x-consul-index")?.parse::<u64>().ok()? > 1)
 }

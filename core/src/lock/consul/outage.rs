@@ -11,7 +11,7 @@ use std::time::Duration;
 pub(super) const RECOVERY_PAUSE: Duration = Duration::from_secs(2);
 
 impl ConsulLocks {
-    /// A token may lack the right for it: the lock works all the same.
+    /// A token may lack the right for it. The lock works all the same: a recovery then sees that sessions were used.
     pub(super) async fn mark_locks_used(&self, deadline: Deadline) {
         if matches!(self.read_key(LOCKS_USED_KEY, deadline).await, Ok(None)) {
             let _ = self.put(&format!("kv/{LOCKS_USED_KEY}"), b"", deadline).await;
