@@ -24,6 +24,7 @@ mod prelude;
 pub mod rehearse;
 pub mod refusal;
 pub mod zookeeper_consul;
+mod raft_db_head;
 mod server_logs;
 mod service;
 mod site;

@@ -1,11 +1,13 @@
 //! Logs of ZooKeeper and Consul servers, read on any host, also while the server runs.
 
 use super::prelude::*;
+use super::raft_db_head::RaftDbHead;
 use crate::facts::ConsulLog;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
 use crate::format::consul::{ConsulWrite, SnapshotName, read_log_writes};
 use crate::host::HostError;
+use std::fs::File;
 
 /// Consul's log, in its directory `raft`. The log store `wal` of 1.15 and later has none, and quorate cannot read that.
 pub(super) const CONSUL_LOG: &str = "raft.db";
@@ -15,9 +17,29 @@ pub(super) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileS
     if host.is_local() {
         return FileSource::open(path).map_err(error_text);
     }
+    FileSource::from_open_file(fetch_copy(host, path).await?).map_err(error_text)
+}
+
+/// The server may run. If it changes its entries while the file is fetched, the copy can be damaged.
+pub(super) async fn open_consul_log(host: &dyn Host, raft_dir: &Path) -> Result<FileSource, String> {
+    let path = raft_dir.join(CONSUL_LOG);
+    if host.is_local() {
+        return open_host_file(host, &path).await;
+    }
+    let head = RaftDbHead::read(host, &path).await;
+    let copy = fetch_copy(host, &path).await?;
+    if let Ok(head) = head
+        && head.has_same_entries(host, &path).await == Ok(true)
+    {
+        head.write_to_file(&copy).map_err(error_text)?;
+    }
+    FileSource::from_open_file(copy).map_err(error_text)
+}
+
+async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
     let copy = tempfile::tempfile().map_err(error_text)?;
     host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
-    FileSource::from_open_file(copy).map_err(error_text)
+    Ok(copy)
 }
 
 pub(super) async fn is_present(host: &dyn Host, path: &Path) -> Result<bool, String> {
@@ -52,7 +74,7 @@ pub(super) async fn read_consul_log(
     after: u64,
     each: &mut dyn FnMut(u64, ConsulWrite),
 ) -> Result<ConsulLog, String> {
-    let source = open_host_file(host, &raft_dir.join(CONSUL_LOG)).await?;
+    let source = open_consul_log(host, raft_dir).await?;
     read_log_writes(&Database::open(&source).map_err(error_text)?, after, each)
 }
 

@@ -11,11 +11,13 @@ mod cursor;
 mod freelist;
 mod walk;
 mod edit;
+mod head;
 #[cfg(test)]
 pub(in crate::format) mod fixtures;
 
 pub use cursor::{Cursor, TreeItem};
 pub use edit::EditedDatabase;
+pub use head::{HeadBlocks, ParsedHead};
 pub use meta::{Database, MetaPage};
 pub use walk::{BucketVisitor, WalkReport};
 pub use writer::build_database_file;

@@ -6,7 +6,7 @@ use crate::facts::ListedMember;
 use crate::format::bbolt::Database;
 use crate::format::consul::{META_FILE, SnapshotMeta, parse_meta, read_log_servers};
 use crate::host::Host;
-use crate::recover::server_logs::{CONSUL_LOG, find_consul_snapshot, open_host_file};
+use crate::recover::server_logs::{find_consul_snapshot, open_consul_log};
 use crate::recover::situation::{KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
@@ -70,7 +70,7 @@ async fn read_stored_members(site: &Site) -> Option<ListedMembers> {
         let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
         snapshot = parse_meta(&meta.ok()?).ok()?;
     }
-    let log = open_host_file(host.as_ref(), &site.data_part().join(CONSUL_LOG)).await.ok()?;
+    let log = open_consul_log(host.as_ref(), &site.data_part()).await.ok()?;
     let servers = read_log_servers(&Database::open(&log).ok()?, snapshot.index, snapshot.servers).ok()?;
     let members = servers.into_iter().map(|server| {
         let name = server.name.unwrap_or_default();

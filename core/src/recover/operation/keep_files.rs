@@ -2,14 +2,13 @@ use super::partial_path::new_part_path;
 use super::seed_server::make_owned_dir;
 use crate::format::zookeeper::FileName;
 use crate::recover::prelude::*;
+use crate::recover::raft_db_head::RaftDbHead;
 use crate::recover::server_logs::{CONSUL_LOG, is_present, list_names};
 use std::ffi::OsString;
 
-/// A Consul server without a leader writes to its log in every election, each second at most. A larger file changes before it is
-/// copied.
-const MAX_CONSUL_LOG_BYTES: u64 = 256 << 20;
 const FIXED_NAMES: [&str; 5] = ["acceptedEpoch", "currentEpoch", "peers.info", "snapshots", CONSUL_LOG];
-const COPY_ATTEMPTS: usize = 3;
+/// A Consul server without a leader removes entries at most once, after a snapshot.
+const COPY_ATTEMPTS: usize = 2;
 /// Bytes that stay free for the server.
 const FREE_MARGIN: u64 = 256 << 20;
 
@@ -107,16 +106,13 @@ impl KeptDir {
         for name in names {
             let found = host.stat(&self.dir.join(name), work).await.map_err(error_text)?;
             let size = found.map_or(0, |found| found.size);
-            if *name == CONSUL_LOG && size > MAX_CONSUL_LOG_BYTES {
-                return Err(format!("{CONSUL_LOG} has more than {} MiB", MAX_CONSUL_LOG_BYTES >> 20));
-            }
             needed = needed.saturating_add(size.saturating_mul(COPY_ATTEMPTS as u64));
         }
         let free = host.free_space(&self.dir, work).await.map_err(error_text)?;
         if free < needed { Err("not enough disk space".to_owned()) } else { Ok(()) }
     }
 
-    /// Returns the path of a copy during which the server wrote nothing.
+    /// Returns the path of a copy that has the content of one moment.
     async fn copy_consul_log(
         &self,
         host: &dyn Host,
@@ -126,14 +122,14 @@ impl KeptDir {
         let from = self.dir.join(CONSUL_LOG);
         for _ in 0..COPY_ATTEMPTS {
             let copy = new_part_path(&self.kept)?;
+            let head = RaftDbHead::read(host, &from).await?;
             host.copy_tree(consent, &from, &copy, work).await.map_err(error_text)?;
-            let hashes =
-                tokio::try_join!(host.sha256(&from, work), host.sha256(&copy, work)).map_err(error_text)?;
-            if hashes.0 == hashes.1 {
+            if head.has_same_entries(host, &from).await? {
+                head.write_on_host(host, consent, &copy).await?;
                 return Ok(copy);
             }
         }
-        Err(format!("the server changes {CONSUL_LOG} faster than it is copied"))
+        Err(format!("the server changed the entries of {CONSUL_LOG} during each copy"))
     }
 }
 

@@ -106,7 +106,7 @@ impl ReseedSteps<'_> {
         };
         self.steps.add(&format!("keep-files-{name}"), Phase::Restore, &site.host, keep, |step| {
             step.what = format!("Keep the files of {name} for a rollback");
-            step.why = "The server changes them once there is a quorum. If they are too large to be kept, a rollback is \
+            step.why = "The server changes them once there is a quorum. If its disk has no space for them, a rollback is \
                         possible only until then."
                 .into();
             step.effect = vec![path_exists(LOCAL_HOST, &kept)];

@@ -1,0 +1,97 @@
+//! Copies of the `raft.db` of a running Consul server. Without a leader, the server adds no entries, but it notes its term and
+//! vote in every election. That changes only the head of the file, so a copy of any size is sound once it has a head of one moment.
+
+use super::prelude::*;
+use crate::format::bbolt::{HeadBlocks, ParsedHead};
+use std::ffi::OsString;
+use std::fs::File;
+use std::os::unix::fs::FileExt;
+
+/// Below the limit for the output of a command.
+const BLOCK_BYTES: u64 = 512 << 10;
+/// Enough for the freelist of a file of 15 GiB.
+const MAX_BLOCKS: usize = 64;
+/// An election writes three times, and then nothing for at least a second.
+const READ_ATTEMPTS: usize = 5;
+
+pub(super) struct RaftDbHead {
+    blocks: HeadBlocks,
+    bucket_roots: Vec<u64>,
+}
+
+impl RaftDbHead {
+    pub(super) async fn read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, String> {
+        let mut head = RaftDbHead::try_read(host, path).await;
+        for _ in 1..READ_ATTEMPTS {
+            if head.is_err() {
+                head = RaftDbHead::try_read(host, path).await;
+            }
+        }
+        head.map_err(|why| format!("{}: {why}", path.display()))
+    }
+
+    async fn try_read(host: &dyn Host, path: &Path) -> Result<RaftDbHead, String> {
+        let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+        let mut blocks = HeadBlocks::new(found.ok_or("it does not exist")?.size, BLOCK_BYTES);
+        while blocks.blocks.len() <= MAX_BLOCKS {
+            match blocks.parse_head().map_err(error_text)? {
+                ParsedHead::NeedsBlock(number) => {
+                    blocks.blocks.insert(number, read_block(host, path, number).await?);
+                }
+                ParsedHead::BucketRoots(bucket_roots) => {
+                    return match blocks.is_current(read_block(host, path, 0).await?) {
+                        true => Ok(RaftDbHead { blocks, bucket_roots }),
+                        false => Err("the server changes it faster than it is read".to_owned()),
+                    };
+                }
+            }
+        }
+        Err("its freelist is too large".to_owned())
+    }
+
+    /// False if the server has added or removed entries since: this head does not fit a copy that was made meanwhile.
+    pub(super) async fn has_same_entries(&self, host: &dyn Host, path: &Path) -> Result<bool, String> {
+        Ok(RaftDbHead::read(host, path).await?.bucket_roots == self.bucket_roots)
+    }
+
+    pub(super) fn write_to_file(&self, copy: &File) -> std::io::Result<()> {
+        self.blocks
+            .blocks
+            .iter()
+            .try_for_each(|(number, block)| copy.write_all_at(block, number * BLOCK_BYTES))
+    }
+
+    /// The directory belongs to the user of the server: no link is followed, and no file is created.
+    pub(super) async fn write_on_host(
+        &self,
+        host: &dyn Host,
+        consent: &Consent,
+        copy: &Path,
+    ) -> Result<(), String> {
+        for (number, block) in &self.blocks.blocks {
+            let options =
+                [&format!("seek={number}"), "oflag=nofollow,nonblock", "conv=notrunc,nocreat,fsync"];
+            let argv = build_dd_call("of=", copy, &options);
+            let output = host.run(consent, &argv, Some(block), Deadline::after(SERVER_TIMEOUT)).await;
+            output.and_then(|output| output.require_success(host, &argv)).map_err(error_text)?;
+        }
+        Ok(())
+    }
+}
+
+async fn read_block(host: &dyn Host, path: &Path, number: u64) -> Result<Vec<u8>, String> {
+    let argv = build_dd_call(
+        "if=",
+        path,
+        &[&format!("skip={number}"), "count=1", "iflag=fullblock,nofollow,nonblock"],
+    );
+    let output = host.run_read_only(&argv, Deadline::after(QUERY_TIMEOUT)).await;
+    Ok(output.and_then(|output| output.require_success(host, &argv)).map_err(error_text)?.stdout)
+}
+
+fn build_dd_call(operand: &str, path: &Path, options: &[&str]) -> Vec<OsString> {
+    let mut file = OsString::from(operand);
+    file.push(path);
+    let start = ["dd".into(), file, format!("bs={BLOCK_BYTES}").into(), "status=none".into()];
+    start.into_iter().chain(options.iter().map(Into::into)).collect()
+}
