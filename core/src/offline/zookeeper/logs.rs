@@ -8,9 +8,12 @@ use crate::format::zookeeper::{LogHeader, LogReader, LogRecord, MAX_SERVER_RECOR
 use std::collections::VecDeque;
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 /// Transactions at the end of a log that are described one by one.
 const DESCRIBED: usize = 5;
+const HEADER_POLLS: usize = 20;
+const HEADER_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// A log that was read.
 pub(super) struct ReadLog {
@@ -26,13 +29,25 @@ pub(super) struct ReadLog {
     pub(super) cut: bool,
 }
 
+/// A running server creates a log, and writes its header a moment later.
+fn open_newest_log(path: &Path) -> io::Result<FileSource> {
+    for _ in 0..HEADER_POLLS {
+        let source = FileSource::open(path)?;
+        if !source.is_empty() {
+            return Ok(source);
+        }
+        std::thread::sleep(HEADER_POLL_INTERVAL);
+    }
+    FileSource::open(path)
+}
+
 /// Reads a log. `each` receives every transaction up to the first damage: no server reads further.
 pub(super) fn read_log(
     path: &Path,
     is_newest: bool,
     each: &mut dyn FnMut(&LogRecord),
 ) -> io::Result<ReadLog> {
-    let source = FileSource::open(path)?;
+    let source = if is_newest { open_newest_log(path)? } else { FileSource::open(path)? };
     let facts = ZookeeperLogFile {
         file: file_name(path),
         size_bytes: source.len(),
