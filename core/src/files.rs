@@ -41,6 +41,8 @@ impl Source for FileSource {
     }
 
     fn skip_hole(&self, offset: u64) -> u64 {
+        // Preallocated space counts as data while it is in the page cache, and reading ahead keeps putting it there.
+        let _ = rustix::fs::fadvise(&self.file, offset, None, rustix::fs::Advice::DontNeed);
         match rustix::fs::seek(&self.file, rustix::fs::SeekFrom::Data(offset)) {
             Err(rustix::io::Errno::NXIO) => self.length.max(offset),
             found => found.unwrap_or(offset),

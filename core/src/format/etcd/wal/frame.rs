@@ -133,7 +133,7 @@ impl<'s> FrameReader<'s> {
             if let Some(written) = position_of_nonzero(&chunk[..read]) {
                 return Ok(Some(at + written as u64));
             }
-            at += read as u64;
+            at = self.source.skip_hole(at + read as u64);
         }
         Ok(None)
     }
