@@ -184,7 +184,7 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         None => {
             let settings = load_settings(&args.target, context)?;
             let backends = settings.open_backends()?;
-            let mut environments = host::environment::LocalEnvironments::default();
+            let mut environments = host::environment::LocalEnvironments::start_listing(&settings.targets)?;
             let mut run = CheckRun::new(args, &settings.config, &selection, began, context);
             super::observe_each_cluster(backends, &observe_options(args, context), |index, mut facts| {
                 let target = &settings.targets[index];

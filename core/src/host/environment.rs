@@ -3,9 +3,12 @@
 
 use super::local::{list_stats, read_process};
 use super::{Process, ProcessStat};
-use crate::facts::{EtcdMember, EtcdVars, Facts, NativeFacts, Observed};
+use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed};
+use crate::target::Target;
 use crate::trust::{self, redact_arguments};
 use std::collections::BTreeMap;
+use std::io;
+use std::thread::JoinHandle;
 
 const PREFIX: &str = "ETCD_";
 
@@ -18,25 +21,43 @@ const TOLERANCE_SECONDS: f64 = 0.05;
 /// The processes of this machine, read once for all clusters.
 #[derive(Default)]
 pub struct LocalEnvironments {
-    processes: Option<Vec<(u32, ProcessStat)>>,
+    listing: Option<JoinHandle<ProcessList>>,
+    list: ProcessList,
+}
+
+#[derive(Default)]
+struct ProcessList {
+    stats: Vec<(u32, ProcessStat)>,
     boot_seconds: Option<f64>,
 }
 
 impl LocalEnvironments {
+    /// Lists the processes on another thread, while the members are queried.
+    pub fn start_listing(targets: &[Target]) -> io::Result<LocalEnvironments> {
+        if !targets.iter().any(|target| target.backend == BackendKind::Etcd) {
+            return Ok(LocalEnvironments::default());
+        }
+        let listing = std::thread::Builder::new().spawn(|| ProcessList {
+            stats: list_stats(),
+            boot_seconds: trust::read_text("/proc/stat").ok().and_then(|text| parse_boot_time(&text)),
+        })?;
+        Ok(LocalEnvironments { listing: Some(listing), list: ProcessList::default() })
+    }
+
     /// Adds the variables of each member that runs here.
     pub fn observe(&mut self, facts: &mut Facts) {
         let NativeFacts::Etcd(etcd) = &mut facts.native else { return };
-        let processes = self.processes.get_or_insert_with(|| {
-            self.boot_seconds = trust::read_text("/proc/stat").ok().and_then(|text| parse_boot_time(&text));
-            list_stats()
-        });
-        for member in &mut etcd.members {
-            let started = member_start_ticks(member, self.boot_seconds);
+        if let Some(listing) = self.listing.take() {
+            self.list = listing.join().unwrap_or_default();
+        }
+        let starts: Vec<Option<f64>> =
+            etcd.members.iter().map(|member| member_start_ticks(member, self.list.boot_seconds)).collect();
+        let is_candidate = |ticks| starts.iter().any(|started| is_same_start(*started, ticks));
+        let candidates = self.list.stats.iter().filter(|(_, stat)| is_candidate(stat.start_ticks));
+        let candidates: Vec<Process> =
+            candidates.filter_map(|(pid, _)| read_process(*pid, &[PREFIX])).collect();
+        for (member, started) in etcd.members.iter_mut().zip(starts) {
             if let Observed::Known(vars) = &mut member.vars {
-                let candidates =
-                    processes.iter().filter(|(_, stat)| is_same_start(started, stat.start_ticks));
-                let candidates: Vec<Process> =
-                    candidates.filter_map(|(pid, _)| read_process(*pid, &[PREFIX])).collect();
                 vars.environment = find_environment(vars, started, &candidates);
             }
         }
