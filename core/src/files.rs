@@ -8,6 +8,8 @@ use std::io;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::Path;
 
+const MAX_FOLIO_BYTES: u64 = 2 << 20;
+
 /// A file opened for reading only. Its length is that of the moment it was opened.
 #[derive(Debug)]
 pub struct FileSource {
@@ -41,8 +43,10 @@ impl Source for FileSource {
     }
 
     fn skip_hole(&self, offset: u64) -> u64 {
-        // Preallocated space counts as data while it is in the page cache, and reading ahead keeps putting it there.
-        let _ = rustix::fs::fadvise(&self.file, offset, None, rustix::fs::Advice::DontNeed);
+        // Preallocated space counts as data while it is in the page cache, and reading ahead keeps putting it there. The
+        // kernel drops only whole folios.
+        let folio_start = offset - offset % MAX_FOLIO_BYTES;
+        let _ = rustix::fs::fadvise(&self.file, folio_start, None, rustix::fs::Advice::DontNeed);
         match rustix::fs::seek(&self.file, rustix::fs::SeekFrom::Data(offset)) {
             Err(rustix::io::Errno::NXIO) => self.length.max(offset),
             found => found.unwrap_or(offset),

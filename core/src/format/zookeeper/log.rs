@@ -267,7 +267,8 @@ impl<'a> LogReader<'a> {
                 return Ok(if anything { FollowingData::Bytes } else { FollowingData::Nothing });
             }
             let piece = &window[..read];
-            if position_of_nonzero(piece).is_some() {
+            let has_data = position_of_nonzero(piece).is_some();
+            if has_data {
                 anything = true;
                 for begin in find_record_headers(piece).map(|place| at + place as u64) {
                     if begin > self.at && self.is_whole_record(begin)? {
@@ -279,8 +280,10 @@ impl<'a> LogReader<'a> {
             if read < window.len() {
                 at += read as u64;
             } else {
-                at = self.source.skip_hole(at + (read - RECORD_HEADER_BYTES) as u64)
-                    - RECORD_HEADER_BYTES as u64;
+                at += (read - RECORD_HEADER_BYTES) as u64;
+                if !has_data {
+                    at = self.source.skip_hole(at) - RECORD_HEADER_BYTES as u64;
+                }
             }
         }
     }
