@@ -83,6 +83,20 @@ mod tests {
         assert!(FileSource::open(folder.path()).is_err());
     }
 
+    /// Before and after the write reaches the disk.
+    #[test]
+    fn data_in_preallocated_space_is_not_skipped() {
+        const WRITTEN_AT: u64 = 9 << 20;
+        let file = tempfile::tempfile().expect("a file");
+        rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 16 << 20).expect("allocated");
+        file.write_all_at(b"x", WRITTEN_AT).expect("written");
+        let source = FileSource::from_open_file(file).expect("a file");
+        for _ in 0..2 {
+            assert!((4096..=WRITTEN_AT).contains(&source.skip_hole(4096)));
+            source.file.sync_all().expect("synced");
+        }
+    }
+
     #[test]
     fn directories_above_limit_who_can_read_a_file() {
         let folder = tempfile::tempdir().expect("a folder");
