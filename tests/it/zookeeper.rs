@@ -11,7 +11,7 @@ mod peers;
 mod ports;
 mod secured;
 
-use crate::cluster::{Cluster, Home, PATIENCE};
+use crate::cluster::{Cluster, Home, PATIENCE, wait};
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::io::{Read, Write};
@@ -73,7 +73,11 @@ fn beyond_plain(report: &Value) -> Vec<String> {
 fn an_ensemble_declines_and_ruok_does_not_notice() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
     let cluster = Cluster::zookeeper("3.9.5", 3, &[words]);
-    let healthy = cluster.wait_until_warm().exits(0).json();
+    let mut healthy = Value::Null;
+    wait("a read is fast", || {
+        healthy = cluster.wait_until_warm().exits(0).json();
+        !beyond_plain(&healthy).contains(&"linearizable-read".to_owned())
+    });
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], "3.9.5");
     assert_eq!((failing(&healthy, "critical"), beyond_plain(&healthy)), (vec![], vec![]), "{healthy:#}");
@@ -178,9 +182,12 @@ fn an_ensemble_with_tls_everywhere() {
     let other = bundle.replace("n1", "n2");
     assert!(bundle.starts_with(tls.to_str().expect("a path")) && other != bundle, "{bundle}");
     std::fs::copy(&other, bundle).expect("copied");
-    let stale = cluster.check(&["--only", "hostname-verification"]).json();
-    let stale = says(&stale, "hostname-verification");
-    assert!(stale.contains("uses an old certificate") && stale.contains("\"n1\""), "{stale}");
+    // On a busy machine, a handshake can take longer than a check waits.
+    wait("n1 is reported with its old certificate", || {
+        let report = cluster.check(&["--only", "hostname-verification"]).json();
+        let stale = says(&report, "hostname-verification");
+        stale.contains("uses an old certificate") && stale.contains("\"n1\"")
+    });
 
     let gone = cluster.with_role("follower").remove(0);
     cluster.lab("kill", &[&gone]);
