@@ -24,9 +24,6 @@ use std::time::Duration;
 /// The epoch of fencing tokens, which is compared before the token: a key of etcd and of Consul.
 pub const LOCK_EPOCH_KEY: &str = "quorate.lock/epoch";
 
-/// A key of Consul that the first lock creates: a recovery then knows that clients rely on fencing tokens.
-pub const LOCKS_USED_KEY: &str = "quorate.lock/used";
-
 /// How the names of Consul sessions begin that hold a lock of quorate.
 pub const LOCK_SESSION_PREFIX: &str = "quorate lock ";
 

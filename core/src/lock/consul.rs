@@ -167,10 +167,9 @@ impl LockService for ConsulLocks {
             });
             let sent = boot_time();
             let body = body.to_string();
-            let (created, found, ()) = tokio::join!(
+            let (created, found) = tokio::join!(
                 self.put("session/create", body.as_bytes(), deadline),
-                self.read_key(&key, deadline),
-                self.mark_locks_used(deadline)
+                self.read_key(&key, deadline)
             );
             let created: CreatedSession = parse_json(&created.map_err(explain_short_ttl)?, "the session")?;
             let entry: Box<dyn LockSession + 'a> = Box::new(ConsulEntry {
@@ -347,7 +346,7 @@ impl LockSession for ConsulEntry<'_> {
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        self.locks.read_epoch(deadline)
+        Box::pin(self.locks.read_or_create_epoch(deadline))
     }
 
     fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {

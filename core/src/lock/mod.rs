@@ -109,7 +109,7 @@ pub trait LockSession {
     /// The key or znode that others see.
     fn key(&self) -> String;
 
-    /// The same as [`LockService::read_epoch`], without another session.
+    /// The epoch of the token that was just acquired. Consul gets its first epoch here.
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64>;
 
     /// Joins the queue. Returns the token if the lock was free. After an error it is unknown what was written: abandon the

@@ -40,8 +40,8 @@ pub struct Situation {
     pub alone: bool,
     /// Consul: whether the survivor is to restart with a new epoch of fencing tokens. `None` leaves it to the plan.
     pub restart_survivor: Option<bool>,
-    /// Consul: whether quorate has taken locks in the cluster. `None` if no server can report it.
-    pub has_locks: Option<bool>,
+    /// Consul: whether a client could take a lock with an old epoch once there is a leader. `None` if no server can report it.
+    pub can_repeat_tokens: Option<bool>,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
     /// Whether a user with a password, or a client certificate, is given.

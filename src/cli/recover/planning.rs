@@ -338,7 +338,7 @@ async fn observe_situation(
     let members = &facts.common.members;
     let copies = scratch.as_ref().map(ScratchDir::path);
     let mut server_files = BTreeMap::new();
-    let mut has_locks = None;
+    let mut can_repeat_tokens = None;
     match target.backend {
         BackendKind::Etcd => {
             gather::find_data_dirs(&mut sites, members).await;
@@ -346,7 +346,8 @@ async fn observe_situation(
         }
         BackendKind::Zookeeper => server_files = gather::read_server_files(&sites, members, copies).await,
         BackendKind::Consul => {
-            has_locks = Consul::open(target.clone())?.has_locks(&facts, Deadline::after(QUERY_TIMEOUT)).await;
+            can_repeat_tokens =
+                Consul::open(target.clone())?.can_repeat_tokens(&facts, Deadline::after(QUERY_TIMEOUT)).await;
         }
     }
     let earlier_runs = find_earlier_runs(&sites, |run| run_dirs.is_run_over(run)).await;
@@ -367,7 +368,7 @@ async fn observe_situation(
         replacements: operator.replacements.to_vec(),
         alone: operator.alone,
         restart_survivor: operator.restart_survivor,
-        has_locks,
+        can_repeat_tokens,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         has_certificate: target.tls.cert.is_some(),
         etcdctl: commands::build_etcdctl_call(target, context),

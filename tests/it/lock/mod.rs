@@ -71,9 +71,10 @@ fn exclude_each_other(cluster: &Cluster, target: &[&str]) {
     }
     assert_eq!(read_lines(&cluster.home.path("count")), [CLIENTS.to_string()]);
     let lines = read_lines(&cluster.home.path("tokens"));
+    let (_, epoch) = lines[0].split_once(' ').expect("two words");
     let tokens: Vec<u64> = lines
         .iter()
-        .map(|line| line.strip_suffix(" 0").expect("epoch 0").parse().expect("a number"))
+        .map(|line| line.strip_suffix(&format!(" {epoch}")).expect("one epoch").parse().expect("a number"))
         .collect();
     assert!(tokens.len() == CLIENTS && tokens.is_sorted_by(|a, b| a < b), "{tokens:?}");
     // Nothing of the clients is left.

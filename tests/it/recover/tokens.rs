@@ -99,56 +99,77 @@ fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch() {
     assert!(new > old, "{new:?} after {old:?}");
 }
 
-/// n1 never stops, so it can report that locks are used.
-#[test]
-fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
-    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
-    let survivor = Store::open(cluster.endpoints()[0]);
-    take_token(&cluster, cluster.endpoints()[0]);
-    survivor.fill("w");
-    has_keys(&cluster, &[]);
+/// n1 is paused while a job gets a token, and is the only server that is left. Returns that token.
+fn lose_token(cluster: &Cluster) -> (u64, u64) {
+    Store::open(cluster.endpoints()[0]).fill("w");
+    has_keys(cluster, &[]);
     cluster.lab("pause", &["n1"]);
     wait("the others go on", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
     let client = Store::open(cluster.endpoints()[1]);
     // More than a leader sends without an answer.
     (0..4).for_each(|round| client.fill(&format!("lost{round}")));
-    let old = take_token(&cluster, cluster.endpoints()[1]);
+    let old = take_token(cluster, cluster.endpoints()[1]);
     cluster.lab("kill", &["n2", "n3"]);
-    take_disks(&cluster, &[1, 2]);
+    take_disks(cluster, &[1, 2]);
     cluster.lab("resume", &["n1"]);
     wait("it answers", || cluster.run(&["recover", "plan"]).code == 0);
-    let new = take_token_in_killed_recovery(&cluster, "start-n2", &[]);
-    assert!(new.1 < old.1, "n1 did not lag: {new:?} after {old:?}");
-    assert!(new > old, "{new:?} after {old:?}");
-    has_keys(&cluster, &["after"]);
+    old
 }
 
-/// Its token has only the rights that the hint of `lock exec` names, so it cannot note that locks are used.
+fn plan_for_survivor(cluster: &Cluster, options: &[&str]) -> serde_json::Value {
+    let plan = cluster.run(&[&["recover", "plan", "-o", "json"], options].concat()).exits(0).json();
+    plan["members"][0]["becomes"].clone()
+}
+
+fn recover_lagging_survivor(cluster: &Cluster, becomes: &str) {
+    let old = lose_token(cluster);
+    assert_eq!(plan_for_survivor(cluster, &[]), becomes);
+    let new = take_token_in_killed_recovery(cluster, "start-n2", &[]);
+    assert!(new.1 < old.1, "n1 did not lag: {new:?} after {old:?}");
+    assert!(new > old, "{new:?} after {old:?}");
+    has_keys(cluster, &["after"]);
+}
+
+#[test]
+fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
+    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
+    take_token(&cluster, cluster.endpoints()[0]);
+    recover_lagging_survivor(&cluster, "restarts");
+}
+
+#[test]
+fn tokens_grow_if_a_consul_survivor_has_missed_the_first_lock() {
+    recover_lagging_survivor(&Cluster::of("consul", "1.14.11", 3, &[]), "unchanged");
+}
+
+/// Its token has only the rights that the hint of `lock exec` names, so it cannot create the first epoch.
 #[test]
 fn a_job_with_few_rights_makes_a_consul_survivor_restart() {
     let secured = Secured::new(3, &[]);
     let cluster = &secured.cluster;
+    let plan_in_outage = || {
+        cluster.wait_for_quorum_state("healthy");
+        cluster.lab("kill", &["n2", "n3"]);
+        cluster.wait_for_quorum_state("lost");
+        let becomes = plan_for_survivor(cluster, &["--assume-dead=n2", "--assume-dead=n3"]);
+        cluster.lab("start", &["n2", "n3"]);
+        cluster.wait_for_quorum_state("healthy");
+        becomes
+    };
+    secured.create_token("viewer", r#"session_prefix "" { policy = "read" } key "a" { policy = "write" }"#);
+    assert_eq!(plan_in_outage(), "unchanged");
     let rules = r#"session_prefix "" { policy = "write" } key_prefix "job/" { policy = "write" }
         key_prefix "quorate.lock/" { policy = "read" }"#;
     let config = secured.write_config(Some(&secured.create_token("job", rules)));
-    let plan_for_survivor = |options: &[&str]| {
-        let plan = cluster.run(&[&["recover", "plan", "-o", "json"], options].concat()).exits(0).json();
-        plan["members"][0]["becomes"].clone()
-    };
-    cluster.wait_for_quorum_state("healthy");
-    cluster.lab("kill", &["n2", "n3"]);
-    cluster.wait_for_quorum_state("lost");
-    assert_eq!(plan_for_survivor(&["--assume-dead=n2", "--assume-dead=n3"]), "unchanged");
-    cluster.lab("start", &["n2", "n3"]);
-    cluster.wait_for_quorum_state("healthy");
+    // Its first lock could be among the lost writes.
+    assert_eq!(plan_in_outage(), "restarts");
     let lock = ["lock", "exec", "--config", &config, "job", "--", "sh", "-c", "echo $FENCE_EPOCH"];
     let read_epoch = || cluster.home.run(&lock).exits(0).stdout.trim().parse::<u64>().expect("a number");
-    let old = read_epoch();
+    assert_eq!(read_epoch(), 0);
     lose_two(cluster);
-    assert_eq!(plan_for_survivor(&[]), "restarts");
     runs_until(cluster, "start-n2: done", &[]);
     wait("there is a leader", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
-    assert!(read_epoch() > old);
+    assert!(read_epoch() > 0);
 }
 
 /// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.

@@ -11,6 +11,7 @@ mod keys;
 mod leader;
 mod listeners;
 mod local;
+mod lock_use;
 mod main_cluster;
 mod membership;
 mod merge;

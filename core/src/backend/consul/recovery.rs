@@ -5,11 +5,10 @@ use super::connect::{ServerConnection, require_success};
 use super::parse::parse_gossip_servers;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
-use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, LOCKS_USED_KEY, ObserveOptions};
+use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, ObserveOptions};
 use crate::consent::Consent;
-use crate::facts::{Facts, Member, Trouble, TroubleKind};
+use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
-use futures_util::future::join_all;
 use std::time::Duration;
 
 /// Time that is left for the write after the wait for a leader.
@@ -24,28 +23,6 @@ impl Consul {
         super::merge::add_declared_names(&mut members, self);
         self.connection
             .save_last_run(options, &LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
-    }
-
-    /// Whether quorate has taken locks in the cluster. `None` if a server that is left cannot report it.
-    pub async fn has_locks(&self, facts: &Facts, deadline: Deadline) -> Option<bool> {
-        let ask = async |member: &Member| {
-            // A server that has had no leader since its start holds the request, and then fails.
-            let native = facts.native.consul()?.find_member(&member.id)?;
-            native.raft.known()?.last_contact_ms?;
-            let server = ServerConnection::open(self, member.endpoint.as_ref()?).ok()?;
-            let answer = server.api().get(&format!("kv/{LOCKS_USED_KEY}?stale"), deadline).await.ok()?;
-            let has_acls = native.settings.known().and_then(|settings| settings.acls_enabled) != Some(false);
-            match answer.status {
-                200 => Some(true),
-                // The token of a job may lack the right to write the key, but every lock needs a session.
-                404 if has_acls && has_had_sessions(&server, deadline).await? => None,
-                404 => Some(false),
-                _ => None,
-            }
-        };
-        let left = facts.common.members.iter().filter(|member| member.reachable);
-        let answers: Option<Vec<bool>> = join_all(left.map(ask)).await.into_iter().collect();
-        Some(answers?.contains(&true))
     }
 
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for
@@ -129,10 +106,4 @@ impl Consul {
         let server = ServerConnection::open(self, endpoint)?;
         require_success(server.api().put(&format!("agent/join/{address}"), b"", deadline).await?).map(drop)
     }
-}
-
-/// Also if all have ended. With the sessions of any node, Consul reports the index of the last change of all sessions, or 1.
-async fn has_had_sessions(server: &ServerConnection, deadline: Deadline) -> Option<bool> {
-    let answer = server.api().get_ok("session/node/quorate.none?stale", deadline).await.ok()?;
-    Some(answer.header("x-consul-index")?.parse::<u64>().ok()? > 1)
 }

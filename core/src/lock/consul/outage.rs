@@ -1,20 +1,34 @@
-//! After an outage, a recovery may have set the indexes back. It raises the epoch before the election if it knows that locks are
-//! used. Otherwise it does so with its first write, and clients let that go first.
+//! After an outage, a recovery may have set the indexes back. It raises the epoch before the election if the survivor has one and
+//! can restart. If the survivor has none, the first client creates one. Otherwise the recovery raises it with its first write, and
+//! clients let that go first.
 
 use super::{ConsulLocks, LockError, LockService};
-use crate::backend::LOCKS_USED_KEY;
+use crate::backend::LOCK_EPOCH_KEY;
 use crate::backend::consul::ServerConnection;
+use crate::facts::TroubleKind;
 use crate::transport::Deadline;
 use std::time::Duration;
 
 /// While a survivor keeps running, a recovery can raise the epoch only when there is a leader.
 pub(super) const RECOVERY_PAUSE: Duration = Duration::from_secs(2);
 
+/// A recovery takes the Unix time as the epoch. The first epoch is 31 years less, so that a wrong clock does not put it above that.
+const FIRST_EPOCH_OFFSET_S: i64 = 1_000_000_000;
+
 impl ConsulLocks {
-    /// A token may lack the right for it. The lock works all the same: a recovery then sees that sessions were used.
-    pub(super) async fn mark_locks_used(&self, deadline: Deadline) {
-        if matches!(self.read_key(LOCKS_USED_KEY, deadline).await, Ok(None)) {
-            let _ = self.put(&format!("kv/{LOCKS_USED_KEY}"), b"", deadline).await;
+    /// The epoch for a token that was just acquired. A cluster without one may have lost its first locks in a recovery, so the
+    /// first epoch comes from the clock. It stays 0 if the ACL token may not create the key: a recovery allows for such tokens.
+    #[expect(clippy::disallowed_methods, reason = "a client may have waited for days since its start")]
+    pub(super) async fn read_or_create_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        let found = self.read_epoch(deadline).await?;
+        if found > 0 {
+            return Ok(found);
+        }
+        let first = (jiff::Timestamp::now().as_second() - FIRST_EPOCH_OFFSET_S).max(1);
+        match self.put(&format!("kv/{LOCK_EPOCH_KEY}?cas=0"), first.to_string().as_bytes(), deadline).await {
+            Ok(_) => self.read_epoch(deadline).await,
+            Err(LockError::Trouble(trouble)) if trouble.kind == TroubleKind::PermissionDenied => Ok(0),
+            Err(error) => Err(error),
         }
     }
 

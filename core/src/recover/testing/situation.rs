@@ -88,7 +88,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         files_backup: None,
         alone: false,
         restart_survivor: None,
-        has_locks: Some(false),
+        can_repeat_tokens: Some(false),
         bump: 1000,
         for_scripts: false,
     }

@@ -14,7 +14,7 @@ impl<'a> ReseedChoice<'a> {
     /// The survivor to restart. It keeps running if that is impossible, unless the operator has asked for the restart.
     pub(super) fn choose_restart(&self, data: &NewData<'a>) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
         let asked = self.situation.restart_survivor;
-        if !self.sets_tokens_back(data) || !asked.unwrap_or(self.situation.has_locks != Some(false)) {
+        if !self.sets_tokens_back(data) || !asked.unwrap_or(self.situation.can_repeat_tokens != Some(false)) {
             return Ok(None);
         }
         match self.find_restartable(data.source()) {
@@ -60,7 +60,8 @@ impl<'a> ReseedChoice<'a> {
                  `quorate lock` or `quorate elect` during the recovery, --restart-survivor=no keeps it running."
             ));
         }
-        if !self.sets_tokens_back(data) || self.appends_lock_epoch() {
+        let is_safe = self.situation.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
+        if is_safe || !self.sets_tokens_back(data) {
             return None;
         }
         let choice = match self.find_restartable(data.source()) {

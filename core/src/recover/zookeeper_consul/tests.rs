@@ -295,12 +295,12 @@ fn failed_elections_do_not_make_a_consul_log_better() {
 
 #[test]
 fn a_consul_survivor_restarts_unless_no_locks_are_used() {
-    let plan_with = |has_locks, restart_survivor, log: &str| {
-        let mut situation = Situation { has_locks, restart_survivor, ..consul_situation(false) };
+    let plan_with = |can_repeat_tokens, restart_survivor, log: &str| {
+        let mut situation = Situation { can_repeat_tokens, restart_survivor, ..consul_situation(false) };
         situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![log.into()];
         plan_recovery(&situation)
     };
-    for (has_locks, asked, log, restarts) in [
+    for (can_repeat_tokens, asked, log, restarts) in [
         (Some(true), None, "raft.db", true),
         (None, None, "raft.db", true),
         (Some(false), None, "raft.db", false),
@@ -308,10 +308,14 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         (Some(true), Some(false), "raft.db", false),
         (Some(true), None, "wal", false),
     ] {
-        let plan = plan_with(has_locks, asked, log).expect("a plan");
+        let plan = plan_with(can_repeat_tokens, asked, log).expect("a plan");
         let appends = plan.steps.iter().any(|step| matches!(step.action, AnyOperation::CopyRaftDir(_)));
         let warns = plan.notes.iter().any(|note| note.starts_with("Stop jobs"));
-        assert_eq!((appends, warns), (restarts, !restarts), "{has_locks:?} {asked:?} {log}");
+        assert_eq!(
+            (appends, warns),
+            (restarts, !restarts && can_repeat_tokens != Some(false)),
+            "{can_repeat_tokens:?} {asked:?} {log}"
+        );
     }
     assert!(plan_with(None, Some(true), "wal").expect_err("refused").why.contains("`wal`"));
 }
