@@ -50,15 +50,16 @@ impl ServiceSpec {
             ServiceManager::StaticPod(manifest) => {
                 let parked = moved_manifest_path(manifest).unwrap_or_default();
                 let dir = parked.parent().map_or_else(String::new, path_text);
-                // Some kubelets do not stop it: see `host::service::pod`.
-                let end = "sleep 25; fuser -k -TERM \"$1\"";
-                let data_dir = self.trace.data_dir.as_ref().unwrap_or(&self.trace.path);
-                let database = path_text(&data_dir.join("member/snap/db"));
-                vec![
+                let mut commands = vec![
                     to_argv(["mkdir", "-p", &dir]),
                     to_argv(["mv", "-nT", &path_text(manifest), &path_text(&parked)]),
-                    to_argv(["sh", "-c", end, "sh", &database]),
-                ]
+                ];
+                // Some kubelets do not stop it: see `host::service::pod`.
+                if let Some(database) = self.trace.to_matcher().data.databases.first() {
+                    let end = "sleep 25; fuser -k -TERM \"$1\"";
+                    commands.push(to_argv(["sh", "-c", end, "sh", &path_text(database)]));
+                }
+                commands
             }
             ServiceManager::Commands { stop, .. } => vec![to_argv(["sh", "-c", stop])],
         }

@@ -23,7 +23,7 @@ impl Operation for WriteFile {
     fn commands(&self) -> Vec<Vec<String>> {
         let path = path_text(&self.path);
         // A word with line ends cannot be typed.
-        if let Some(lines) = self.text.strip_suffix('\n').filter(|lines| lines.contains('\n')) {
+        if let Some(lines) = self.text.strip_suffix('\n') {
             let script = "file=$1; shift; printf '%s\\n' \"$@\" > \"$file\"";
             return vec![to_argv(["sh", "-c", script, "sh", &path].into_iter().chain(lines.split('\n')))];
         }
