@@ -31,19 +31,13 @@ impl Operation for CopyRaftDir {
         Box::pin(async move {
             let host = driver.find_host(&self.host)?;
             let work = Deadline::after(TRANSFER_TIMEOUT);
-            let log = self.build_log(host).await?;
             let part = new_part_path(&self.to)?;
             host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            let content = FileContent::File(log.path());
-            host.write_new_file(consent, &part.join(CONSUL_LOG), content, 0o600, work)
-                .await
-                .map_err(error_text)?;
-            for name in ["peers.info", "snapshots"] {
-                let from = self.from.join(name);
-                if is_present(host, &from).await? {
-                    host.copy_tree(consent, &from, &part.join(name), work).await.map_err(error_text)?;
-                }
-            }
+            let (copied, written) = tokio::join!(
+                self.copy_other_files(host, consent, &part),
+                self.write_log(host, consent, &part)
+            );
+            copied.and(written)?;
             // The server can write its log, also if the directory belongs to root.
             let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
             let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
@@ -53,6 +47,24 @@ impl Operation for CopyRaftDir {
 }
 
 impl CopyRaftDir {
+    async fn copy_other_files(&self, host: &dyn Host, consent: &Consent, to: &Path) -> Result<(), String> {
+        for name in ["snapshots", "peers.info"] {
+            let from = self.from.join(name);
+            if is_present(host, &from).await? {
+                let work = Deadline::after(TRANSFER_TIMEOUT);
+                host.copy_tree(consent, &from, &to.join(name), work).await.map_err(error_text)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn write_log(&self, host: &dyn Host, consent: &Consent, to: &Path) -> Result<(), String> {
+        let log = self.build_log(host).await?;
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let content = FileContent::File(log.path());
+        host.write_new_file(consent, &to.join(CONSUL_LOG), content, 0o600, work).await.map_err(error_text)
+    }
+
     async fn build_log(&self, host: &dyn Host) -> Result<NamedTempFile, String> {
         let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
         let source = open_host_file(host, &self.from.join(CONSUL_LOG)).await?;
