@@ -111,6 +111,7 @@ pub(super) async fn describe_server(
         peers: retry_join(command, &settings),
         java_properties: BTreeMap::new(),
         consul: Some(read_setup(server, &settings)),
+        paths: server.paths.clone(),
         found_as: server.found_as(),
     })
 }

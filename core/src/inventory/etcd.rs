@@ -135,6 +135,7 @@ pub(super) async fn describe_server(
         peers: settings.urls("initial-cluster").into_iter().collect::<BTreeSet<_>>(),
         java_properties: BTreeMap::new(),
         consul: None,
+        paths: server.paths.clone(),
         found_as: server.found_as(),
     })
 }

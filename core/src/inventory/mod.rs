@@ -20,6 +20,7 @@ pub use consul::ConsulSetup;
 
 use crate::facts::BackendKind;
 use crate::host::launch::LaunchCommand;
+use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError};
 use crate::target::{DeclaredHost, DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
@@ -40,6 +41,8 @@ pub struct InstalledServer {
     pub member: DeclaredMember,
     /// The file or directory among its arguments by which its process is recognised; `None` if it names none.
     pub process_path: Option<PathBuf>,
+    /// Where its host has the files that it names.
+    pub paths: PathMap,
     /// The members that it was configured with: servers with the same ones belong together. Empty if it names none.
     pub peers: BTreeSet<String>,
     /// What its command line sets with `-D`, if it runs on Java.

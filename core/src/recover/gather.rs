@@ -159,6 +159,7 @@ async fn inspect_site(
         program: Observed::unknown("its host was not queried"),
         tool: Observed::unknown("its host was not queried"),
         image: None,
+        liveness_probe: None,
         image_programs: Vec::new(),
     };
     match open_host(&spec) {

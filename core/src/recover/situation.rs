@@ -3,6 +3,7 @@
 use super::etcd::GivenSnapshot;
 use crate::facts::{BackendKind, Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::cgroup::ProcessOrigin;
+use crate::host::launch::manifest::Probe;
 use crate::inventory::ConsulSetup;
 use crate::offline::EtcdFiles;
 use crate::recover::earlier_runs::EarlierRuns;
@@ -192,6 +193,8 @@ pub struct Site {
     pub tool: Observed<(PathBuf, String)>,
     /// The image of its static pod, if the tool was not found.
     pub image: Option<String>,
+    /// ZooKeeper and Consul: that of its static pod, and where the manifest is now.
+    pub liveness_probe: Option<(PathBuf, Probe)>,
     /// Those of the two programs that are in the image of its container, which may be deleted when the container is
     /// stopped.
     pub image_programs: Vec<PathBuf>,
@@ -230,7 +233,10 @@ pub const NEXT_DYNAMIC_SUFFIX: &str = ".dynamic.next";
 /// A `zoo.cfg` with its member list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerConfig {
+    /// On the host.
     pub path: PathBuf,
+    /// Whether the server would read a new file at that path after a restart. A container may get a new directory each time.
+    pub is_replaceable: bool,
     pub text: String,
     /// The text of its dynamic file; `None` if the list is in `text`.
     pub dynamic: Option<String>,

@@ -13,6 +13,42 @@ pub struct PodContainer {
     pub image: String,
     /// Only files of the host: the others are in the container.
     pub paths: PathMap,
+    pub liveness_probe: Option<Probe>,
+}
+
+/// A probe of a container. One that only opens a TCP connection has neither field.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Probe {
+    exec: Option<ExecAction>,
+    http_get: Option<HttpGetAction>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct ExecAction {
+    #[serde(default)]
+    command: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct HttpGetAction {
+    #[serde(default)]
+    path: String,
+}
+
+impl Probe {
+    pub fn is_command(&self) -> bool {
+        self.exec.is_some()
+    }
+
+    /// Its command line, or the path of its HTTP request.
+    pub fn request_text(&self) -> String {
+        match (&self.exec, &self.http_get) {
+            (Some(exec), _) => exec.command.join(" "),
+            (None, Some(get)) => get.path.clone(),
+            (None, None) => String::new(),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -43,6 +79,7 @@ struct Container {
     #[serde(default)]
     volume_mounts: Vec<VolumeMount>,
     working_dir: Option<PathBuf>,
+    liveness_probe: Option<Probe>,
 }
 
 #[derive(Deserialize)]
@@ -89,6 +126,7 @@ impl Container {
                 env: variables.map(|one| (one.name.clone(), one.value.clone().unwrap_or_default())).collect(),
                 cwd: self.working_dir.clone().unwrap_or_else(|| "/".into()),
             },
+            liveness_probe: self.liveness_probe.clone(),
             image: self.image.clone().unwrap_or_default(),
             paths: PathMap::new(
                 self.volume_mounts.iter().filter_map(|mount| mount.locate(volumes)).collect(),

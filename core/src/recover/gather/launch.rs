@@ -164,7 +164,7 @@ fn find_etcd(launch: &LaunchCommand) -> Option<LaunchCommand> {
 
 async fn dirs_of_pod(manifest: &Path, host: &dyn Host, deadline: Deadline) -> ServerDirs {
     let containers = match read_manifest(manifest, host, deadline).await {
-        Ok(containers) => containers,
+        Ok((_, containers)) => containers,
         Err(why) => return ServerDirs::unknown(why),
     };
     let etcd = containers.iter().find_map(|container| Some((find_etcd(&container.command)?, container)));
@@ -174,18 +174,21 @@ async fn dirs_of_pod(manifest: &Path, host: &dyn Host, deadline: Deadline) -> Se
     }
 }
 
-/// Of a static pod, also while it is moved away.
-async fn read_manifest(
+/// Of a static pod, also while it is moved away. Returns where it is now.
+pub(super) async fn read_manifest(
     manifest: &Path,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<Vec<PodContainer>, String> {
+) -> Result<(PathBuf, Vec<PodContainer>), String> {
+    let mut path = manifest.to_owned();
     let mut read = host.read_file(manifest, SETTINGS_LIMIT, deadline).await;
     if let (Err(HostError::NotFound(_)), Some(aside)) = (&read, moved_manifest_path(manifest)) {
         read = host.read_file(&aside, SETTINGS_LIMIT, deadline).await;
+        path = aside;
     }
     let text = read.map_err(|error| error.to_string())?;
-    parse_manifest(&String::from_utf8_lossy(&text)).map_err(|why| format!("{}: {why}", manifest.display()))
+    let parsed = parse_manifest(&String::from_utf8_lossy(&text));
+    Ok((path, parsed.map_err(|why| format!("{}: {why}", manifest.display()))?))
 }
 
 /// The image of the container that starts etcd, else of the first one.
@@ -194,7 +197,7 @@ pub(super) async fn read_manifest_image(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<String> {
-    let containers = read_manifest(manifest, host, deadline).await.ok()?;
+    let (_, containers) = read_manifest(manifest, host, deadline).await.ok()?;
     let etcd = containers.iter().find(|container| find_etcd(&container.command).is_some());
     etcd.or(containers.first()).map(|container| container.image.clone()).filter(|image| !image.is_empty())
 }

@@ -1,10 +1,12 @@
 //! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
 
 use super::{
-    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, boot, fetch_files, open_host, read_service_state, server,
+    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, boot, fetch_files, launch, open_host, read_service_state,
+    server,
 };
 use crate::facts::{BackendKind, Member, Observed, ZookeeperFiles};
 use crate::format::zookeeper::settings::parse_settings;
+use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
 use crate::inventory::{self, InstalledServer};
 use crate::offline::zookeeper::read_zookeeper_files;
@@ -41,11 +43,12 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         }
         None => site.other_data_dir = find_other_data_dir(site, member, &servers, host, deadline).await,
     }
-    let config_path = found.as_ref().and_then(|found| found.process_path.clone());
-    let properties = found.as_ref().map(|found| found.java_properties.clone()).unwrap_or_default();
-    if let Some(path) = config_path.clone() {
+    if let Some(path) = found.as_ref().and_then(|found| found.process_path.clone()) {
         (site.service.trace.path, site.service.trace.data_dir) = (path, Some(site.data_dir.clone()));
     }
+    let pod = read_server_container(site, host, deadline).await;
+    site.liveness_probe =
+        pod.clone().and_then(|(manifest, container)| Some((manifest, container.liveness_probe?)));
     if !read_service_state(site, host, deadline).await {
         return;
     }
@@ -54,7 +57,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     if found.is_none() && member.wal_dir.is_none() {
         site.wal_unknown = Some("neither its process nor its unit shows it".to_owned());
     }
-    let log = member.wal_dir.clone().or_else(|| found.and_then(|found| found.member.wal_dir));
+    let log = member.wal_dir.clone().or_else(|| found.as_ref()?.member.wal_dir.clone());
     site.wal_dir = log.filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
     site.disk = match inspect_data(site, host, deadline).await {
         Ok(disk) => Observed::Known(disk),
@@ -64,8 +67,9 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }
     site.identity = read_identity(site, host, deadline).await;
-    if let (BackendKind::Zookeeper, Some(path)) = (site.backend, config_path) {
-        let config = read_server_config(&path, properties, host, deadline).await;
+    if let (BackendKind::Zookeeper, Some(found)) = (site.backend, &found) {
+        let config =
+            read_server_config(found, pod.as_ref().map(|(_, container)| container), host, deadline).await;
         site.server_config = config.map_or_else(Observed::unknown, Observed::Known);
     }
     if site.backend == BackendKind::Consul {
@@ -76,10 +80,24 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     site.free = free.map_or_else(Observed::unknown, Observed::Known);
 }
 
-/// A `zoo.cfg` and the file with the member list. `properties`: those of the command line.
+/// The container of its static pod that sees the data directory, and where the manifest is now.
+async fn read_server_container(
+    site: &Site,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<(PathBuf, PodContainer)> {
+    let ServiceManager::StaticPod(manifest) = &site.service.manager else { return None };
+    let (path, mut containers) = launch::read_manifest(manifest, host, deadline).await.ok()?;
+    // By a link, the directory may have another name in the manifest.
+    containers
+        .sort_by_key(|container| !container.paths.host_paths().any(|dir| site.data_dir.starts_with(dir)));
+    Some((path, containers.into_iter().next()?))
+}
+
+/// A `zoo.cfg` and the file with the member list.
 async fn read_server_config(
-    path: &Path,
-    properties: BTreeMap<String, String>,
+    server: &InstalledServer,
+    pod: Option<&PodContainer>,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Result<ServerConfig, String> {
@@ -88,14 +106,17 @@ async fn read_server_config(
         String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8 text", path.display()))
     };
     let stat = async |path: &Path| host.stat(path, deadline).await.map_err(|error| error.to_string());
-    if !path.is_absolute() {
-        return Err(format!("its process shows only the relative path {}", path.display()));
-    }
+    let on_host = |path: &Path| {
+        let why = || format!("{} is a relative path, or only in its container", path.display());
+        server.paths.to_host(path).ok_or_else(why)
+    };
+    let given = server.process_path.as_deref().ok_or("its start command names no configuration")?;
+    let path = &on_host(given)?;
     let found = stat(path).await?.filter(|found| found.kind == FileKind::File);
     let found = found.ok_or_else(|| format!("{} is not a plain file", path.display()))?;
     let text = read(path).await?;
     let dynamic = match parse_settings(&text).get("dynamicConfigFile") {
-        Some(file) => Some(read(Path::new(file)).await?),
+        Some(file) => Some(read(&on_host(Path::new(file))?).await?),
         None => None,
     };
     let next = format!("{}{NEXT_DYNAMIC_SUFFIX}", path.display());
@@ -103,9 +124,11 @@ async fn read_server_config(
     let dir = path.parent().unwrap_or(path);
     let script = read(&dir.join("java.env")).await.unwrap_or_default();
     let mut all = parse_java_properties(&script);
-    all.extend(properties);
+    all.extend(server.java_properties.clone());
     let dir_stat = stat(dir).await?.ok_or_else(|| format!("{} does not exist", dir.display()))?;
+    let mounted = pod.and_then(|pod| pod.paths.to_host(given.parent()?));
     Ok(ServerConfig {
+        is_replaceable: path == given || mounted.as_deref() == Some(dir),
         path: path.to_owned(),
         text,
         dynamic,

@@ -166,6 +166,7 @@ fn sample_site(name: &str) -> Site {
         program: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
         tool: Observed::Known(("/bin/etcdutl".into(), "3.6.16".into())),
         image: None,
+        liveness_probe: None,
         image_programs: Vec::new(),
     }
 }

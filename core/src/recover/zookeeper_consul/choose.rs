@@ -1,6 +1,7 @@
 //! Which members are left, which are lost, and what forbids to give the lost ones new data.
 
 use super::ReseedChoice;
+use super::liveness::check_liveness_probes;
 use crate::facts::{BackendKind, CommonFacts, Member, Observed};
 use crate::quorum;
 use crate::quote::shell_join;
@@ -22,6 +23,8 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
     let common = &situation.facts.common;
     let quorum = quorum::assess_quorum(common);
     check_quorum_state(situation, &quorum)?;
+    // Before the members: while the kubelet pauses, the server that is left looks lost.
+    check_liveness_probes(situation)?;
     refuse_second_run(situation)?;
     check_declarations(situation, common)?;
     let assumed = resolve_assumed_dead(situation, common)?;

@@ -84,6 +84,7 @@ mod tests {
         }
         let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };
         let config = ServerConfig {
+            is_replaceable: true,
             path: "/etc/zoo.cfg".into(),
             text: list.to_owned(),
             dynamic: None,

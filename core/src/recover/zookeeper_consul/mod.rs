@@ -10,6 +10,7 @@ mod consul_backup;
 mod consul_guards;
 mod consul_restart;
 mod listed_ids;
+mod liveness;
 mod rollback;
 mod steps;
 #[cfg(test)]
@@ -195,6 +196,7 @@ impl ReseedChoice<'_> {
             )),
         });
         notes.extend(self.describe_tokens(data));
+        notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         if !self.left_out.is_empty() {
             let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();

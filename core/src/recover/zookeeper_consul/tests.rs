@@ -8,6 +8,7 @@ use crate::facts::{
 use crate::facts::{
     ConsulFiles, ConsulSnapshot, FileFacts, RaftStats, ZookeeperLogFile, ZookeeperSnapshotFile,
 };
+use crate::host::launch::manifest::parse_manifest;
 use crate::inventory::ConsulSetup;
 use crate::recover::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
 use crate::recover::refusal::{Refusal, RefusalRule};
@@ -180,6 +181,7 @@ fn configure_server<'a>(situation: &'a mut Situation, name: &str, settings: &str
     let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };
     let site = situation.sites.get_mut(name).expect("a site");
     site.server_config = Observed::Known(ServerConfig {
+        is_replaceable: true,
         path: "/etc/zoo.cfg".into(),
         text: format!("{settings}{list}"),
         dynamic: None,
@@ -318,4 +320,26 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         );
     }
     assert!(plan_with(None, Some(true), "wal").expect_err("refused").why.contains("`wal`"));
+}
+
+#[test]
+fn a_liveness_probe_is_refused_if_it_needs_a_quorum_and_named_if_it_may() {
+    let plan_with = |probe: &str| {
+        let text = format!("spec: {{containers: [{{livenessProbe: {probe}}}]}}");
+        let probe = parse_manifest(&text).expect("a manifest").remove(0).liveness_probe.expect("a probe");
+        plan(|situation| {
+            let site = situation.sites.get_mut("n2").expect("a site");
+            site.liveness_probe = Some(("/moved/zk.yaml".into(), probe.clone()));
+        })
+    };
+    let refusal = plan_with("{exec: {command: [zkServer.sh, status]}}").expect_err("refused");
+    assert!(refusal.instead.starts_with("Remove `livenessProbe` from /moved/zk.yaml on "), "{refusal:?}");
+    for (probe, is_named) in [
+        ("{exec: {command: [/live.sh]}}", true),
+        ("{httpGet: {path: /commands/ruok, port: 8080}}", false),
+        ("{tcpSocket: {port: 2181}}", false),
+    ] {
+        let notes = plan_with(probe).expect("a plan").notes;
+        assert_eq!(notes.iter().any(|note| note.contains("liveness probe of n2")), is_named, "{probe}");
+    }
 }

@@ -43,6 +43,10 @@ pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &StoppedSurvivor
             "the zoo.cfg of {name} is not known: {}",
             survivor.site.server_config.reason().unwrap_or_default()
         )),
+        Some(config) if !config.is_replaceable => refuse(format!(
+            "{name} runs in a container, and it is not known whether it would read a new {} after a restart",
+            config.path.display()
+        )),
         Some(config) if config.make_lone_config(&survivor.member.id).is_none() => {
             refuse(format!("{} does not list server {}", config.path.display(), survivor.member.id))
         }
@@ -118,6 +122,7 @@ mod tests {
 
     fn lone(text: &str, dynamic: Option<&str>) -> Option<String> {
         let config = ServerConfig {
+            is_replaceable: true,
             path: "/etc/zoo.cfg".into(),
             text: text.into(),
             dynamic: dynamic.map(str::to_owned),
