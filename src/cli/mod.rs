@@ -177,7 +177,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     }
 }
 
-/// Commands that monitoring and labs run again and again. Building all commands takes a tenth of the CPU time of a check.
+/// Commands that monitoring, jobs and labs run again and again. Building all commands takes a tenth of the CPU time of a check.
 #[derive(Parser)]
 struct FrequentApp {
     #[command(flatten)]
@@ -190,6 +190,8 @@ struct FrequentApp {
 enum FrequentCommand {
     Check(Box<check::CheckArgs>),
     Lab(Box<lab::LabArgs>),
+    #[command(subcommand)]
+    Lock(Box<lock::LockCommand>),
 }
 
 /// Help and errors always come from the whole tree.
@@ -200,6 +202,7 @@ fn parse_arguments(args: &[OsString]) -> Result<App, clap::Error> {
     let command = match command {
         FrequentCommand::Check(args) => Command::Check(*args),
         FrequentCommand::Lab(args) => Command::Lab(*args),
+        FrequentCommand::Lock(verb) => Command::Lock(*verb),
     };
     Ok(App { global, command })
 }
