@@ -106,6 +106,8 @@ fn lose_token(cluster: &Cluster) -> (u64, u64) {
     cluster.lab("pause", &["n1"]);
     wait("the others go on", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
     let client = Store::open(cluster.endpoints()[1]);
+    // It may still forward writes to n1.
+    wait("they accept writes", || client.put("lost"));
     // More than a leader sends without an answer.
     (0..4).for_each(|round| client.fill(&format!("lost{round}")));
     let old = take_token(cluster, cluster.endpoints()[1]);
