@@ -10,6 +10,7 @@ pub mod exchange;
 pub mod four_letter;
 pub mod http;
 pub mod limits;
+mod probe_random;
 pub mod tls;
 pub mod trouble;
 

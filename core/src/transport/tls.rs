@@ -1,6 +1,7 @@
 //! TLS configurations and the certificate verifier. A capture keeps the chain that a server presented even if it is refused, so that
 //! a check can report its problems.
 
+use super::probe_random::probe_provider;
 use crate::input::{self, InputPurpose};
 use crate::target::TlsFiles;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -209,11 +210,10 @@ pub fn anonymous_config(
 ) -> Arc<ClientConfig> {
     let trust = Arc::new(TrustedRoots { roots: None, verifier: OnceLock::new() });
     let verifier = Arc::new(Verifier { trust, accept_all: true, roots: None, capture: capture.clone() });
-    let builder = match only {
-        Some(version) => ClientConfig::builder_with_protocol_versions(&[version]),
-        None => ClientConfig::builder(),
-    };
-    let mut config = builder
+    let versions = only.as_ref().map_or(rustls::DEFAULT_VERSIONS, std::slice::from_ref);
+    let mut config = ClientConfig::builder_with_provider(probe_provider())
+        .with_protocol_versions(versions)
+        .expect("the provider has cipher suites for each version")
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(Arc::new(request.clone()));
