@@ -4,7 +4,7 @@
 
 share=$machines/share
 
-quorate() { on cp1 env QUORATE_CONFIG="/root/$system.toml" quorate "$@"; }
+quorate() { on cp1 env QUORATE_CONFIG="/etc/quorate-$system.toml" quorate "$@"; }
 
 # --- the two systems: programs, settings, and a probe that fails without a quorum ---
 
@@ -93,7 +93,7 @@ data_dir = "/srv/$system/data"
 service = { static_pod = "/etc/kubernetes/manifests/$system.yaml" }
 END
         done
-    } | on cp1 sh -c "cat >/root/$system.toml"
+    } | on cp1 sh -c "cat >/etc/quorate-$system.toml"
 }
 
 is_healthy() { quorate check --only quorum-lost,quorum-margin --fail-on warning; }
