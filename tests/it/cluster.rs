@@ -9,6 +9,8 @@ use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
@@ -22,33 +24,38 @@ pub(crate) const VERSIONS: [&str; 4] = ["3.4.23", "3.5.35", "3.6.16", "3.7.3"];
 /// How long anything that must come may take, on a slow machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
-/// Ports for the labs of one home, which no other home uses: the port of a killed member must stay free until it starts
+/// Ports that no other home or process uses: the port of a killed member must stay free until it starts
 /// again.
 struct Ports {
-    block: u16,
+    first: u16,
+    count: u16,
     /// Its name is taken for all processes of tests.
     _claim: UnixListener,
 }
 
 impl Ports {
-    const COUNT: u16 = 100;
-    const FIRST: u16 = 20_000;
-    /// Others stay for the SSH servers.
-    const BLOCKS: u16 = 80;
+    fn take_for_home() -> Ports {
+        Ports::take(20_000, 80, 100)
+    }
 
-    fn take() -> Ports {
+    fn take_for_process() -> Ports {
+        Ports::take(28_000, 8, 500)
+    }
+
+    /// One of `blocks` blocks of `count` ports, from port `base` on.
+    fn take(base: u16, blocks: u16, count: u16) -> Ports {
         let claim = |block| {
-            let name = SocketAddr::from_abstract_name(format!("quorate-it-ports-{block}")).ok()?;
-            Some(Ports { block, _claim: UnixListener::bind_addr(&name).ok()? })
+            let first = base + block * count;
+            let name = SocketAddr::from_abstract_name(format!("quorate-it-ports-{first}")).ok()?;
+            Some(Ports { first, count, _claim: UnixListener::bind_addr(&name).ok()? })
         };
         // Servers of a process of tests that was killed may still run.
-        let start = std::process::id() as u16 % Ports::BLOCKS;
-        (start..Ports::BLOCKS).chain(0..start).find_map(claim).expect("fewer tests run at a time")
+        let start = std::process::id() as u16 % blocks;
+        (start..blocks).chain(0..start).find_map(claim).expect("fewer tests run at a time")
     }
 
     fn range(&self) -> String {
-        let first = Ports::FIRST + self.block * Ports::COUNT;
-        format!("{first}-{}", first + Ports::COUNT - 1)
+        format!("{}-{}", self.first, self.first + self.count - 1)
     }
 }
 
@@ -63,7 +70,7 @@ impl Home {
     /// An empty one.
     pub(crate) fn new() -> Home {
         let dir = tempfile::Builder::new().prefix("quorate-it-").tempdir().expect("a temporary directory");
-        Home { dir, ports: Ports::take() }
+        Home { dir, ports: Ports::take_for_home() }
     }
 
     /// A path in it.
@@ -328,8 +335,7 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 
 /// A loopback URL whose port was free a moment ago: for servers that no lab starts.
 pub(crate) fn url() -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    format!("http://{}", listener.local_addr().expect("an address"))
+    format!("http://{}", free_address())
 }
 
 /// Whether anything of a process is left that holds files or ports.
@@ -362,10 +368,15 @@ pub(crate) fn pause_since(asked: Instant) {
     std::thread::sleep((asked.elapsed() * 3).clamp(Duration::from_millis(20), Duration::from_secs(1)));
 }
 
-/// A loopback address whose port was free a moment ago.
+/// A free loopback address that no other test gets. Its port is below those that the kernel gives out by itself: one of these
+/// could be taken before a slow server binds it.
 pub(crate) fn free_address() -> std::net::SocketAddr {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    listener.local_addr().expect("its address")
+    static PORTS: LazyLock<Ports> = LazyLock::new(Ports::take_for_process);
+    static NEXT: AtomicU16 = AtomicU16::new(0);
+    let mut ports =
+        (0..PORTS.count).map(|_| PORTS.first + NEXT.fetch_add(1, Ordering::Relaxed) % PORTS.count);
+    let listener = ports.find_map(|port| std::net::TcpListener::bind(("127.0.0.1", port)).ok());
+    listener.expect("a free port").local_addr().expect("its address")
 }
 
 /// Processes that use all idle time of the processors until dropped.

@@ -2,10 +2,9 @@
 
 use quorate::host::ssh::{SshHost, SshOptions};
 use quorate::transport::Deadline;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -28,7 +27,7 @@ impl Sshd {
         let dir = tempfile::tempdir().expect("a directory");
         keygen(&dir.path().join("host_key"));
         keygen(&dir.path().join("user_key"));
-        let port = free_port();
+        let port = crate::cluster::free_address().port();
         // The first of several settings counts. Without a home, no start-up file of the user who runs this has a say.
         let mut config: String = more.iter().map(|line| format!("{line}\n")).collect();
         config.push_str(&format!(
@@ -126,17 +125,4 @@ impl Drop for Sshd {
 fn keygen(path: &Path) {
     let made = Command::new("ssh-keygen").args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(path).status();
     assert!(made.expect("ssh-keygen runs").success());
-}
-
-/// Below the ports that the system gives out by itself. Tests run beside each other, so none is tried twice.
-fn free_port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let first = 28_000 + (std::process::id() % 400) as u16;
-    loop {
-        let port = first + NEXT.fetch_add(1, Ordering::Relaxed);
-        assert!(port < 29_000, "no port is free");
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
-            return port;
-        }
-    }
 }
