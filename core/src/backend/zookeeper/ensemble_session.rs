@@ -2,7 +2,7 @@
 
 use super::Zookeeper;
 use super::connect::classify_session_error;
-use super::relay::Relay;
+use super::relay::{CLOSE_TIMEOUT, Relay};
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Auth;
 use crate::transport::Deadline;
@@ -52,6 +52,7 @@ impl EnsembleSession {
     pub(crate) async fn close(self, deadline: Deadline) {
         let EnsembleSession { client, relays } = self;
         drop(client);
+        let deadline = deadline.limited_to(CLOSE_TIMEOUT);
         let closed = relays.iter().map(|relay| Box::pin(relay.wait_closed(deadline)));
         futures_util::future::select_all(closed).await;
     }

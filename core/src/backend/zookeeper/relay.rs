@@ -21,7 +21,7 @@ use tokio::task::AbortHandle;
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a server may take to close a connection that we have closed.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
@@ -89,9 +89,10 @@ impl Relay {
         self.unreachable.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Waits until the server has closed the connection, after the library has.
+    /// Waits until the server has closed the connection, after the library has. The library first waits until the end of
+    /// the session is committed, which takes long on a slow disk.
     pub(super) async fn wait_closed(&self, deadline: Deadline) {
-        let _ = deadline.limited_to(CLOSE_TIMEOUT).run(self.closed.notified()).await;
+        let _ = deadline.run(self.closed.notified()).await;
     }
 }
 
