@@ -104,15 +104,22 @@ fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
     if is_server_id(&member.id) {
         return Ok(());
     }
-    Err(Refusal::new(
-        RefusalRule::Undecided,
-        format!("it is not known which server of the member list {} is", member.label()),
-        format!(
-            "Write the number of its line `server.N` to {} on {}. Then make the plan again.",
+    let name = member.label();
+    let instead = match (site.identity.known(), site.server_config.known()) {
+        (Some(Some(_)), None) => format!(
+            "No server reports the list, and the zoo.cfg of {name} was not found. Start a server that has its data, or set \
+             `service` in the config file to the systemd unit or static pod that names the zoo.cfg. Otherwise recover by \
+             hand: `quorate runbook show zookeeper-stuck-quorum`."
+        ),
+        _ => format!(
+            "For every member, write the number of its line `server.N` to `myid` in its data directory: for {name}, {} on {}. \
+             Then make the plan again.",
             site.data_dir.join("myid").display(),
             site.host
         ),
-    ))
+    };
+    let why = format!("it is not known which server of the member list {name} is");
+    Err(Refusal::new(RefusalRule::Undecided, why, instead))
 }
 
 /// Refuses a copy that may lack the newest transactions: no log was found, and there may be a `dataLogDir`.
