@@ -3,10 +3,11 @@
 
 use libfuzzer_sys::fuzz_target;
 use quorate::facts::ZookeeperCompression;
-use quorate::format::zookeeper::summarize_snapshot;
+use quorate::format::zookeeper::{FuzzySnapshot, Zxid, summarize_snapshot};
 
 fuzz_target!(|bytes: &[u8]| {
     for compression in [ZookeeperCompression::Plain, ZookeeperCompression::Gz, ZookeeperCompression::Snappy] {
         let _ = summarize_snapshot(&bytes.to_vec(), compression);
+        let _ = FuzzySnapshot::read(&bytes.to_vec(), compression, Zxid(1));
     }
 });

@@ -42,6 +42,12 @@ fn write_troubles(files: &ZookeeperFiles, page: &mut Page) {
     let count = files.damages.len() as u64 + files.more_damages;
     if files.has_only_wrong_settings() {
         page.hanging("DOES NOT START", AnsiColor::Red, "the data is undamaged, but the settings are wrong");
+    } else if files.is_repairable() {
+        page.hanging(
+            "UNDECIDED",
+            AnsiColor::Magenta,
+            "the data is undamaged, but a server may load it wrongly",
+        );
     } else {
         write_verdict(files.verdict, count, "everything that was read is undamaged", page);
         write_stored_damages(&files.damages, files.more_damages, page);
@@ -55,6 +61,7 @@ fn write_start(start: &ZookeeperReplay, files: &ZookeeperFiles, page: &mut Page)
     page.heading("When a server starts with these files");
     let starts = match (start.refusals.is_empty(), &files.config) {
         (false, _) => "no",
+        _ if start.risks.missing_acls > 0 || start.risks.unknown.is_some() => "unknown: see the notes above",
         (true, Some(_)) => "yes",
         (true, None) => "yes, as far as these files show (inspect its zoo.cfg to check that too)",
     };
@@ -77,6 +84,7 @@ fn write_start(start: &ZookeeperReplay, files: &ZookeeperFiles, page: &mut Page)
     let text = match (missing, start.log_seen) {
         (0, _) if start.starts_empty => "all data in these files".to_owned(),
         (0, _) if !start.refusals.is_empty() => "unknown: it does not start".to_owned(),
+        (0, _) if !start.risks.is_empty() => "unknown: see the notes above".to_owned(),
         (0, true) => "nothing: no transaction is missing".to_owned(),
         (0, false) => "unknown: no transaction log found".to_owned(),
         (1, _) => "transactions in 1 place".to_owned(),

@@ -4,6 +4,7 @@
 mod backup;
 mod configuration;
 mod file_names;
+mod fuzzy;
 mod session;
 
 use self::session::Session;
@@ -161,6 +162,11 @@ fn starts(cluster: &Cluster, data: &Path) -> Option<u64> {
 
 /// `more`: further lines of its configuration.
 fn starts_with(cluster: &Cluster, data: &Path, more: &str) -> Option<u64> {
+    try_start(cluster, data, more).ok()
+}
+
+/// The error is what the server printed before it ended.
+fn try_start(cluster: &Cluster, data: &Path, more: &str) -> Result<u64, String> {
     let port = crate::cluster::free_address().port();
     let words = cluster.lab["members"][0]["spec"]["arguments"].as_array().expect("arguments");
     let mut words: Vec<&str> = words.iter().filter_map(Value::as_str).collect();
@@ -171,12 +177,14 @@ fn starts_with(cluster: &Cluster, data: &Path, more: &str) -> Option<u64> {
         data.display()
     );
     let file = cluster.home.file(&format!("{port}.cfg"), &settings);
+    let log = cluster.home.path(&format!("{port}.log"));
+    let output = std::fs::File::create(&log).expect("a file");
     let mut child = Command::new("java")
         .args(words)
         .arg("org.apache.zookeeper.server.quorum.QuorumPeerMain")
         .arg(file)
-        .stdout(std::process::Stdio::null())
-        .stderr(std::process::Stdio::null())
+        .stdout(output.try_clone().expect("a copy"))
+        .stderr(output)
         .spawn()
         .expect("java runs");
     let mut served = None;
@@ -193,7 +201,7 @@ fn starts_with(cluster: &Cluster, data: &Path, more: &str) -> Option<u64> {
     });
     let _ = child.kill();
     let _ = child.wait();
-    served
+    served.ok_or_else(|| std::fs::read_to_string(log).expect("readable"))
 }
 
 /// Copies a data directory.

@@ -1,6 +1,7 @@
 //! ZooKeeper's files, read completely and judged: what a server loads and replays when it is started on them, and what is
 //! lost then. Nothing is written or locked; a server may run on them meanwhile.
 
+mod fuzzy;
 mod logs;
 mod layout;
 mod member_lines;
@@ -15,6 +16,7 @@ use super::recognise::{Unrecognised, unexpected_content, unreadable_path};
 use crate::facts::{FilesVerdict, StoredDamage, ZookeeperFiles, ZookeeperFilesKind, ZookeeperStartFiles};
 use crate::format::source::{Damage, Damages};
 use crate::format::zookeeper::{FileName, Zxid};
+pub(crate) use fuzzy::find_replay_risks;
 use layout::ZookeeperLayout;
 pub use list_transactions::{
     LogEnding, ZookeeperLogLine, ZookeeperOperation, describe_record, is_on_prefix, play_back_logs,
@@ -134,13 +136,20 @@ impl FileReader {
         let loaded = snapshots::read_newest_snapshots(&layout, self)?;
         // Listed again: a running server may have started a new log with transactions that are in a snapshot.
         let layout = ZookeeperLayout::locate(path, log_dir)?;
-        replay::replay_logs(&layout, loaded, self)
+        replay::replay_logs(&layout, loaded.as_ref(), self)?;
+        if let Some(loaded) = &loaded {
+            fuzzy::report_replay_risks(&layout, loaded, self);
+        }
+        Ok(())
     }
 
     fn finish(mut self) -> ZookeeperFiles {
-        let unread =
-            self.facts.start.as_ref().is_some_and(|start| start.snapshot.is_some() && !start.log_seen);
-        self.facts.verdict = FilesVerdict::new(!self.damages.is_empty(), unread);
+        let is_undecided = self
+            .facts
+            .start
+            .as_ref()
+            .is_some_and(|start| start.snapshot.is_some() && !start.log_seen || !start.risks.is_empty());
+        self.facts.verdict = FilesVerdict::new(!self.damages.is_empty(), is_undecided);
         (self.facts.damages, self.facts.more_damages) = (self.damages, self.more);
         self.facts
     }

@@ -6,6 +6,7 @@ mod error;
 mod growing_file;
 mod placement;
 mod receive;
+mod repair_fuzzy;
 mod server_files;
 mod store;
 mod stream;

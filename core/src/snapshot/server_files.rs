@@ -4,6 +4,7 @@
 use super::compare::{KeySource, hash_parts};
 use super::error::{SaveError, file_error};
 use super::placement::UnnamedSnapshot;
+use super::repair_fuzzy::CopiedSnapshot;
 use super::stream::{RESERVED_FREE_BYTES, check_free_space};
 use super::temporary::{TemporaryDirectory, TemporaryItem};
 use super::trim_log::trim_log;
@@ -136,10 +137,9 @@ impl<'a> FileCopy<'a> {
             }
             (None, None) => files.data_dir.clone(),
         };
-        let data = files.data_dir.join(VERSION_DIR);
-        let zxid = self.copy_newest_snapshot(&data).await?;
-        let logs = self.copy_logs(&log_dir.join(VERSION_DIR), zxid).await?;
-        if logs == 0 && !is_log_dir_known {
+        let snapshot = self.copy_newest_snapshot(&files.data_dir.join(VERSION_DIR)).await?;
+        let logs = self.copy_logs(&log_dir.join(VERSION_DIR), snapshot.zxid).await?;
+        if logs.is_empty() && !is_log_dir_known {
             return Err(SaveError::Incomplete(format!(
                 "there is no transaction log in {}, and the server's zoo.cfg was not found: set `wal_dir` of the member in \
                  the config file to its `dataLogDir`; if it has none, to {}",
@@ -147,6 +147,16 @@ impl<'a> FileCopy<'a> {
                 files.data_dir.display()
             )));
         }
+        snapshot.repair(&logs)?;
+        self.copy_small_files(files, config).await
+    }
+
+    async fn copy_small_files(
+        &mut self,
+        files: &ServerFiles,
+        config: Option<ServerConfig>,
+    ) -> Result<(), SaveError> {
+        let data = files.data_dir.join(VERSION_DIR);
         // A server writes the accepted epoch first: the copy must not have an older one than the current epoch.
         for name in ["currentEpoch", "acceptedEpoch"] {
             self.copy_if_exists(&data.join(name), &Path::new(VERSION_DIR).join(name)).await?;
@@ -163,7 +173,7 @@ impl<'a> FileCopy<'a> {
     }
 
     /// The newest that is whole: a server may be writing a newer one.
-    async fn copy_newest_snapshot(&mut self, from: &Path) -> Result<Zxid, SaveError> {
+    async fn copy_newest_snapshot(&mut self, from: &Path) -> Result<CopiedSnapshot, SaveError> {
         let snapshots = self.list(from, |name| match name {
             FileName::Snapshot(zxid, _) => Some(zxid),
             FileName::Log(_) => None,
@@ -176,30 +186,31 @@ impl<'a> FileCopy<'a> {
             let copy = self.made.path().join(&below);
             let source = FileSource::open(&copy).map_err(|error| file_error("read", &copy, error))?;
             let Some(FileName::Snapshot(_, compression)) = FileName::parse(&name) else { continue };
-            match summarize_snapshot(&source, compression).damage {
-                None => return Ok(zxid),
-                Some(damage) => why = format!("{name}, {damage}"),
-            }
+            let summary = summarize_snapshot(&source, compression);
+            let Some(damage) = &summary.damage else {
+                return Ok(CopiedSnapshot { path: copy, zxid, compression, summary });
+            };
+            why = format!("{name}, {damage}");
             std::fs::remove_file(&copy).map_err(|error| file_error("remove", &copy, error))?;
         }
         Err(SaveError::Incomplete(format!("{}: {why}", from.display())))
     }
 
-    /// From the log on that a server opens when it has everything up to `zxid`; returns how many.
-    async fn copy_logs(&mut self, from: &Path, zxid: Zxid) -> Result<usize, SaveError> {
+    /// From the log on that a server opens when it has everything up to `zxid`; returns the copies.
+    async fn copy_logs(&mut self, from: &Path, zxid: Zxid) -> Result<Vec<PathBuf>, SaveError> {
         let logs = self.list(from, |name| match name {
             FileName::Log(zxid) => Some(zxid),
             FileName::Snapshot(..) => None,
         });
         let logs = logs.await?;
         let first = logs.iter().rposition(|(first, _)| *first <= zxid).unwrap_or(0);
+        let mut copies = Vec::new();
         for (_, name) in &logs[first.min(logs.len())..] {
             let below = Path::new(VERSION_DIR).join(name);
             self.copy_file(&from.join(name), &below).await?;
-            let copy = self.made.path().join(&below);
-            trim_log(&copy, zxid)?;
+            copies.push(trim_log(&self.made.path().join(&below), zxid)?);
         }
-        Ok(logs.len())
+        Ok(copies)
     }
 
     /// Files of one kind, oldest first.
@@ -305,6 +316,9 @@ fn check_files(read: &ZookeeperFiles) -> Result<Zxid, String> {
         return Err(format!("{}: {}", damage.at, damage.what));
     }
     let start = read.start.as_ref().ok_or("it is not a data directory")?;
+    if !start.risks.is_empty() {
+        return Err(start.risks.describe().join("; "));
+    }
     let parse = |zxid: &str| u64::from_str_radix(zxid.trim_start_matches("0x"), 16).map(Zxid);
     let last = parse(&start.last_zxid).map_err(|error| error.to_string())?;
     let ended = read.snapshots.first().and_then(|snapshot| parse(snapshot.ended_at.as_ref()?).ok());

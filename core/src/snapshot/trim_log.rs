@@ -8,19 +8,20 @@ use crate::format::zookeeper::{FILE_HEADER_BYTES, LogReader, Zxid};
 use crate::trust;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Removes the preallocated zeros after the last record, and a record that was being written. A server begins a new log with each
 /// snapshot, so the snapshot has nearly all of the log before it: that log then begins with the last record that the snapshot has.
-pub(super) fn trim_log(path: &Path, snapshot: Zxid) -> Result<(), SaveError> {
+/// Returns the path that the log has then.
+pub(super) fn trim_log(path: &Path, snapshot: Zxid) -> Result<PathBuf, SaveError> {
     let failed = |error| file_error("shorten", path, error);
     let source = FileSource::open(path).map_err(failed)?;
-    let Ok((mut reader, _)) = LogReader::open(&source) else { return Ok(()) };
+    let Ok((mut reader, _)) = LogReader::open(&source) else { return Ok(path.to_owned()) };
     let mut start = None;
     let mut is_past_snapshot = false;
     while let Some(next) = reader.next_record() {
         // Damage is reported when all files are verified.
-        let Ok(record) = next else { return Ok(()) };
+        let Ok(record) = next else { return Ok(path.to_owned()) };
         is_past_snapshot |= record.header.zxid > snapshot;
         if !is_past_snapshot {
             start = Some((record.header.zxid, record.offset));
@@ -29,10 +30,13 @@ pub(super) fn trim_log(path: &Path, snapshot: Zxid) -> Result<(), SaveError> {
     let end = reader.ending().at;
     File::options().write(true).open(path).and_then(|file| file.set_len(end)).map_err(failed)?;
     // A second copy pays only if it has less than half of the size.
-    let Some((zxid, offset)) = start.filter(|(_, offset)| *offset > end / 2) else { return Ok(()) };
+    let Some((zxid, offset)) = start.filter(|(_, offset)| *offset > end / 2) else {
+        return Ok(path.to_owned());
+    };
     check_free_space(path, end - offset + RESERVED_FREE_BYTES)?;
-    let shorter = create_file(&path.with_file_name(format!("log.{:x}", zxid.0)))?;
-    move_records(path, offset, shorter).map_err(failed)
+    let shorter = path.with_file_name(format!("log.{:x}", zxid.0));
+    move_records(path, offset, create_file(&shorter)?).map_err(failed)?;
+    Ok(shorter)
 }
 
 fn move_records(path: &Path, offset: u64, mut to: File) -> io::Result<()> {

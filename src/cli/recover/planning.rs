@@ -416,7 +416,8 @@ fn read_files_backup(path: &Path, backend: BackendKind, context: &Context) -> Re
     if !is_its {
         return Err(refused(format!("this is not a backup of {}", backend.name())));
     }
-    if files.verdict() != FilesVerdict::Sound {
+    let is_repairable = matches!(&files, FileFacts::Zookeeper(files) if files.is_repairable());
+    if files.verdict() != FilesVerdict::Sound && !is_repairable {
         let details = quote::command_line("quorate inspect", &[&full.display().to_string()]);
         return Err(refused("it is damaged or incomplete".to_owned()).hint(format!("see `{details}`")));
     }

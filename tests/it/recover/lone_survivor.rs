@@ -124,7 +124,9 @@ fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
     cluster.run(&["snapshot", "save", &to]).exits(0);
     let mut files = std::fs::read_dir(&dir).expect("readable").flatten().map(|entry| entry.path());
     let backup = files.find(|path| path.extension().is_none_or(|end| end != "json"));
-    let backup = backup.expect("a backup").display().to_string();
+    let backup = backup.expect("a backup");
+    // People often keep only this directory. Other tests give the whole backup.
+    let backup = if backup.is_dir() { backup.join("version-2") } else { backup }.display().to_string();
     let recover = |verb: &[&str]| cluster.run(&[&["recover"], verb, &["--snapshot", &backup]].concat());
     cluster.lab("kill", &["n2", "n3"]);
     take_disks(&cluster, &[1, 2]);

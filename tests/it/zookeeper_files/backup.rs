@@ -1,6 +1,6 @@
 //! Snapshots of running ensembles: a server starts on them with the same nodes.
 
-use super::{counted, directory, findings, judged, starts};
+use super::{counted, directory, findings, judged, try_start};
 use crate::cluster::Cluster;
 use crate::zookeeper_files::session::Session;
 use serde_json::Value;
@@ -28,7 +28,7 @@ fn copied_files_of_3_9_start_a_server_and_the_command_needs_no_machine() {
     let sent = cluster.home.path("sent");
     assert!(!sent.join("myid").exists() && !sent.join("version-2/currentEpoch").exists());
     let nodes = counted(cluster.endpoints()[0], "zk_znode_count") - 1;
-    assert_eq!(starts(&cluster, &sent), Some(nodes));
+    assert_eq!(try_start(&cluster, &sent, ""), Ok(nodes));
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn copies_start_a_server(cluster: &Cluster) {
     assert_eq!((&manifest["quorum"], &manifest["member"]), (&"lost".into(), &"n1".into()));
     for path in [&path, &survived] {
         let copy = super::copy(path, &cluster.home.path("start").join(path.file_name().expect("a name")));
-        assert_eq!(starts(cluster, &copy), Some(nodes), "{}", path.display());
+        assert_eq!(try_start(cluster, &copy, ""), Ok(nodes), "{}", path.display());
     }
     let cut = super::copy(&path, &cluster.home.path("backups/cut"));
     std::fs::copy(

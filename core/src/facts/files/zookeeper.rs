@@ -13,7 +13,7 @@ pub struct ZookeeperFiles {
     pub path: String,
     /// Type of the files.
     pub kind: ZookeeperFilesKind,
-    /// `sound`, `damaged`, or `undecided` if some data could not be read.
+    /// `sound`, `damaged`, or `undecided` if some data could not be read or a server may replay the log wrongly.
     pub verdict: FilesVerdict,
     /// Damage found, with its location; only the first entries.
     pub damages: Vec<StoredDamage>,
@@ -70,6 +70,12 @@ impl ZookeeperFiles {
         self.more_damages == 0
             && !self.damages.is_empty()
             && self.damages.iter().all(|damage| is_about_settings(&damage.at))
+    }
+
+    /// Whether the data is undamaged, and a copy of the snapshot needs a repair that the log allows.
+    pub fn is_repairable(&self) -> bool {
+        let risks = self.start.as_ref().map(|start| &start.risks);
+        self.damages.is_empty() && risks.is_some_and(|risks| !risks.is_empty() && risks.unknown.is_none())
     }
 
     /// The part of the tree that could not be read because of damage; `None` if it was read completely or there is no
@@ -230,6 +236,9 @@ pub struct ZookeeperReplay {
     /// Reasons why servers of some versions do not start, each with the versions.
     #[serde(default)]
     pub version_refusals: Vec<String>,
+    /// Why a server may replay the log wrongly although all files are undamaged.
+    #[serde(default)]
+    pub risks: ZookeeperReplayRisks,
     /// Whether it starts with an empty tree although there are files.
     pub starts_empty: bool,
     /// Why it starts with an empty tree; `null` if it does not.
@@ -237,6 +246,48 @@ pub struct ZookeeperReplay {
     pub empty_because: Option<String>,
     /// Whether a log was found; with a `dataLogDir` it is in another directory.
     pub log_seen: bool,
+}
+
+/// Effects of changes that were made while the snapshot was written.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ZookeeperReplayRisks {
+    /// Number of ACLs that nodes of the snapshot have and that only the log contains. A server may not start, or may give
+    /// these nodes a wrong ACL.
+    pub missing_acls: u64,
+    /// Number of nodes with children that were deleted and created again. Servers from 3.8.5 and 3.9.4 on may lose the
+    /// children.
+    pub recreated_parents: u64,
+    /// Why the snapshot could not be compared with the log; `null` if the numbers are known.
+    pub unknown: Option<String>,
+}
+
+impl ZookeeperReplayRisks {
+    pub fn is_empty(&self) -> bool {
+        *self == ZookeeperReplayRisks::default()
+    }
+
+    /// One sentence for each risk.
+    pub fn describe(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if self.missing_acls > 0 {
+            sentences.push(format!(
+                "ACLs are newer than the snapshot's table of ACLs ({}): a server may end with \"Failed to fetch acls\", or \
+                 give nodes a wrong ACL",
+                self.missing_acls
+            ));
+        }
+        if self.recreated_parents > 0 {
+            sentences.push(format!(
+                "nodes were deleted and created again while the snapshot was written ({}): servers from 3.8.5 and 3.9.4 \
+                 on may start without their children",
+                self.recreated_parents
+            ));
+        }
+        if let Some(why) = &self.unknown {
+            sentences.push(format!("the snapshot was not compared with the log: {why}"));
+        }
+        sentences
+    }
 }
 
 /// A gap of missing transactions.
@@ -277,8 +328,7 @@ pub struct ZookeeperTree {
     pub longest_timeout_ms: Option<i64>,
     /// Number of different ACLs, without `world:anyone` with all permissions.
     pub acls: u64,
-    /// Number of nodes whose ACL is missing from the file: servers before 3.8.5 and 3.9.4 cannot load the file
-    /// (ZOOKEEPER-4846).
+    /// Number of nodes whose ACL is missing from the file. Clients cannot use these nodes unless the log has the ACL.
     pub nodes_without_acl: u64,
     /// Totals by top-level node; `/` is only the root node.
     pub prefixes: BTreeMap<String, ZookeeperPrefix>,

@@ -15,7 +15,7 @@ impl<'a> JuteReader<'a> {
         self.rest.len()
     }
 
-    fn take_bytes(&mut self, length: usize) -> Option<&'a [u8]> {
+    pub(super) fn take_bytes(&mut self, length: usize) -> Option<&'a [u8]> {
         let (taken, rest) = self.rest.split_at_checked(length)?;
         self.rest = rest;
         Some(taken)

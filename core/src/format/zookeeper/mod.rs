@@ -3,6 +3,7 @@
 
 pub(crate) mod settings;
 mod unpack;
+mod fuzzy;
 mod jute;
 mod log;
 mod names;
@@ -12,9 +13,10 @@ mod snapshot;
 mod summary;
 mod txn;
 
+pub use fuzzy::FuzzySnapshot;
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};
 pub use summary::{TreeSummary, summarize_snapshot};
-pub use txn::{Txn, TxnDigest, TxnHeader, TxnKind, TxnOperation};
+pub use txn::{Txn, TxnAcl, TxnDigest, TxnHeader, TxnKind, TxnOperation};

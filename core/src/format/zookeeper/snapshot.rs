@@ -15,6 +15,11 @@ const MAX_STRING_BYTES: u64 = 4 << 20;
 /// Bytes of a value that a visitor receives.
 const MAX_VALUE_BYTES: usize = 64 << 10;
 
+/// The text `/` with its length. It follows each checksum.
+pub(super) const SEAL_MARK: [u8; 5] = *b"\0\0\0\x01/";
+/// The id of `world:anyone` with all rights, which is not in the table of ACLs.
+pub(super) const OPEN_ACL: i64 = -1;
+
 /// Rights as in an ACL: 1 read, 2 write, 4 create, 8 delete, 16 admin.
 pub(super) const ALL_RIGHTS: u8 = 31;
 
@@ -35,6 +40,10 @@ pub(super) struct SnapshotNode<'a> {
     /// The value, at most its first 64 KiB.
     pub(super) value: &'a [u8],
     pub(super) acl: i64,
+    /// How often the ACL was set.
+    pub(super) acl_version: i32,
+    /// The transaction that created the node.
+    pub(super) created: Zxid,
     /// Session, container or time to live.
     pub(super) owner: i64,
     /// The transaction that wrote the value, and when.
@@ -46,9 +55,15 @@ pub(super) struct SnapshotNode<'a> {
 /// Receives the content of a snapshot.
 pub(super) trait SnapshotVisitor {
     fn visit_session(&mut self, id: i64, timeout_ms: i32);
+    fn visit_acl_table(&mut self, _offset: u64) {}
     fn visit_acl(&mut self, id: i64, rights: AclRights);
     /// The error means that the node cannot be at this position.
     fn visit_node(&mut self, node: &SnapshotNode<'_>) -> Result<(), Damage>;
+    fn visit_tree_end(&mut self, _offset: u64) -> Result<(), Damage> {
+        Ok(())
+    }
+    /// Receives the offset of each checksum.
+    fn visit_seal(&mut self, _offset: u64) {}
 }
 
 /// The digest that a server writes after the tree; 3.6 and later.
@@ -87,8 +102,8 @@ pub(super) fn read_snapshot(
     read_sessions(&mut input, visitor)?;
     read_acls(&mut input, visitor)?;
     read_nodes(&mut input, visitor)?;
-    check_seal(&mut input, "the tree")?;
-    read_trailer(&mut input)
+    check_seal(&mut input, "the tree", visitor)?;
+    read_trailer(&mut input, visitor)
 }
 
 /// Whether a server's first look takes it for a snapshot (`SnapStream.isValidSnapshot`): the end of a plain one, the
@@ -102,7 +117,7 @@ pub fn looks_like_snapshot(source: &dyn Source, compression: ZookeeperCompressio
         ZookeeperCompression::Plain => {
             let mut tail = [0; 5];
             let at = source.len().checked_sub(5).filter(|_| source.len() >= 10);
-            at.is_some_and(|at| read_exact(source, at, &mut tail).is_ok_and(|()| tail == *b"\0\0\0\x01/"))
+            at.is_some_and(|at| read_exact(source, at, &mut tail).is_ok_and(|()| tail == SEAL_MARK))
         }
         ZookeeperCompression::Gz => starts_with(&[0x1f, 0x8b]),
         ZookeeperCompression::Snappy => starts_with(&super::snappy::MAGIC),
@@ -145,6 +160,7 @@ fn read_sessions(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisit
 }
 
 fn read_acls(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor) -> Result<(), Damage> {
+    visitor.visit_acl_table(input.offset());
     let mut scheme = Vec::new();
     let mut id = Vec::new();
     for _ in 0..read_count(input, "access control lists")? {
@@ -171,7 +187,7 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
         let offset = input.offset();
         input.read_string("the path of a node", MAX_STRING_BYTES, &mut path)?;
         if path == b"/" {
-            return Ok(());
+            return visitor.visit_tree_end(offset);
         }
         let mut crc = Crc::new();
         crc.update(&path);
@@ -185,12 +201,18 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
         let acl = input.read_long()?;
         let stat = NodeStat::read_stat(input)?;
         crc.update(&stat.digest_bytes());
-        let owner = stat.owner;
-        let modified = (stat.mzxid, stat.mtime);
-        let path = path.as_slice();
-        let value = value.as_slice();
-        let checksum = crc.sum();
-        visitor.visit_node(&SnapshotNode { offset, path, length, value, acl, owner, modified, checksum })?;
+        visitor.visit_node(&SnapshotNode {
+            offset,
+            path: &path,
+            length,
+            value: &value,
+            acl,
+            acl_version: stat.aversion,
+            created: Zxid(stat.czxid as u64),
+            owner: stat.owner,
+            modified: (stat.mzxid, stat.mtime),
+            checksum: crc.sum(),
+        })?;
     }
 }
 
@@ -235,8 +257,13 @@ impl NodeStat {
 }
 
 /// The Adler-32 of everything before it, then `/`.
-fn check_seal(input: &mut SnapshotReader<'_>, of: &str) -> Result<(), Damage> {
+fn check_seal(
+    input: &mut SnapshotReader<'_>,
+    of: &str,
+    visitor: &mut dyn SnapshotVisitor,
+) -> Result<(), Damage> {
     let offset = input.offset();
+    visitor.visit_seal(offset);
     let computed = input.checksum();
     let stored = input.read_long()?;
     if stored != i64::from(computed) {
@@ -254,7 +281,10 @@ fn check_seal(input: &mut SnapshotReader<'_>, of: &str) -> Result<(), Damage> {
 }
 
 /// Blocks that later versions write. The file does not say which ones it has; the remaining bytes show it.
-fn read_trailer(input: &mut SnapshotReader<'_>) -> Result<SnapshotTrailer, Damage> {
+fn read_trailer(
+    input: &mut SnapshotReader<'_>,
+    visitor: &mut dyn SnapshotVisitor,
+) -> Result<SnapshotTrailer, Damage> {
     let mut end = SnapshotTrailer::default();
     if !input.is_at_end()? {
         let offset = input.offset();
@@ -264,15 +294,16 @@ fn read_trailer(input: &mut SnapshotReader<'_>) -> Result<SnapshotTrailer, Damag
         let computed = input.checksum();
         match input.read_int()? {
             0 => {
+                visitor.visit_seal(sealed_at);
                 check_last_zxid_seal(input, sealed_at, computed)?;
                 end.last_zxid = Some(zxid);
             }
             version => {
                 end.digest = Some(read_digest(input, zxid, version, offset)?);
-                check_seal(input, "the digest")?;
+                check_seal(input, "the digest", visitor)?;
                 if !input.is_at_end()? {
                     end.last_zxid = Some(Zxid(input.read_long()? as u64));
-                    check_seal(input, "the last zxid")?;
+                    check_seal(input, "the last zxid", visitor)?;
                 }
             }
         }

@@ -1,7 +1,9 @@
 //! One pass over a snapshot that sums up its tree.
 
 use super::names::Zxid;
-use super::snapshot::{ALL_RIGHTS, AclRights, SnapshotNode, SnapshotTrailer, SnapshotVisitor, read_snapshot};
+use super::snapshot::{
+    ALL_RIGHTS, AclRights, OPEN_ACL, SnapshotNode, SnapshotTrailer, SnapshotVisitor, read_snapshot,
+};
 use crate::facts::{ZookeeperCompression, ZookeeperLargeItem, ZookeeperPrefix, ZookeeperTree};
 use crate::format::source::{Damage, Location, Source, printable_key};
 use std::collections::BTreeMap;
@@ -33,9 +35,16 @@ pub struct TreeSummary {
     pub damage: Option<Damage>,
     /// Digest of version 2: the sum of the checksums of all nodes.
     digest: u64,
+    /// The last transaction that created a node with children.
+    newest_parent: Zxid,
 }
 
 impl TreeSummary {
+    /// Whether only the logs show that a server replays them correctly: see [`super::FuzzySnapshot`].
+    pub fn needs_log_search(&self, started_at: Zxid) -> bool {
+        self.tree.nodes_without_acl > 0 || self.newest_parent > started_at
+    }
+
     /// Whether the digest in the file matches the nodes. `None` if this cannot be checked: there is no digest, or
     /// transactions were applied while the snapshot was written and are partly in it.
     pub fn digest_matches(&self, started_at: Zxid) -> Option<bool> {
@@ -48,17 +57,18 @@ impl TreeSummary {
 pub fn summarize_snapshot(source: &dyn Source, compression: ZookeeperCompression) -> TreeSummary {
     let mut summarizer = TreeSummarizer::default();
     let read = read_snapshot(source, compression, &mut summarizer);
-    let digest = summarizer.digest;
+    let TreeSummarizer { digest, newest_parent, .. } = summarizer;
     let (trailer, damage) = match read {
         Ok(trailer) => (Some(trailer), None),
         Err(damage) => (None, Some(damage)),
     };
-    TreeSummary { tree: summarizer.into_tree(), trailer, damage, digest }
+    TreeSummary { tree: summarizer.into_tree(), trailer, damage, digest, newest_parent }
 }
 
 /// A node whose children are being read.
 struct OpenNode {
     end: usize,
+    created: Zxid,
     children: u64,
     bytes: u64,
 }
@@ -67,6 +77,7 @@ struct OpenNode {
 struct TreeSummarizer {
     tree: ZookeeperTree,
     digest: u64,
+    newest_parent: Zxid,
     rights: BTreeMap<i64, AclRights>,
     /// Number of ephemeral nodes by session, and the size of their paths.
     owners: BTreeMap<i64, (u64, u64)>,
@@ -126,7 +137,7 @@ impl TreeSummarizer {
             if !path.is_empty() {
                 return wrong("the first node is not the root");
             }
-            self.open.push(OpenNode { end: 0, children: 0, bytes: LENGTH_BYTES });
+            self.open.push(OpenNode { end: 0, created: Zxid(0), children: 0, bytes: LENGTH_BYTES });
             return Ok(());
         }
         let Some(slash) = path.iter().rposition(|byte| *byte == b'/').filter(|at| at + 1 < path.len()) else {
@@ -137,6 +148,7 @@ impl TreeSummarizer {
         }
         match self.open.last_mut().filter(|open| open.end == slash && self.path[..slash] == path[..slash]) {
             Some(parent) => {
+                self.newest_parent = self.newest_parent.max(parent.created);
                 parent.children += 1;
                 parent.bytes += LENGTH_BYTES + (path.len() - slash - 1) as u64;
             }
@@ -144,7 +156,7 @@ impl TreeSummarizer {
         }
         self.path.truncate(slash);
         self.path.extend_from_slice(&path[slash..]);
-        self.open.push(OpenNode { end: path.len(), children: 0, bytes: LENGTH_BYTES });
+        self.open.push(OpenNode { end: path.len(), created: node.created, children: 0, bytes: LENGTH_BYTES });
         Ok(())
     }
 
@@ -174,7 +186,7 @@ impl TreeSummarizer {
     }
 
     fn find_rights(&mut self, acl: i64) -> AclRights {
-        if acl == -1 {
+        if acl == OPEN_ACL {
             return AclRights { anyone: ALL_RIGHTS, others: false };
         }
         let known = self.rights.get(&acl).copied();

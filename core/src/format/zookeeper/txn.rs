@@ -54,6 +54,17 @@ pub struct TxnOperation {
     pub number: Option<i64>,
     /// Of a new node: how many children its parent has had, with this one (`parentCVersion`).
     pub nth_child: Option<i32>,
+    /// The ACL that the node gets; `None` also for `world:anyone` with all rights.
+    pub acl: Option<TxnAcl>,
+}
+
+/// The ACL that a transaction gives to a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TxnAcl {
+    /// The list as it is in the record. A snapshot encodes it in the same way.
+    pub encoded: Vec<u8>,
+    /// How often the ACL of the node was set, including this time; 0 for a new node.
+    pub version: i32,
 }
 
 /// Types of transactions.
@@ -119,6 +130,7 @@ impl TxnOperation {
             more_parts: 0,
             number: None,
             nth_child: None,
+            acl: None,
         }
     }
 }
@@ -172,9 +184,9 @@ fn decode_operation(kind: i32, jute: &mut JuteReader<'_>) -> Option<TxnOperation
             Some(made)
         }
         7 => {
-            let made = decode_path(TxnKind::SetAcl, jute)?;
-            skip_acl(jute)?;
-            jute.read_int()?;
+            let mut made = decode_path(TxnKind::SetAcl, jute)?;
+            let encoded = read_acl(jute)?;
+            made.acl = TxnAcl::unless_open(encoded, jute.read_int()?);
             Some(made)
         }
         13 => {
@@ -193,19 +205,28 @@ fn decode_path(kind: TxnKind, jute: &mut JuteReader<'_>) -> Option<TxnOperation>
     Some(made)
 }
 
-fn skip_acl(jute: &mut JuteReader<'_>) -> Option<()> {
+impl TxnAcl {
+    fn unless_open(encoded: &[u8], version: i32) -> Option<TxnAcl> {
+        const OPEN: &[u8] = b"\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x06anyone";
+        (encoded != OPEN).then(|| TxnAcl { encoded: encoded.to_vec(), version })
+    }
+}
+
+/// Returns the bytes of the whole list.
+fn read_acl<'a>(jute: &mut JuteReader<'a>) -> Option<&'a [u8]> {
+    let mut start = *jute;
     for _ in 0..jute.read_item_count(12)? {
         jute.read_int()?;
         jute.read_bytes()?;
         jute.read_bytes()?;
     }
-    Some(())
+    start.take_bytes(start.remaining_bytes() - jute.remaining_bytes())
 }
 
 fn decode_create(kind: i32, jute: &mut JuteReader<'_>) -> Option<TxnOperation> {
     let mut made = decode_path(TxnKind::Create, jute)?;
     made.value = Some(jute.read_bytes()?.len() as u64);
-    skip_acl(jute)?;
+    made.acl = TxnAcl::unless_open(read_acl(jute)?, 0);
     match kind {
         19 => made.kind = TxnKind::CreateContainer,
         21 => made.kind = TxnKind::CreateTtl,

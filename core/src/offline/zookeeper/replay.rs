@@ -24,15 +24,15 @@ const MAX_GAPS: usize = 16;
 /// Reads the logs that could be needed, and follows a start through them.
 pub(super) fn replay_logs(
     layout: &ZookeeperLayout,
-    loaded: Option<LoadedSnapshot>,
+    loaded: Option<&LoadedSnapshot>,
     reading: &mut FileReader,
 ) -> Result<(), Unrecognised> {
     let logs = if layout.logs_ignored { &[] } else { layout.logs.as_slice() };
-    let needed = loaded.as_ref().map_or(0, |loaded| first_opened_log(logs, loaded.oldest));
-    let from = loaded.as_ref().map_or(0, |loaded| first_opened_log(logs, loaded.zxid));
+    let needed = loaded.map_or(0, |loaded| first_opened_log(logs, loaded.oldest));
+    let from = loaded.map_or(0, |loaded| first_opened_log(logs, loaded.zxid));
     let is_data_dir = reading.facts.start.is_some();
     let start = reading.facts.start.take().unwrap_or_default();
-    let mut replay = StartReplay::new(start, loaded.as_ref());
+    let mut replay = StartReplay::new(start, loaded);
     for (at, (zxid, path)) in logs.iter().enumerate() {
         if at < needed {
             reading.facts.logs.extend(list_unread_log(path));
@@ -67,7 +67,7 @@ pub(super) fn replay_logs(
 /// Position of the first log that a server opens when it has everything up to `zxid`: the newest that begins before the
 /// next transaction, also when a later one begins with exactly that transaction (FileTxnIterator.init). It reads this log
 /// from the start, so damage anywhere in it stops the server.
-fn first_opened_log(logs: &[(Zxid, PathBuf)], zxid: Zxid) -> usize {
+pub(super) fn first_opened_log(logs: &[(Zxid, PathBuf)], zxid: Zxid) -> usize {
     let next = Zxid(zxid.0.saturating_add(1));
     logs.iter().rposition(|(first, _)| *first < next).unwrap_or(0)
 }

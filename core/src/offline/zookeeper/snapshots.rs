@@ -11,7 +11,7 @@ use crate::format::zookeeper::{FileName, TreeSummary, Zxid, looks_like_snapshot,
 use crate::offline::recognise::{Unrecognised, unreadable_path};
 use std::fs::Metadata;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Snapshots that are read in any case: as many as a purge leaves (`autopurge.snapRetainCount` is at least 3).
@@ -47,8 +47,10 @@ impl ReadSnapshot {
 
 /// The snapshot that a server would load.
 pub(super) struct LoadedSnapshot {
+    pub(super) path: PathBuf,
     pub(super) zxid: Zxid,
     pub(super) ended_at: Option<Zxid>,
+    pub(super) needs_log_search: bool,
     /// Zxid of the oldest snapshot that was read and is whole.
     pub(super) oldest: Zxid,
 }
@@ -99,7 +101,13 @@ pub(super) fn read_newest_snapshots(
             match &mut loaded {
                 Some(loaded) => loaded.oldest = *zxid,
                 None => {
-                    loaded = Some(LoadedSnapshot { zxid: *zxid, ended_at: read.ended_at(), oldest: *zxid });
+                    loaded = Some(LoadedSnapshot {
+                        path: path.clone(),
+                        zxid: *zxid,
+                        ended_at: read.ended_at(),
+                        needs_log_search: read.summary.needs_log_search(*zxid),
+                        oldest: *zxid,
+                    });
                     replay.snapshot = Some(read.facts.file.clone());
                     reading.facts.tree = Some(describe_tree(&read));
                 }
@@ -136,7 +144,7 @@ fn describe_file(path: &Path, zxid: Option<Zxid>, about: &Metadata) -> Zookeeper
 }
 
 /// Uses the suffix as servers do, also if the name has no zxid.
-fn detect_compression(path: &Path) -> ZookeeperCompression {
+pub(super) fn detect_compression(path: &Path) -> ZookeeperCompression {
     match (parse_file_name(path), path.extension().and_then(|suffix| suffix.to_str())) {
         (Some(FileName::Snapshot(_, packing)), _) => packing,
         (_, Some("gz")) => ZookeeperCompression::Gz,
@@ -208,12 +216,9 @@ pub(super) fn add_snapshot_notes(read: &ReadSnapshot, alone: bool, reading: &mut
             "the digest in {file} is not that of its nodes: the server's tree had diverged from it"
         ));
     }
-    if read.summary.tree.nodes_without_acl > 0 {
-        reading.add_note(format!(
-            "{} nodes in {file} have an ACL that is not in it: servers before 3.8.5 and 3.9.4 do not load it \
-             (ZOOKEEPER-4846)",
-            read.summary.tree.nodes_without_acl
-        ));
+    let nodes = read.summary.tree.nodes_without_acl;
+    if nodes > 0 {
+        reading.add_note(format!("{file} does not contain the ACL of {nodes} of its nodes"));
     }
 }
 

@@ -2,12 +2,14 @@
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
-use crate::facts::{BackendKind, ConsulSnapshot, FileFacts};
-use crate::recover::plan::{CopyTree, LOCAL_HOST, Phase};
+use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member};
+use crate::recover::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::path_exists;
 use crate::recover::situation::GivenBackup;
 use std::path::{Path, PathBuf};
+
+const VERSION_DIR: &str = "version-2";
 
 /// Refuses a backup where there is newer data, or where too few servers can start.
 pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
@@ -79,24 +81,42 @@ impl GivenBackup {
     fn place_in_copy(&self) -> PathBuf {
         match &self.files {
             FileFacts::Zookeeper(files) if files.start.is_none() => {
-                Path::new("version-2").join(self.path.file_name().unwrap_or_default())
+                Path::new(VERSION_DIR).join(self.path.file_name().unwrap_or_default())
             }
+            _ if self.path.ends_with(VERSION_DIR) => VERSION_DIR.into(),
             _ => PathBuf::new(),
         }
+    }
+
+    /// Its directory, if the copy needs a repair.
+    fn files_to_repair(&self) -> Option<MemberDirs> {
+        let dir = if self.path.ends_with(VERSION_DIR) { self.path.parent()? } else { &self.path };
+        matches!(&self.files, FileFacts::Zookeeper(files) if files.is_repairable()).then(|| MemberDirs {
+            host: LOCAL_HOST.into(),
+            dir: dir.to_owned(),
+            wal_dir: None,
+        })
     }
 }
 
 impl ReseedSteps<'_> {
-    pub(super) fn copy_backup(&mut self, backup: &GivenBackup) {
+    pub(super) fn copy_backup(&mut self, backup: &GivenBackup, first: &Member) {
         let to = self.copy_path();
-        let copy = CopyTree {
-            host: LOCAL_HOST.into(),
-            from: backup.path.clone(),
-            to: to.clone(),
-            below: backup.place_in_copy(),
+        let what = format!("Copy {} to {}", backup.path.display(), to.display());
+        let (copy, what): (AnyOperation, _) = match backup.files_to_repair() {
+            Some(files) => {
+                let endpoint = self.chosen.client_url(first);
+                let save = SaveBackup { endpoint, files: Some(files), complete: false, to: to.clone() };
+                (save.into(), format!("{what}, and repair the snapshot in the copy"))
+            }
+            None => {
+                let from = backup.path.clone();
+                let below = backup.place_in_copy();
+                (CopyTree { host: LOCAL_HOST.into(), from, to: to.clone(), below }.into(), what)
+            }
         };
         self.steps.add("copy-backup", Phase::Evidence, LOCAL_HOST, copy, |step| {
-            step.what = format!("Copy {} to {}", backup.path.display(), to.display());
+            step.what = what;
             step.why = "The backup itself is only read.".into();
             step.effect = vec![path_exists(LOCAL_HOST, &to)];
         });

@@ -174,7 +174,7 @@ impl CopiedData<'_> {
 impl ReseedSteps<'_> {
     pub(super) fn copy_server_files(&mut self, data: &CopiedData<'_>) {
         if let Some(backup) = data.backup {
-            return self.copy_backup(backup);
+            return self.copy_backup(backup, data.source);
         }
         let c = self.chosen;
         let to = self.copy_path();

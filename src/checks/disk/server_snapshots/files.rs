@@ -14,6 +14,9 @@ const USE_ANOTHER_SNAPSHOT: &str = "Use another snapshot: from this server (a re
                           another member's dataDir, together with its logs.";
 const KEEP_WITH_LOG: &str = "Keep it together with the logs of the same server: the newest log.ZXID that starts at or \
                         before the snapshot's zxid, and all later ones.";
+const AVOID_PLAIN_COPY: &str = "Do not start a server on these files or on a plain copy of them. A running server is \
+                        not affected. `quorate snapshot save` and `quorate recover` repair their copy. For a stopped \
+                        server, see `quorate runbook show zookeeper-stuck-quorum`.";
 const CORRECT_SETTINGS: &str = "Correct this file. The data is not the reason: keep it as it is.";
 const DISABLE_DIGEST: &str =
     "Start servers with -Dzookeeper.digest.enabled=false, the setting that wrote this snapshot.";
@@ -93,6 +96,10 @@ fn judge_data_directory(files: &ZookeeperFiles, start: &ZookeeperReplay, tally: 
         let why = start.empty_because.as_deref().unwrap_or("there is no valid snapshot");
         let problem = Problem::new(Severity::Critical, message).with_remedy(COPY_DIRECTORY);
         tally.add_problem(problem.with_value("why", why));
+    }
+    for risk in start.risks.describe() {
+        let problem = Problem::new(Severity::Warning, "a start with these files may go wrong: {why}");
+        tally.add_problem(problem.with_remedy(AVOID_PLAIN_COPY).with_value("why", risk));
     }
     tally.add_problems(start.missing.iter().map(missing_transactions_problem));
     if let (Some(loaded), false) = (&start.snapshot, start.passed_over.is_empty()) {
@@ -181,9 +188,9 @@ fn judge_snapshot_content(files: &ZookeeperFiles, snapshot: &ZookeeperSnapshotFi
         );
     }
     let without = files.tree.as_ref().map_or(0, |tree| tree.nodes_without_acl);
-    if without > 0 {
-        let message = "{nodes} nodes in {file} refer to an ACL that is missing from the file: servers before 3.8.5 and \
-                    3.9.4 cannot load it (ZOOKEEPER-4846)";
+    if without > 0 && files.start.as_ref().is_none_or(|start| start.risks.missing_acls == 0) {
+        let message = "{file} does not contain the ACL of {nodes} of its nodes: without a log that has it, clients cannot \
+                    use them";
         let problem = Problem::new(Severity::Warning, message)
             .with_remedy(USE_ANOTHER_SNAPSHOT)
             .with_value("nodes", without);
@@ -267,6 +274,8 @@ mod tests {
         assert_eq!(severities_after(|files, _| files.snapshots[0].digest_matches = Some(false)), warning);
         assert_eq!(severities_after(|files, _| files.snapshots[0].has_digest = Some(false)), warning);
         assert_eq!(severities_after(|files, _| files.snapshots[1].has_digest = Some(false)), []);
+        assert_eq!(severities_after(|_, start| start.risks.missing_acls = 1), warning);
+        assert_eq!(severities_after(|_, start| start.risks.recreated_parents = 1), warning);
         let tree = ZookeeperTree { nodes_without_acl: 2, ..ZookeeperTree::default() };
         assert_eq!(severities_after(|files, _| files.tree = Some(tree.clone())), warning);
     }

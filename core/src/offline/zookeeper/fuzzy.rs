@@ -1,0 +1,44 @@
+//! Compares a fuzzy snapshot with its logs: would a server replay them wrongly?
+
+use super::FileReader;
+use super::layout::ZookeeperLayout;
+use super::replay::first_opened_log;
+use super::snapshots::{LoadedSnapshot, detect_compression};
+use crate::facts::ZookeeperReplayRisks;
+use crate::files::FileSource;
+use crate::format::zookeeper::{FuzzySnapshot, Zxid};
+use std::path::{Path, PathBuf};
+
+/// `logs` are oldest first.
+pub(crate) fn find_replay_risks(
+    snapshot: &Path,
+    zxid: Zxid,
+    logs: &[PathBuf],
+) -> Result<(FuzzySnapshot, ZookeeperReplayRisks), String> {
+    let open = |path: &Path| FileSource::open(path).map_err(|error| format!("{}: {error}", path.display()));
+    let read = FuzzySnapshot::read(&open(snapshot)?, detect_compression(snapshot), zxid);
+    let mut fuzzy = read.map_err(|damage| damage.to_string())?;
+    for log in logs {
+        fuzzy.search_log(&open(log)?).map_err(|damage| format!("{}: {damage}", log.display()))?;
+    }
+    let risks = fuzzy.count_risks().map_err(|damage| damage.to_string())?;
+    Ok((fuzzy, risks))
+}
+
+pub(super) fn report_replay_risks(
+    layout: &ZookeeperLayout,
+    loaded: &LoadedSnapshot,
+    reading: &mut FileReader,
+) {
+    let Some(start) = reading.facts.start.as_mut().filter(|_| loaded.needs_log_search) else { return };
+    let replayed = &layout.logs[first_opened_log(&layout.logs, loaded.zxid)..];
+    let logs: Vec<PathBuf> = replayed.iter().map(|(_, path)| path.clone()).collect();
+    start.risks = match find_replay_risks(&loaded.path, loaded.zxid, &logs) {
+        Ok((_, risks)) => risks,
+        Err(why) => ZookeeperReplayRisks { unknown: Some(why), ..ZookeeperReplayRisks::default() },
+    };
+    reading.facts.notes.extend(start.risks.describe());
+    if reading.facts.is_repairable() {
+        reading.add_note("`quorate snapshot save` and `quorate recover` repair their copy of the snapshot");
+    }
+}
