@@ -67,7 +67,7 @@ struct PlanningArgs {
     /// Consul: restart the server that is left, so that no fencing token is given twice
     ///
     /// By default it restarts if writes may be lost, and it has the key `quorate.lock/epoch` or an ACL policy that allows
-    /// sessions, or cannot report that.
+    /// sessions, or cannot report that. If it cannot restart then, the plan is refused until you give `no`.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true, default_missing_value = "yes")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(conflicts_with_all = ["snapshot", "alone"], hide_short_help = true)]

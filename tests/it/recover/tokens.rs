@@ -169,9 +169,23 @@ fn a_job_with_few_rights_makes_a_consul_survivor_restart() {
     let read_epoch = || cluster.home.run(&lock).exits(0).stdout.trim().parse::<u64>().expect("a number");
     assert_eq!(read_epoch(), 0);
     lose_two(cluster);
+    assert_refused_without_restart(cluster);
     runs_until(cluster, "start-n2: done", &[]);
     wait("there is a leader", || cluster.check(&[]).json()["clusters"][0]["quorum"]["serving"] == 2);
     assert!(read_epoch() > 0);
+}
+
+/// Without its host, n1 cannot restart.
+fn assert_refused_without_restart(cluster: &Cluster) {
+    let config = std::fs::read_to_string(cluster.config()).expect("readable");
+    let (before, from_n1) = config.split_once(".members.n1]").expect("n1 is declared");
+    let (_, others) = from_n1.split_once("\n[").expect("n2 follows");
+    let of_n1 = from_n1.lines().find(|line| line.starts_with("endpoint")).expect("an endpoint");
+    let config = cluster.home.file("no-host.toml", &format!("{before}.members.n1]\n{of_n1}\n[{others}"));
+    let plan = ["recover", "plan", "--config", config.to_str().expect("a path")];
+    cluster.home.run(&plan).exits(4).says(&["tokens could repeat", "--restart-survivor=no"]);
+    let confirmed = cluster.home.run(&[&plan[..], &["--restart-survivor=no"]].concat()).exits(0);
+    assert!(confirmed.stdout.contains("Stop jobs"), "{}", confirmed.stdout);
 }
 
 /// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.

@@ -11,20 +11,24 @@ use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::server_logs::CONSUL_LOG;
 
 impl<'a> ReseedChoice<'a> {
-    /// The survivor to restart. It keeps running if that is impossible, unless the operator has asked for the restart.
+    /// The survivor to restart. If that is impossible, the operator has to confirm that it keeps running.
     pub(super) fn choose_restart(&self, data: &NewData<'a>) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
         let asked = self.situation.restart_survivor;
         if !self.sets_tokens_back(data) || !asked.unwrap_or(self.situation.can_repeat_tokens != Some(false)) {
             return Ok(None);
         }
-        match self.find_restartable(data.source()) {
-            Err(why) if asked.is_some() => Err(Refusal::new(
-                RefusalRule::Unsupported,
-                format!("{} cannot restart with a new epoch of fencing tokens: {why}", data.source().label()),
-                "Stop jobs that use fencing tokens of this cluster, and recover without --restart-survivor.",
-            )),
-            found => Ok(found.ok().filter(|_| self.alone.is_none())),
+        if self.alone.is_some() {
+            return Ok(None);
         }
+        self.find_restartable(data.source()).map(Some).map_err(|why| {
+            let name = data.source().label();
+            Refusal::new(
+                RefusalRule::Unsupported,
+                format!("fencing tokens could repeat, because {name} cannot restart with a new epoch: {why}"),
+                "If jobs use `quorate lock` or `quorate elect` with this cluster, stop them until the recovery ends. Then \
+                 add --restart-survivor=no.",
+            )
+        })
     }
 
     fn sets_tokens_back(&self, data: &NewData<'_>) -> bool {

@@ -308,7 +308,8 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         (Some(false), None, "raft.db", false),
         (Some(false), Some(true), "raft.db", true),
         (Some(true), Some(false), "raft.db", false),
-        (Some(true), None, "wal", false),
+        (Some(true), Some(false), "wal", false),
+        (Some(false), None, "wal", false),
     ] {
         let plan = plan_with(can_repeat_tokens, asked, log).expect("a plan");
         let appends = plan.steps.iter().any(|step| matches!(step.action, AnyOperation::CopyRaftDir(_)));
@@ -319,7 +320,10 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
             "{can_repeat_tokens:?} {asked:?} {log}"
         );
     }
-    assert!(plan_with(None, Some(true), "wal").expect_err("refused").why.contains("`wal`"));
+    for (can_repeat_tokens, asked) in [(Some(true), None), (None, None), (Some(false), Some(true))] {
+        let refusal = plan_with(can_repeat_tokens, asked, "wal").expect_err("refused");
+        assert!(refusal.why.contains("`wal`") && refusal.instead.contains("=no"), "{refusal:?}");
+    }
 }
 
 #[test]
