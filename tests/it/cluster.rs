@@ -328,6 +328,13 @@ impl Cluster {
     }
 }
 
+/// Copies in another process. If this one wrote the file, a child that another thread forks meanwhile would have it open for
+/// writing, and running it would fail with "Text file busy".
+pub(crate) fn copy_program(from: impl AsRef<Path>, to: impl AsRef<Path>) {
+    let copied = Command::new("install").arg(from.as_ref()).arg(to.as_ref()).status();
+    assert!(copied.expect("install runs").success());
+}
+
 /// A variable of the user who runs the tests.
 pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::vars().find_map(|(found, value)| (found == name).then_some(value))

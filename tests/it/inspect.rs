@@ -378,7 +378,7 @@ fn without_permission_nothing_is_decided() {
     let done = std::process::Command::new("cp").arg("-r").arg(&data).arg(&copied).status();
     assert!(done.expect("cp runs").success());
     let program = open.path().join("quorate");
-    fs::copy(env!("CARGO_BIN_EXE_quorate"), &program).expect("copied");
+    crate::cluster::copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
     let as_nobody = || {
         let mut command = std::process::Command::new(&program);
         if rustix::process::geteuid().is_root() {

@@ -28,7 +28,7 @@ impl Machines {
         let machines = Machines { dir, _turn: turn };
         let share = machines.path("share");
         fs::create_dir(&share).expect("made");
-        fs::copy(env!("CARGO_BIN_EXE_quorate"), share.join("quorate")).expect("copied");
+        crate::cluster::copy_program(env!("CARGO_BIN_EXE_quorate"), share.join("quorate"));
         machines
     }
 

@@ -345,7 +345,7 @@ async fn a_plain_user_is_told_what_it_may_not() {
     let dir = tempfile::tempdir().expect("a directory");
     fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).expect("changed");
     let program = dir.path().join("it");
-    fs::copy(std::env::current_exe().expect("this program"), &program).expect("copied");
+    crate::cluster::copy_program(std::env::current_exe().expect("this program"), &program);
     let itself = "host::files::a_plain_user_is_told_what_it_may_not";
     let output = Command::new("setpriv")
         .args(["--reuid=65534", "--regid=65534", "--clear-groups"])

@@ -18,7 +18,7 @@ async fn a_program_is_run_only_if_no_other_user_can_change_it() {
         let (bin, link) = (dir.path().join("bin"), dir.path().join("link"));
         let own = bin.join("etcd");
         std::fs::create_dir(&bin).expect("a directory");
-        std::fs::copy("/bin/true", &own).expect("a program");
+        crate::cluster::copy_program("/bin/true", &own);
         symlink(&own, &link).expect("a link");
         let real = own.canonicalize().expect("there");
         assert_eq!(resolve_program(host, &link, soon()).await, Ok(real), "{}", host.name());

@@ -207,7 +207,7 @@ fn without_permission_nothing_is_decided() {
     let open =
         tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o755)).tempdir().expect("a folder");
     let program = open.path().join("quorate");
-    fs::copy(env!("CARGO_BIN_EXE_quorate"), &program).expect("is copied");
+    crate::cluster::copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
     let (state, about) = (part("state.bin"), kept(&part("meta.json"), &part("state.bin")));
     let data = open.path().join("data");
     let snapshot = data.join("raft/snapshots/2-106-1795611878498");

@@ -63,7 +63,7 @@ fn a_server_that_its_service_does_not_know_of_keeps_its_directory() {
     signal(&cluster, "-KILL", &[0]);
     wait("it is dead", || !alive(pids(&cluster.lab)[0]));
     let renamed = cluster.home.path("kv-store");
-    std::fs::copy(cluster.program(), &renamed).expect("the program by another name");
+    crate::cluster::copy_program(cluster.program(), &renamed);
     let arguments = cluster.lab["members"][0]["spec"]["arguments"].as_array().expect("arguments").clone();
     let arguments: Vec<&str> = arguments.iter().map(|word| word.as_str().expect("text")).collect();
     let mut server = Command::new(&renamed);

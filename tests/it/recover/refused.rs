@@ -86,7 +86,7 @@ fn a_run_before_the_last_is_over_a_wrong_tool_and_a_journal_of_another_cluster_a
     std::fs::create_dir(&mixed).expect("a directory");
     let other = program.ancestors().nth(2).expect("a directory").join("3.5.35/etcdutl");
     std::fs::copy(&other, mixed.join("etcdutl")).expect("the tool of 3.5");
-    std::fs::copy(program, mixed.join("etcd")).expect("the server");
+    crate::cluster::copy_program(program, mixed.join("etcd"));
     let config = std::fs::read_to_string(cluster.config()).expect("a config file");
     let mixed = config.replace(&program.display().to_string(), &mixed.join("etcd").display().to_string());
     let mixed = cluster.home.file("mixed.toml", &mixed);
