@@ -13,7 +13,7 @@ pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {
         let name = member.label();
         let id = &member.id;
         let says = format!("member {name} ({id}) is dead and will not start again (--assume-dead)");
-        Statement { member: name, says }
+        Statement { member: Some(name), says }
     });
     stated.collect()
 }

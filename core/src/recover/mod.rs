@@ -35,6 +35,7 @@ pub mod old_members;
 mod interruption_tests;
 #[cfg(test)]
 mod testing;
+mod token_risk;
 mod variants;
 mod verified_snapshots;
 

@@ -129,8 +129,8 @@ impl DataLoss {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Statement {
-    /// About which member.
-    pub member: String,
+    /// About which member; null if it is about the cluster.
+    pub member: Option<String>,
     /// What, as a sentence.
     pub says: String,
 }

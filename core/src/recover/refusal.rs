@@ -42,6 +42,8 @@ pub enum RefusalRule {
     UnfitSnapshot,
     /// The snapshot is of another cluster.
     OtherCluster,
+    /// A job could get a fencing token that was given before.
+    TokensCouldRepeat,
     /// Something this version cannot do.
     Unsupported,
 }

@@ -37,6 +37,8 @@ pub struct Situation {
     pub facts: Facts,
     /// Names of members that the operator confirmed as dead.
     pub assumed_dead: Vec<String>,
+    /// Whether the operator confirmed that no job uses fencing tokens until the recovery ends.
+    pub assume_no_jobs: bool,
     /// Whether the survivor is to go on as the only voter, even if lost members could start again. Never with a backup.
     pub alone: bool,
     /// Consul: whether the survivor is to restart with a new epoch of fencing tokens. `None` leaves it to the plan.

@@ -314,7 +314,7 @@ impl RecoveryCommand for TypedRecovery<'_> {
     ) -> LocalBoxFuture<'a, Result<Plan, String>> {
         Box::pin(async move {
             let places = RunDirs::new(runs.to_owned());
-            let operator = OperatorInput { dead, ..OperatorInput::default() };
+            let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
             let plan = recover::plan_recovery(target, operator, &places, self.context).await;
             plan.map_err(|error| error.to_string())
         })

@@ -48,6 +48,12 @@ struct PlanningArgs {
     /// The plan records this as your statement.
     #[arg(long, value_name = "MEMBER")]
     assume_dead: Vec<String>,
+    /// No job uses fencing tokens until the recovery ends
+    ///
+    /// A plan is refused without this if `quorate lock` or `quorate elect` could get a token that was given before. The plan
+    /// records this as your statement.
+    #[arg(long, hide_short_help = true)]
+    assume_no_jobs: bool,
     /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]
     ///
     /// OLD is then taken for dead. On the new machine, etcd must be installed with a unit that starts it as NAME.
@@ -67,7 +73,7 @@ struct PlanningArgs {
     /// Consul: restart the server that is left, so that no fencing token is given twice
     ///
     /// By default it restarts if writes may be lost, and it has the key `quorate.lock/epoch` or an ACL policy that allows
-    /// sessions, or cannot report that. If it cannot restart then, the plan is refused until you give `no`.
+    /// sessions, or cannot report that. With `no`, you confirm the same as with --assume-no-jobs.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true, default_missing_value = "yes")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(conflicts_with_all = ["snapshot", "alone"], hide_short_help = true)]

@@ -122,6 +122,7 @@ pub(super) fn make_plan(
     let plan = |dead: &[String]| {
         let operator = OperatorInput {
             dead,
+            assume_no_jobs: args.assume_no_jobs,
             snapshot: args.snapshot.as_deref(),
             replacements: &replacements,
             alone: args.alone,
@@ -236,6 +237,7 @@ impl std::fmt::Display for PlanningError {
 pub(in crate::cli) struct OperatorInput<'a> {
     /// Members that are dead.
     pub(in crate::cli) dead: &'a [String],
+    pub(in crate::cli) assume_no_jobs: bool,
     /// A snapshot to be used instead of what is left.
     pub(in crate::cli) snapshot: Option<&'a Path>,
     pub(in crate::cli) replacements: &'a [Replacement],
@@ -365,6 +367,7 @@ async fn observe_situation(
         run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
         facts,
         assumed_dead: operator.dead.to_vec(),
+        assume_no_jobs: operator.assume_no_jobs,
         replacements: operator.replacements.to_vec(),
         alone: operator.alone,
         restart_survivor: operator.restart_survivor,

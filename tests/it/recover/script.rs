@@ -206,7 +206,7 @@ impl Stuck {
         let dir = (0..).map(|n| cluster.home.path(&format!("scripts-{n}"))).find(|path| !path.exists());
         let dir = dir.expect("a name");
         let to = dir.display().to_string();
-        let scripted = ["recover", "plan", "-o", "script", "--to", &to];
+        let scripted = ["recover", "plan", "-o", "script", "--to", &to, "--assume-no-jobs"];
         plan(&cluster, &scripted).exits(0);
         plan(&cluster, &scripted).exits(4).says(&["exists"]);
         let files = std::fs::read_dir(&dir).expect("scripts").flatten().map(|file| file.path());

@@ -71,6 +71,41 @@ fn one_backup_of_consul_is_restored_twice() {
     restore_twice("consul", "1.14.11", &["n1"]);
 }
 
+/// As after a restore on a machine whose clock was decades ahead.
+#[test]
+fn a_backup_that_is_ahead_of_the_clock_needs_stopped_jobs() {
+    let members = ["n1", "n2", "n3"];
+    let cluster = Cluster::of("zookeeper", "3.9.5", 3, &[]);
+    cluster.lab("kill", &members);
+    for member in 0..3 {
+        std::fs::write(data_dir(&cluster, member).join("version-2/acceptedEpoch"), "1000000000")
+            .expect("written");
+    }
+    cluster.lab("start", &members);
+    cluster.wait_for_quorum_state("healthy");
+    run_jobs(&cluster, 1);
+    let saved = cluster.run(&["snapshot", "save", "--to=.", "-o", "json"]).exits(0).json();
+    let backup = saved["snapshots"][0]["path"].as_str().expect("a path");
+    let old = take_token(&cluster, cluster.endpoints()[0]);
+    cluster.lab("kill", &members);
+    take_disks(&cluster, &[0, 1, 2]);
+    let restore = ["recover", "run", "--yes", "--snapshot", backup];
+    cluster.run(&restore).exits(4).says(&["tokens could repeat", "clock", "--assume-no-jobs"]);
+    cluster.run(&[&restore[..], &["--assume-no-jobs"]].concat()).exits(0);
+    assert!(take_token(&cluster, cluster.endpoints()[0]).0 > old.0);
+}
+
+#[test]
+fn a_script_that_cannot_raise_revisions_is_refused() {
+    let cluster = Cluster::etcd("3.4.23", 3);
+    cluster.wait_for_quorum_state("healthy");
+    super::helpers::lose_two(&cluster);
+    let plan = ["recover", "plan", "-o", "script"];
+    cluster.run(&plan).exits(4).says(&["tokens could repeat", "quorate recover run", "--assume-no-jobs"]);
+    let script = cluster.run(&[&plan[..], &["--assume-no-jobs"]].concat()).exits(0).stdout;
+    assert!(script.contains("Stated: no job uses fencing tokens"), "{script}");
+}
+
 /// The recovery is killed before there is a leader, and so before it can write.
 fn take_token_in_killed_recovery(cluster: &Cluster, last_step: &str, options: &[&str]) -> (u64, u64) {
     runs_until(cluster, &format!("{last_step}: done"), options);
@@ -183,9 +218,11 @@ fn assert_refused_without_restart(cluster: &Cluster) {
     let of_n1 = from_n1.lines().find(|line| line.starts_with("endpoint")).expect("an endpoint");
     let config = cluster.home.file("no-host.toml", &format!("{before}.members.n1]\n{of_n1}\n[{others}"));
     let plan = ["recover", "plan", "--config", config.to_str().expect("a path")];
-    cluster.home.run(&plan).exits(4).says(&["tokens could repeat", "--restart-survivor=no"]);
-    let confirmed = cluster.home.run(&[&plan[..], &["--restart-survivor=no"]].concat()).exits(0);
-    assert!(confirmed.stdout.contains("Stop jobs"), "{}", confirmed.stdout);
+    cluster.home.run(&plan).exits(4).says(&["tokens could repeat", "--assume-no-jobs"]);
+    for option in ["--assume-no-jobs", "--restart-survivor=no"] {
+        let confirmed = cluster.home.run(&[&plan[..], &[option]].concat()).exits(0);
+        assert!(confirmed.stdout.contains("Stop jobs"), "{}", confirmed.stdout);
+    }
 }
 
 /// quorate knows neither their node ids nor their addresses, and the servers in the backup still run.

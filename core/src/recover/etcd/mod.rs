@@ -47,7 +47,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, chosen.expected_loss()?, steps);
     let kept = chosen.kept_entries();
     let statements = describe_assumed_dead(&chosen.assumed);
-    let plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
+    let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
+    situation.confirm_token_risk(&mut plan, chosen.find_token_risk())?;
     Ok(plan.with_hash())
 }
 

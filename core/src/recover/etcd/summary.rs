@@ -7,6 +7,7 @@ use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
 use crate::quote;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{DataLoss, MemberOutcome, MemberPlan};
+use crate::recover::token_risk::TokenRisk;
 use crate::value::format_bytes;
 
 /// Prints the `kubeadm join` command for a new control-plane machine, with a new token and the certificates.
@@ -128,6 +129,19 @@ impl RecoveryChoice<'_> {
         lines
     }
 
+    pub(super) fn find_token_risk(&self) -> Option<TokenRisk> {
+        if self.bump > 0 {
+            return self.needs_lock_epoch.then(|| self.situation.describe_clock_risk());
+        }
+        Some(TokenRisk {
+            why: format!("a script cannot raise revisions with the restore tool of etcd {}", self.tool.1),
+            remedy: Some(
+                "Use `quorate recover run`, which raises them with every version. Only that keeps the tokens of \
+                 Kubernetes Leases growing.",
+            ),
+        })
+    }
+
     pub(super) fn notes(&self) -> Vec<String> {
         let mut notes = vec![self.describe_source()];
         notes.extend(self.describe_unused_survivors());
@@ -145,8 +159,8 @@ impl RecoveryChoice<'_> {
         } else {
             format!(
                 "{} {} cannot raise revisions: clients of a lost member may see lower revisions than before. \
-                 Restart every client that watches or caches, and stop jobs that take locks until the script ends. \
-                 `quorate recover run` raises revisions also with this tool.",
+                 Restart every client that watches or caches. Tokens of Kubernetes Leases are lower than before, also \
+                 after the recovery.",
                 self.tool.0.display(),
                 self.tool.1
             )

@@ -80,6 +80,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
             }),
         },
         assumed_dead: Vec::new(),
+        assume_no_jobs: false,
         replacements: Vec::new(),
         has_login: false,
         has_certificate: false,

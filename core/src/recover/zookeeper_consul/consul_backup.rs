@@ -22,6 +22,8 @@ pub(super) struct RestoredData<'a> {
     /// The cluster continues after it.
     pub(super) index: u64,
     term: u64,
+    /// Whether lost servers can have given higher indexes, or a higher epoch of fencing tokens.
+    pub(super) is_clock_behind: bool,
     /// By name of the member.
     pub(super) node_ids: BTreeMap<String, String>,
 }
@@ -49,7 +51,8 @@ pub(super) fn choose_restored_data<'a>(
             id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),
         );
     }
-    Ok(RestoredData { backup, snapshot, index: last.saturating_add(jump.distance), term, node_ids })
+    let index = last.saturating_add(jump.distance);
+    Ok(RestoredData { backup, snapshot, index, term, is_clock_behind: !jump.is_sufficient, node_ids })
 }
 
 /// The best first. A configured id cannot be changed. The restored catalog reserves each name for the id that it had.

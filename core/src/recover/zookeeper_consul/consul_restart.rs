@@ -9,26 +9,39 @@ use crate::facts::Member;
 use crate::recover::plan::Phase;
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::server_logs::CONSUL_LOG;
+use crate::recover::token_risk::TokenRisk;
 
 impl<'a> ReseedChoice<'a> {
-    /// The survivor to restart. If that is impossible, the operator has to confirm that it keeps running.
+    /// The survivor to restart. One that cannot restart is left to [`Self::find_survivor_risk`], unless the operator asked for it.
     pub(super) fn choose_restart(&self, data: &NewData<'a>) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
         let asked = self.situation.restart_survivor;
-        if !self.sets_tokens_back(data) || !asked.unwrap_or(self.situation.can_repeat_tokens != Some(false)) {
+        let is_wanted = asked.unwrap_or(self.situation.can_repeat_tokens != Some(false));
+        if !is_wanted || !self.sets_tokens_back(data) || self.alone.is_some() {
             return Ok(None);
         }
-        if self.alone.is_some() {
-            return Ok(None);
-        }
-        self.find_restartable(data.source()).map(Some).map_err(|why| {
-            let name = data.source().label();
-            Refusal::new(
+        match self.find_restartable(data.source()) {
+            Err(why) if asked.is_some() => Err(Refusal::new(
                 RefusalRule::Unsupported,
-                format!("fencing tokens could repeat, because {name} cannot restart with a new epoch: {why}"),
-                "If jobs use `quorate lock` or `quorate elect` with this cluster, stop them until the recovery ends. Then \
-                 add --restart-survivor=no.",
-            )
-        })
+                describe_no_restart(data.source(), why),
+                "Leave out --restart-survivor.",
+            )),
+            found => Ok(found.ok()),
+        }
+    }
+
+    pub(super) fn find_survivor_risk(&self, data: &NewData<'a>) -> Option<TokenRisk> {
+        let is_safe = self.situation.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
+        if is_safe || !self.sets_tokens_back(data) {
+            return None;
+        }
+        let why = match self.find_restartable(data.source()) {
+            Ok(_) => format!(
+                "{} keeps running, and gets its new epoch only after the election",
+                data.source().label()
+            ),
+            Err(why) => describe_no_restart(data.source(), why),
+        };
+        Some(TokenRisk { why, remedy: None })
     }
 
     fn sets_tokens_back(&self, data: &NewData<'_>) -> bool {
@@ -56,27 +69,17 @@ impl<'a> ReseedChoice<'a> {
         Ok(StoppedSurvivor { member, site })
     }
 
-    pub(super) fn describe_tokens(&self, data: &NewData<'a>) -> Option<String> {
-        let name = data.source().label();
-        if self.restarted.is_some() {
-            return Some(format!(
-                "{name} restarts with a new epoch of fencing tokens, so that no token is given twice. If no job uses \
-                 `quorate lock` or `quorate elect` during the recovery, --restart-survivor=no keeps it running."
-            ));
-        }
-        let is_safe = self.situation.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
-        if is_safe || !self.sets_tokens_back(data) {
-            return None;
-        }
-        let choice = match self.find_restartable(data.source()) {
-            Ok(_) => "Or add --restart-survivor.".to_owned(),
-            Err(why) => format!("{name} cannot restart with a new epoch: {why}."),
-        };
+    pub(super) fn describe_restart(&self) -> Option<String> {
+        let name = self.restarted?.member.label();
         Some(format!(
-            "Stop jobs that use fencing tokens of this cluster until the recovery ends: their epoch is raised only after the \
-             election. {choice}"
+            "{name} restarts with a new epoch of fencing tokens, so that no token is given twice. If no job uses \
+             `quorate lock` or `quorate elect` during the recovery, --restart-survivor=no keeps it running."
         ))
     }
+}
+
+fn describe_no_restart(member: &Member, why: &str) -> String {
+    format!("{} cannot restart with a new epoch: {why}", member.label())
 }
 
 impl ReseedSteps<'_> {

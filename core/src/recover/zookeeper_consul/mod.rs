@@ -23,6 +23,7 @@ use super::lost_members::describe_assumed_dead;
 use super::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan};
 use super::refusal::Refusal;
 use super::situation::{Site, Situation};
+use super::token_risk::TokenRisk;
 use crate::facts::{BackendKind, CommonFacts, Member};
 use alone::StoppedSurvivor;
 use choose::choose_members;
@@ -61,7 +62,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         NewData::Zookeeper(data) => data.last_transactions.clone(),
         NewData::Consul(_) => Vec::new(),
     };
-    let plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
     Ok(plan.with_hash())
 }
 
@@ -139,6 +141,18 @@ impl ReseedChoice<'_> {
         self.survivors.len() + self.needed > self.voters
     }
 
+    fn find_token_risk(&self, data: &NewData<'_>) -> Option<TokenRisk> {
+        let is_clock_behind = match data {
+            NewData::Zookeeper(data) => data.needs_lock_epoch,
+            NewData::Consul(data) => data.restored.as_ref().is_some_and(|restored| restored.is_clock_behind),
+        };
+        if is_clock_behind {
+            Some(self.situation.describe_clock_risk())
+        } else {
+            self.find_survivor_risk(data)
+        }
+    }
+
     fn expected_loss(&self, data: &NewData<'_>) -> DataLoss {
         let left = self.survivors.len();
         let voters = self.voters;
@@ -195,7 +209,7 @@ impl ReseedChoice<'_> {
                 alone.member.label()
             )),
         });
-        notes.extend(self.describe_tokens(data));
+        notes.extend(self.describe_restart());
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         if !self.left_out.is_empty() {

@@ -210,6 +210,7 @@ fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
     (members[0].reachable, members[0].trouble) = (false, members[1].trouble.clone());
     let site = situation.sites.get_mut("n1").expect("a site");
     (site.running, site.disk, site.process) = (Observed::Known(false), Observed::Known(None), None);
+    situation.now = "2026-12-01T00:00:00Z".parse().expect("a time");
     situation.files_backup = Some(GivenBackup { path: "/backup".into(), files });
 }
 
@@ -320,9 +321,37 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
             "{can_repeat_tokens:?} {asked:?} {log}"
         );
     }
-    for (can_repeat_tokens, asked) in [(Some(true), None), (None, None), (Some(false), Some(true))] {
-        let refusal = plan_with(can_repeat_tokens, asked, "wal").expect_err("refused");
-        assert!(refusal.why.contains("`wal`") && refusal.instead.contains("=no"), "{refusal:?}");
+    let refusal = plan_with(Some(false), Some(true), "wal").expect_err("refused");
+    assert!(refusal.why.contains("`wal`"), "{refusal:?}");
+}
+
+fn assert_needs_stopped_jobs(mut situation: Situation, why: &str) {
+    let refusal = plan_recovery(&situation).expect_err("refused");
+    assert!(refusal.rule == RefusalRule::TokensCouldRepeat && refusal.why.contains(why), "{refusal:?}");
+    situation.assume_no_jobs = true;
+    let plan = plan_recovery(&situation).expect("a plan");
+    assert!(plan.statements.iter().any(|statement| statement.says.ends_with("(--assume-no-jobs)")));
+}
+
+#[test]
+fn a_consul_survivor_without_a_new_epoch_needs_stopped_jobs() {
+    for (can_repeat_tokens, alone) in [(Some(true), false), (None, false), (Some(true), true), (None, true)] {
+        let mut situation = Situation { can_repeat_tokens, alone, ..consul_situation(false) };
+        let site = situation.sites.get_mut("n1").expect("a site");
+        site.consul.raft_files = vec!["wal".into(), "peers.info".into()];
+        assert_needs_stopped_jobs(situation, "`wal`");
+    }
+}
+
+#[test]
+fn a_restore_of_consul_with_a_wrong_clock_needs_stopped_jobs() {
+    for (now, index) in [("1970-01-01T00:01:00Z", 7), ("2026-12-01T00:00:00Z", 1 << 50)] {
+        let mut situation = consul_situation(false);
+        let snapshot = Some(ConsulSnapshot { index: Some(index), ..Default::default() });
+        let files = ConsulFiles { snapshot, ..Default::default() };
+        keep_only_backup(&mut situation, FileFacts::Consul(Box::new(files)));
+        situation.now = now.parse().expect("a time");
+        assert_needs_stopped_jobs(situation, &now[..10]);
     }
 }
 
