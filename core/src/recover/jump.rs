@@ -22,9 +22,20 @@ pub(super) struct Jump {
 }
 
 impl Situation {
+    /// The epoch of fencing tokens after this recovery. Seconds are above every epoch that an earlier recovery or a person has
+    /// set, also if the data that is left does not contain that one. A clock that is behind does not lower the epoch.
+    pub(super) fn next_lock_epoch(&self) -> u64 {
+        self.read_clock().max(self.stored_lock_epoch.saturating_add(1))
+    }
+
+    /// Seconds since 1970, but not before [`CLOCK_START`].
+    fn read_clock(&self) -> u64 {
+        u64::try_from(self.now.as_second()).unwrap_or_default().max(CLOCK_START)
+    }
+
     /// `usual`: more than the lost servers can be ahead of a survivor.
     pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
-        let seconds = self.next_lock_epoch().saturating_sub(CLOCK_START);
+        let seconds = self.read_clock() - CLOCK_START;
         let limit = if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 };
         choose_jump(limit.saturating_sub(from), usual, self.backup.is_some() || self.files_backup.is_some())
     }

@@ -45,6 +45,8 @@ pub struct Situation {
     pub restart_survivor: Option<bool>,
     /// Consul: whether a client could take a lock with an old epoch once there is a leader. `None` if no server can report it.
     pub can_repeat_tokens: Option<bool>,
+    /// Consul: the highest epoch of fencing tokens that a server reports, or 0.
+    pub stored_lock_epoch: u64,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
     /// Whether a user with a password, or a client certificate, is given.
@@ -77,12 +79,6 @@ pub struct GivenBackup {
 }
 
 impl Situation {
-    /// The epoch of fencing tokens after this recovery. Seconds are above every epoch that an earlier recovery or a person has
-    /// set, also if the data that is left does not contain that one.
-    pub(super) fn next_lock_epoch(&self) -> u64 {
-        self.now.as_second().unsigned_abs()
-    }
-
     /// A plan with its steps; who makes it adds the members and the words.
     pub(super) fn new_plan(
         &self,

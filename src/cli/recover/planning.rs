@@ -2,7 +2,7 @@
 
 use super::run_dirs::{RunDirs, ScratchDir};
 use super::{PlanningArgs, commands};
-use crate::backend::consul::Consul;
+use crate::backend::consul::{Consul, LockUse};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, load_settings};
@@ -340,7 +340,7 @@ async fn observe_situation(
     let members = &facts.common.members;
     let copies = scratch.as_ref().map(ScratchDir::path);
     let mut server_files = BTreeMap::new();
-    let mut can_repeat_tokens = None;
+    let mut lock_use = LockUse::default();
     match target.backend {
         BackendKind::Etcd => {
             gather::find_data_dirs(&mut sites, members).await;
@@ -348,8 +348,8 @@ async fn observe_situation(
         }
         BackendKind::Zookeeper => server_files = gather::read_server_files(&sites, members, copies).await,
         BackendKind::Consul => {
-            can_repeat_tokens =
-                Consul::open(target.clone())?.can_repeat_tokens(&facts, Deadline::after(QUERY_TIMEOUT)).await;
+            lock_use =
+                Consul::open(target.clone())?.fetch_lock_use(&facts, Deadline::after(QUERY_TIMEOUT)).await;
         }
     }
     let earlier_runs = find_earlier_runs(&sites, |run| run_dirs.is_run_over(run)).await;
@@ -371,7 +371,8 @@ async fn observe_situation(
         replacements: operator.replacements.to_vec(),
         alone: operator.alone,
         restart_survivor: operator.restart_survivor,
-        can_repeat_tokens,
+        can_repeat_tokens: lock_use.can_repeat_tokens,
+        stored_lock_epoch: lock_use.epoch,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         has_certificate: target.tls.cert.is_some(),
         etcdctl: commands::build_etcdctl_call(target, context),

@@ -170,7 +170,12 @@ fn recover_lagging_survivor(cluster: &Cluster, becomes: &str) {
 #[test]
 fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
     let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
-    take_token(&cluster, cluster.endpoints()[0]);
+    // As after a recovery on a machine whose clock was ahead of this one.
+    let client = Store::open(cluster.endpoints()[0]);
+    wait("it has the epoch", || {
+        client.ask_consul("kv/quorate.lock/epoch", Some(b"4000000000")).contains("true")
+    });
+    assert_eq!(take_token(&cluster, cluster.endpoints()[0]).0, 4_000_000_000);
     recover_lagging_survivor(&cluster, "restarts");
 }
 

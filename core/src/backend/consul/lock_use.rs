@@ -24,25 +24,42 @@ struct Policy {
     rules: String,
 }
 
+/// What the servers that are left report about locks.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct LockUse {
+    /// Whether a client could take a lock with an old epoch once there is a leader. `None` if a server cannot report it.
+    pub can_repeat_tokens: Option<bool>,
+    /// The highest epoch of fencing tokens that was read, or 0.
+    pub epoch: u64,
+}
+
 impl Consul {
-    /// Whether a client could take a lock with an old epoch once there is a leader. `None` if a server that is left cannot report it.
-    pub async fn can_repeat_tokens(&self, facts: &Facts, deadline: Deadline) -> Option<bool> {
+    pub async fn fetch_lock_use(&self, facts: &Facts, deadline: Deadline) -> LockUse {
         let ask = async |member: &Member| {
             // A server that has had no leader since its start holds the request, and then fails.
             let native = facts.native.consul()?.find_member(&member.id)?;
             native.raft.known()?.last_contact_ms?;
             let settings = native.settings.known()?;
             let server = ServerConnection::open(self, member.endpoint.as_ref()?).ok()?;
-            match server.api().get(&format!("kv/{LOCK_EPOCH_KEY}?stale"), deadline).await.ok()?.status {
+            let response =
+                server.api().get(&format!("kv/{LOCK_EPOCH_KEY}?stale&raw"), deadline).await.ok()?;
+            let can_repeat_tokens = match response.status {
                 200 => Some(true),
                 404 if settings.acls_enabled == Some(false) => Some(false),
                 404 => has_job_policy(&server, settings.acl_default_policy.as_deref(), deadline).await,
-                _ => None,
-            }
+                _ => return None,
+            };
+            let epoch = String::from_utf8_lossy(&response.body).trim().parse().unwrap_or_default();
+            Some(LockUse { can_repeat_tokens, epoch })
         };
         let left = facts.common.members.iter().filter(|member| member.reachable);
-        let answers: Option<Vec<bool>> = join_all(left.map(ask)).await.into_iter().collect();
-        Some(answers?.contains(&true))
+        let answers = join_all(left.map(ask)).await;
+        let risks: Option<Vec<bool>> =
+            answers.iter().map(|answer| answer.as_ref()?.can_repeat_tokens).collect();
+        LockUse {
+            can_repeat_tokens: risks.map(|risks| risks.contains(&true)),
+            epoch: answers.iter().flatten().map(|answer| answer.epoch).max().unwrap_or_default(),
+        }
     }
 }
 

@@ -27,6 +27,7 @@ mod zones;
 
 pub(crate) use connect::{ServerConnection, require_success};
 pub use keys::KeyClient;
+pub use lock_use::LockUse;
 pub(crate) use parse::parse_json;
 
 use super::commit_probe::CommitProbe;

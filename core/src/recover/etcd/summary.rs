@@ -159,7 +159,7 @@ impl RecoveryChoice<'_> {
         } else {
             format!(
                 "{} {} cannot raise revisions: clients of a lost member may see lower revisions than before. \
-                 Restart every client that watches or caches. Tokens of Kubernetes Leases are lower than before, also \
+                 Restart every client that watches or caches. Tokens of Kubernetes Leases can be lower than before, also \
                  after the recovery.",
                 self.tool.0.display(),
                 self.tool.1

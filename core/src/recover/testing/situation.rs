@@ -90,6 +90,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         alone: false,
         restart_survivor: None,
         can_repeat_tokens: Some(false),
+        stored_lock_epoch: 0,
         bump: 1000,
         for_scripts: false,
     }

@@ -12,6 +12,7 @@ use crate::recover::refusal::Refusal;
 use crate::recover::site::{free_space, path_exists};
 use crate::recover::situation::{GivenBackup, Site};
 use crate::value::format_hex;
+use jiff::Timestamp;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -51,8 +52,11 @@ pub(super) fn choose_restored_data<'a>(
             id.unwrap_or_else(|| derive_node_id(&chosen.situation.token, member)),
         );
     }
+    // The backup can contain any epoch of fencing tokens up to its own time.
+    let taken_at = snapshot.taken_at.as_ref().and_then(|text| text.parse::<Timestamp>().ok());
+    let is_clock_behind = !jump.is_sufficient || taken_at.is_some_and(|taken| taken > chosen.situation.now);
     let index = last.saturating_add(jump.distance);
-    Ok(RestoredData { backup, snapshot, index, term, is_clock_behind: !jump.is_sufficient, node_ids })
+    Ok(RestoredData { backup, snapshot, index, term, is_clock_behind, node_ids })
 }
 
 /// The best first. A configured id cannot be changed. The restored catalog reserves each name for the id that it had.

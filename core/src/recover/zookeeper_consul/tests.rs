@@ -345,9 +345,13 @@ fn a_consul_survivor_without_a_new_epoch_needs_stopped_jobs() {
 
 #[test]
 fn a_restore_of_consul_with_a_wrong_clock_needs_stopped_jobs() {
-    for (now, index) in [("1970-01-01T00:01:00Z", 7), ("2026-12-01T00:00:00Z", 1 << 50)] {
+    let taken_at = Some("2026-11-01T00:00:00Z".to_owned());
+    for (now, index) in
+        [("2099-01-01T00:00:00Z", 7), ("2026-10-01T00:00:00Z", 7), ("2026-12-01T00:00:00Z", 1 << 50)]
+    {
         let mut situation = consul_situation(false);
-        let snapshot = Some(ConsulSnapshot { index: Some(index), ..Default::default() });
+        let snapshot =
+            Some(ConsulSnapshot { index: Some(index), taken_at: taken_at.clone(), ..Default::default() });
         let files = ConsulFiles { snapshot, ..Default::default() };
         keep_only_backup(&mut situation, FileFacts::Consul(Box::new(files)));
         situation.now = now.parse().expect("a time");
