@@ -11,6 +11,10 @@ use tokio::sync::mpsc::UnboundedSender;
 /// Pause after a renewal that failed.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
+/// A slow renewal begins this many times its duration before it is due. That leaves time to notice a frozen server during one
+/// renewal, and to repeat it with another server.
+const SLOW_RENEWAL_LEAD: u32 = 3;
+
 /// What happens to a session.
 #[derive(Debug)]
 pub(super) enum SessionNews {
@@ -32,7 +36,7 @@ pub(super) async fn renew_until_lost(
     };
     let mut failing = false;
     loop {
-        timer.wait_until(last.renew_at().before(session.shortest_renewal())).await;
+        timer.wait_until(last.renew_at().before(session.shortest_renewal() * SLOW_RENEWAL_LEAD)).await;
         match session.renew(Deadline::after(last.attempt_time())).await {
             Ok(renewal) => {
                 (last, failing) = (renewal, false);

@@ -151,7 +151,11 @@ impl RelayedServer {
                     }
                 },
             };
-            self.forward(client, server).await;
+            tokio::select! {
+                biased;
+                () = self.forward(client, server) => {}
+                () = refuse_clients(&listener) => {}
+            }
             self.closed.notify_one();
         }
     }
@@ -188,6 +192,13 @@ impl RelayedServer {
             () = answers => {}
         }
     }
+}
+
+/// Never returns. The library picks its next server at random, also the frozen one that it has just left. That one has not closed
+/// the old connection yet, so the library is sent on to another at once.
+async fn refuse_clients(listener: &TcpListener) {
+    while listener.accept().await.is_ok() {}
+    std::future::pending().await
 }
 
 /// Whether a connection to our port was made by our own user, as the kernel lists it. The list of a busy machine takes
@@ -258,6 +269,28 @@ mod tests {
             let why = frames.check(&stream[cut..]).expect_err("too long").detail;
             assert!(why.contains(&long.to_string()), "{why}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_client_that_returns_to_a_frozen_server_is_sent_on() {
+        let frozen = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = frozen.local_addr().expect("an address").to_string();
+        let server = RelayedServer {
+            address: Address::parse(&address, false, 1).expect("an address"),
+            tls: None,
+            knows_us: false,
+            refused: Arc::default(),
+            closed: Arc::default(),
+            unreachable: Arc::default(),
+        };
+        let relay = Relay::listen(server, None).await.expect("a relay");
+        let connect = async || TcpStream::connect((Ipv4Addr::LOCALHOST, relay.port)).await.expect("connects");
+        let first = connect().await;
+        let _silent = frozen.accept().await.expect("a connection");
+        drop(first);
+        let mut second = connect().await;
+        let ended = Deadline::after(Duration::from_secs(30)).run(second.read_u8()).await;
+        assert!(ended.is_some_and(|read| read.is_err()));
     }
 
     #[test]
