@@ -99,7 +99,9 @@ impl Queue<'_> {
         session: &dyn LockSession,
         renewal: Renewal,
     ) -> Result<AcquiredLock, NotAcquired<T>> {
-        // The server may have granted less than was asked for.
+        if renewal.ttl.as_secs() < self.request.ttl.as_secs() {
+            self.notify_once(format!("the servers allow a TTL of at most {} s", renewal.ttl.as_secs()));
+        }
         check_timing(renewal.ttl, session.shortest_renewal(), self.rules.grace)
             .map_err(|why| NotAcquired::Failed(LockError::Refused(why)))?;
         let deadline = Deadline::after(ANSWER_TIMEOUT);
@@ -108,11 +110,7 @@ impl Queue<'_> {
             let epoch = session.read_epoch(deadline).await.map_err(NotAcquired::Failed)?;
             return Ok(AcquiredLock { token, epoch, renewal });
         }
-        if self.rules.limit == Some(Duration::ZERO) {
-            return Err(NotAcquired::TimedOut);
-        }
-        let until = *self.until.get_or_insert(Deadline::after(self.rules.limit.unwrap_or(Duration::MAX)));
-        self.notify_once(format!("waiting for the lock {}", self.request.name));
+        let until = self.begin_wait(session.time_to_expire_holder()).ok_or(NotAcquired::TimedOut)?;
         let (token, renewal) = until
             .run(wait_and_renew(session, renewal, self.notify))
             .await
@@ -121,6 +119,24 @@ impl Queue<'_> {
         // A recovery may have raised it meanwhile.
         let epoch = session.read_epoch(Deadline::after(renewal.attempt_time())).await;
         Ok(AcquiredLock { token, epoch: epoch.map_err(NotAcquired::Failed)?, renewal })
+    }
+
+    /// Returns the end of the wait, or `None` if there is no wait. With a limit below `time_to_expire`, a dead holder would keep
+    /// the lock for ever.
+    fn begin_wait(&mut self, time_to_expire: Option<Duration>) -> Option<Deadline> {
+        let limit = self.rules.limit.unwrap_or(Duration::MAX).max(time_to_expire.unwrap_or_default());
+        if limit.is_zero() {
+            return None;
+        }
+        let name = &self.request.name;
+        self.notify_once(match time_to_expire {
+            Some(time) => format!(
+                "the holder of {name} has not renewed it in time: waiting up to {} s to be sure",
+                time.as_secs()
+            ),
+            None => format!("waiting for the lock {name}"),
+        });
+        Some(*self.until.get_or_insert(Deadline::after(limit)))
     }
 
     /// Returns the error if trying again does not help.

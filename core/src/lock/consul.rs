@@ -183,8 +183,10 @@ impl LockService for ConsulLocks {
             });
             if let Some(found) = found?.filter(|found| found.flags != LOCK_FLAGS) {
                 entry.abandon(deadline).await;
-                let why =
-                    format!("the key {} exists and is not a lock (flags {:#x})", found.key, found.flags);
+                let why = format!(
+                    "the key {} exists and is not a lock (flags {:#x}): use another name",
+                    found.key, found.flags
+                );
                 return Err(LockError::Refused(why));
             }
             Ok((entry, Renewal { sent, ttl }))
@@ -200,13 +202,15 @@ impl LockService for ConsulLocks {
 
     fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
         Box::pin(async move {
-            let found = self.read_key(&lock_key(name), deadline).await?.filter(StoredKey::is_held);
-            let entry = found.map(|found| QueueEntry {
-                holder: found.text(),
-                token: found.modify_index,
-                session: found.session.unwrap_or_default(),
-                key: found.key,
-            });
+            let found = self.read_key(&lock_key(name), deadline).await?;
+            let entry =
+                found.filter(|found| found.is_held() && found.flags == LOCK_FLAGS).map(|found| QueueEntry {
+                    holder: found.text(),
+                    token: found.modify_index,
+                    session: found.session.unwrap_or_default(),
+                    key: found.key,
+                    is_overdue: false,
+                });
             Ok(entry.into_iter().collect())
         })
     }
@@ -270,7 +274,7 @@ fn check_rights(conflict: &[u8]) -> Result<(), LockError> {
 fn explain_short_ttl(error: LockError) -> LockError {
     match error {
         LockError::Trouble(trouble) if trouble.detail.contains("Invalid Session TTL") => LockError::Refused(
-            "a session of Consul lasts at least 10 s, or as long as `session_ttl_min` of its servers".into(),
+            "a session of Consul lasts at least 10 s (`session_ttl_min` of its servers) and at most 24 h: change --ttl".into(),
         ),
         other => other,
     }
@@ -343,6 +347,10 @@ impl ConsulEntry<'_> {
 impl LockSession for ConsulEntry<'_> {
     fn key(&self) -> String {
         self.key.clone()
+    }
+
+    fn id(&self) -> String {
+        self.session.clone()
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {

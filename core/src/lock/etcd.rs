@@ -275,14 +275,20 @@ fn queue_prefix(name: &LockName) -> String {
     format!("{name}/")
 }
 
+/// `a` and `/a` are two locks, as for `etcdctl lock`.
 fn record_key(name: &LockName) -> String {
-    format!("{OWN_PREFIX}/last/{}", name.without_slash())
+    format!("{OWN_PREFIX}/last/{name}")
 }
 
 /// The lock `a` is the prefix `a/`, which also contains the lock `a/b`.
-fn is_queue_entry(pair: &KeyValue, prefix: &str) -> bool {
+fn is_child(pair: &KeyValue, prefix: &str) -> bool {
     let id = pair.key().strip_prefix(prefix.as_bytes());
     id.is_some_and(|id| !id.is_empty() && !id.contains(&b'/'))
+}
+
+/// The key of a client ends in the id of its lease.
+fn is_queue_entry(pair: &KeyValue, prefix: &str) -> bool {
+    pair.lease() != 0 && pair.key() == format!("{prefix}{:x}", pair.lease()).as_bytes()
 }
 
 fn read_entry(pair: &KeyValue) -> QueueEntry {
@@ -291,6 +297,7 @@ fn read_entry(pair: &KeyValue) -> QueueEntry {
         holder: String::from_utf8_lossy(pair.value()).into_owned(),
         token: pair.create_revision().cast_unsigned(),
         session: format!("{:x}", pair.lease()),
+        is_overdue: false,
     }
 }
 
@@ -317,7 +324,6 @@ impl EtcdEntry<'_> {
         loop {
             let before = GetOptions::new()
                 .with_prefix()
-                .with_keys_only()
                 .with_max_create_revision(newest)
                 .with_sort(SortTarget::Create, SortOrder::Descend)
                 .with_limit(PAGE);
@@ -330,8 +336,15 @@ impl EtcdEntry<'_> {
             if !self.is_own(own) {
                 return Err(self.deleted());
             }
-            if let Some(pair) = before.kvs().iter().find(|pair| is_queue_entry(pair, &self.prefix)) {
-                return Ok(Some((String::from_utf8_lossy(pair.key()).into_owned(), outcome.revision)));
+            if let Some(pair) = before.kvs().iter().find(|pair| is_child(pair, &self.prefix)) {
+                let key = String::from_utf8_lossy(pair.key()).into_owned();
+                if !is_queue_entry(pair, &self.prefix) {
+                    // It can be data, or the lock of a client with another recipe.
+                    return Err(LockError::Refused(format!(
+                        "the key {key} exists and is not a lock: use another name"
+                    )));
+                }
+                return Ok(Some((key, outcome.revision)));
             }
             match before.kvs().last() {
                 Some(pair) if before.kvs().len() as i64 == PAGE => newest = pair.create_revision() - 1,
@@ -358,6 +371,10 @@ impl EtcdEntry<'_> {
 impl LockSession for EtcdEntry<'_> {
     fn key(&self) -> String {
         self.key.clone()
+    }
+
+    fn id(&self) -> String {
+        format!("{:x}", self.lease)
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
@@ -401,10 +418,9 @@ impl LockSession for EtcdEntry<'_> {
                 {
                     return Err(LockError::Lost("its lease has expired or was revoked".into()));
                 }
-                await_response(deadline, async {
-                    answer.unwrap_or_else(|| Err(Error::Internal(UNANSWERED.into())))
-                })
-                .await?;
+                let answer = answer
+                    .ok_or_else(|| Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline"))?;
+                await_response(deadline, async { answer }).await?;
                 Ok(Renewal { sent, ttl: self.ttl })
             };
             self.locks.request(deadline, renew).await
@@ -459,5 +475,3 @@ impl LockSession for EtcdEntry<'_> {
         })
     }
 }
-
-const UNANSWERED: &str = "no answer within the deadline";

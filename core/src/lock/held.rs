@@ -49,6 +49,10 @@ impl HeldLock<'_> {
         self.session.key()
     }
 
+    pub fn session_id(&self) -> String {
+        self.session.id()
+    }
+
     /// Runs a command. When this returns, the command and all that it started have ended.
     pub async fn run(
         &mut self,
@@ -87,9 +91,10 @@ impl HeldLock<'_> {
                         trouble = Some(reason);
                     }
                     SessionNews::Lost(why) => {
+                        // First: a message blocks if stderr is a full pipe.
+                        guard.end_command().await;
                         notify(&format!("the lock is lost: {why}; ending the command"));
                         lost = Some(why);
-                        guard.end_command().await;
                     }
                 },
                 signal = signals.next() => pass_on(signal, &mut requests, &mut guard, notify).await,
@@ -172,8 +177,8 @@ async fn pass_on(
             guard.forward_signal(signal).await;
         }
         SignalStep::Kill => {
-            notify("killing the command: it was asked to end for the second time");
             guard.kill_command().await;
+            notify("killing the command: it was asked to end for the second time");
         }
     }
 }

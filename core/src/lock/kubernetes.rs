@@ -2,6 +2,8 @@
 //! queue: those who wait look again and again, and take a Lease whose holder has not changed it for its duration, by their own clocks.
 
 mod access;
+#[cfg(test)]
+mod tests;
 
 pub use access::KubernetesAccess;
 
@@ -46,10 +48,14 @@ impl KubernetesLocks {
         KubernetesLocks { access, opened: (now, boot_time()) }
     }
 
-    /// For people; no decision depends on it.
-    fn format_now(&self) -> String {
+    /// For people, and for how long a client waits. It never decides who holds a Lease.
+    fn now(&self) -> Timestamp {
         let passed = boot_time().since_boot().saturating_sub(self.opened.1.since_boot());
-        format!("{:.6}", self.opened.0.checked_add(passed).unwrap_or(self.opened.0))
+        self.opened.0.checked_add(passed).unwrap_or(self.opened.0)
+    }
+
+    fn format_now(&self) -> String {
+        format!("{:.6}", self.now())
     }
 
     fn url(&self, name: &str) -> String {
@@ -79,6 +85,8 @@ impl KubernetesLocks {
         let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         let message = || body["message"].as_str().unwrap_or("no reason given").to_owned();
         let kind = match answer.status {
+            // The namespace does not exist.
+            404 if body["details"]["kind"] == "namespaces" => return Err(LockError::Refused(message())),
             200 | 201 | 404 | 409 => return Ok((answer.status, body)),
             401 => TroubleKind::Unauthenticated,
             403 => TroubleKind::PermissionDenied,
@@ -139,7 +147,17 @@ fn read_version(lease: &Value) -> Result<u64, LockError> {
         .map_err(|_| LockError::Refused(format!("the resourceVersion `{version}` is not a number")))
 }
 
-fn describe_lease(lease: &Value) -> Option<QueueEntry> {
+fn read_duration(lease: &Value) -> Option<Duration> {
+    lease["spec"]["leaseDurationSeconds"].as_u64().map(Duration::from_secs)
+}
+
+fn is_overdue(lease: &Value, now: Timestamp) -> bool {
+    let renewed = lease["spec"]["renewTime"].as_str().and_then(|text| text.parse::<Timestamp>().ok());
+    let Some(renewed) = renewed else { return true };
+    renewed.checked_add(read_duration(lease).unwrap_or_default()).is_ok_and(|end| end < now)
+}
+
+fn describe_lease(lease: &Value, now: Timestamp) -> Option<QueueEntry> {
     let holder = Some(read_holder(lease)).filter(|holder| !holder.is_empty())?;
     let noted = lease["metadata"]["annotations"][TOKEN_NOTE].as_str().and_then(|noted| noted.split_once(' '));
     let token = noted.filter(|(_, by)| *by == holder).and_then(|(token, _)| token.parse().ok());
@@ -149,6 +167,7 @@ fn describe_lease(lease: &Value) -> Option<QueueEntry> {
         // Without a note, the token is at most this.
         token: token.or_else(|| read_version(lease).ok()).unwrap_or_default(),
         session: lease["metadata"]["uid"].as_str().unwrap_or_default().to_owned(),
+        is_overdue: is_overdue(lease, now),
     })
 }
 
@@ -173,7 +192,7 @@ impl LockService for KubernetesLocks {
     fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
         Box::pin(async move {
             let lease = self.read(name.as_str(), deadline).await?;
-            Ok(lease.as_ref().and_then(describe_lease).into_iter().collect())
+            Ok(lease.as_ref().and_then(|lease| describe_lease(lease, self.now())).into_iter().collect())
         })
     }
 
@@ -181,7 +200,7 @@ impl LockService for KubernetesLocks {
         Box::pin(async move {
             let (_, list) = self.request("", None, deadline).await?;
             let leases = list["items"].as_array().into_iter().flatten();
-            Ok(leases.filter_map(describe_lease).map(|entry| entry.key).collect())
+            Ok(leases.filter_map(|lease| describe_lease(lease, self.now())).map(|entry| entry.key).collect())
         })
     }
 
@@ -218,8 +237,8 @@ struct KubernetesEntry<'a> {
     lease: RefCell<Value>,
     /// 0 while it is not ours.
     token: Cell<u64>,
-    /// The last version of another holder, and when we saw it first.
-    seen: RefCell<Option<(String, BootTime)>>,
+    /// The last Lease of another holder, and when we saw this version first.
+    seen: RefCell<Option<(Value, BootTime)>>,
 }
 
 impl<'a> KubernetesEntry<'a> {
@@ -278,15 +297,15 @@ impl<'a> KubernetesEntry<'a> {
         if read_holder(lease).is_empty() {
             return true;
         }
-        let version = lease["metadata"]["resourceVersion"].as_str().unwrap_or_default();
         let mut seen = self.seen.borrow_mut();
         match &*seen {
-            Some((known, since)) if known == version => {
-                let seconds = lease["spec"]["leaseDurationSeconds"].as_u64().unwrap_or(self.ttl.as_secs());
-                boot_time() > since.after(Duration::from_secs(seconds))
+            Some((known, since))
+                if known["metadata"]["resourceVersion"] == lease["metadata"]["resourceVersion"] =>
+            {
+                boot_time() > since.after(read_duration(lease).unwrap_or(self.ttl))
             }
             _ => {
-                *seen = Some((version.to_owned(), boot_time()));
+                *seen = Some((lease.clone(), boot_time()));
                 false
             }
         }
@@ -309,7 +328,7 @@ impl<'a> KubernetesEntry<'a> {
     }
 
     fn lock_lost_error(&self) -> LockError {
-        LockError::Lost(format!("the Lease {} has another holder", self.name()))
+        LockError::Lost(format!("the Lease {} was released or deleted, or has another holder", self.name()))
     }
 }
 
@@ -318,12 +337,22 @@ impl LockSession for KubernetesEntry<'_> {
         format!("{}/{}", self.locks.access.namespace, self.name())
     }
 
+    fn id(&self) -> String {
+        self.lease.borrow()["metadata"]["uid"].as_str().unwrap_or_default().to_owned()
+    }
+
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
         self.locks.read_epoch(deadline)
     }
 
     fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
         Box::pin(async move { Ok(self.try_take(deadline).await?.map(|(token, _)| token)) })
+    }
+
+    fn time_to_expire_holder(&self) -> Option<Duration> {
+        let seen = self.seen.borrow();
+        let (lease, _) = seen.as_ref().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
+        Some(read_duration(lease).unwrap_or(self.ttl).saturating_add(POLL_INTERVAL + REQUEST_TIMEOUT))
     }
 
     fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
@@ -385,76 +414,5 @@ impl LockSession for KubernetesEntry<'_> {
             let release = |lease: &mut Value| self.locks.release(lease);
             let _ = self.locks.change_held(self.name(), &self.request.holder, release, deadline).await;
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::lock::held::HeldLock;
-    use crate::transport::http::HttpClient;
-    use crate::transport::tls::{TlsMaterial, install_provider};
-    use std::io::{Read, Write};
-    use std::net::{Shutdown, TcpListener};
-    use std::thread::{JoinHandle, spawn};
-
-    const TTL: Duration = Duration::from_secs(15);
-
-    /// An API server that gives each request the next answer. Returns the methods of the requests.
-    fn serve(answers: Vec<(u16, Value)>) -> (KubernetesLocks, JoinHandle<Vec<String>>) {
-        install_provider();
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let server = format!("http://{}", listener.local_addr().expect("an address"));
-        let answer = move |(status, lease): (u16, Value)| {
-            let (mut client, _) = listener.accept().expect("a client");
-            let (mut request, lease) = ([0; 4096], lease.to_string());
-            let count = client.read(&mut request).expect("a request");
-            let head = format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\nconnection: close", lease.len());
-            write!(client, "{head}\r\n\r\n{lease}").expect("sent");
-            // The rest of the request must be read before the connection is closed.
-            let _ = client.shutdown(Shutdown::Write);
-            let _ = std::io::copy(&mut client, &mut std::io::sink());
-            String::from_utf8_lossy(&request[..count]).split(' ').next().unwrap_or_default().to_owned()
-        };
-        let requests = spawn(move || answers.into_iter().map(answer).collect());
-        let http = HttpClient::new(&TlsMaterial::anonymous()).expect("a client");
-        let access = KubernetesAccess { http, server, token: None, namespace: "default".into() };
-        (KubernetesLocks::new(access, Timestamp::UNIX_EPOCH), requests)
-    }
-
-    fn lease(holder: &str, version: &str) -> Value {
-        json!({
-            "metadata": { "name": "job", "resourceVersion": version },
-            "spec": { "holderIdentity": holder, "leaseDurationSeconds": TTL.as_secs() },
-        })
-    }
-
-    fn request() -> LockRequest {
-        LockRequest { name: "job".parse().expect("a name"), holder: "us".into(), ttl: TTL }
-    }
-
-    #[tokio::test]
-    async fn a_lease_with_our_name_counts_from_another_write() {
-        let (locks, requests) = serve(vec![(200, lease("us", "7")), (200, lease("us", "8"))]);
-        let (request, began) = (request(), boot_time());
-        let entry = KubernetesEntry::new(&locks, &request);
-        let taken = entry.try_take(Deadline::after(TTL)).await.expect("an answer");
-        let (token, renewal) = taken.expect("it is ours");
-        assert!(token == 8 && renewal.sent > began, "{token} {renewal:?}");
-        assert_eq!(requests.join().expect("no panic"), ["GET", "PUT"]);
-    }
-
-    #[tokio::test]
-    async fn no_command_is_started_under_a_lease_that_another_client_has() {
-        let (locks, requests) = serve(vec![(409, json!({})), (200, lease("another", "9"))]);
-        let request = request();
-        let entry = KubernetesEntry::new(&locks, &request);
-        entry.store_held_lease(lease("us", "7")).expect("a version");
-        // So old that it is renewed before a command.
-        let renewal = Renewal { sent: boot_time().before(TTL / 2), ttl: TTL };
-        let mut held = HeldLock { session: Box::new(entry), token: 7, epoch: 0, renewal };
-        let renewed = held.renew_before_start(Duration::ZERO).await;
-        assert!(matches!(renewed, Err(LockError::Lost(_))), "{renewed:?}");
-        assert_eq!(requests.join().expect("no panic"), ["PUT", "GET"]);
     }
 }

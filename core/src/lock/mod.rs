@@ -109,12 +109,20 @@ pub trait LockSession {
     /// The key or znode that others see.
     fn key(&self) -> String;
 
+    /// The lease or session, as in [`QueueEntry`].
+    fn id(&self) -> String;
+
     /// The epoch of the token that was just acquired. Consul gets its first epoch here.
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64>;
 
     /// Joins the queue. Returns the token if the lock was free. After an error it is unknown what was written: abandon the
     /// session.
     fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>>;
+
+    /// After [`Self::join`]: if the holder seems to have died, how long it takes to be sure. A Lease does not expire by itself.
+    fn time_to_expire_holder(&self) -> Option<Duration> {
+        None
+    }
 
     /// Waits until all who came before are gone and our own entry is still there, as a quorum confirms. Returns the token, and a
     /// renewal if the request that took the lock was one.
@@ -155,6 +163,8 @@ pub struct QueueEntry {
     pub token: u64,
     /// The lease or session, as its system writes it.
     pub session: String,
+    /// Whether a Lease was not renewed in time, by the clock of this machine.
+    pub is_overdue: bool,
 }
 
 /// Reads the TLS files of the target; does not connect.
@@ -172,6 +182,9 @@ const OWN_PREFIX: &str = "quorate.lock";
 fn parse_epoch(text: &[u8]) -> Result<u64, LockError> {
     let text = String::from_utf8_lossy(text);
     text.trim().parse().map_err(|_| {
-        LockError::Refused(format!("{OWN_PREFIX}/epoch contains `{}`, which is not a number", text.trim()))
+        LockError::Refused(format!(
+            "{OWN_PREFIX}/epoch contains `{}`, which is not a number: set it to the current Unix time",
+            text.trim()
+        ))
     })
 }

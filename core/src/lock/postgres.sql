@@ -15,6 +15,8 @@
 --     create trigger needs_lock before insert or update or delete or truncate on accounts
 --         for each statement execute function fence.require_token('deploy');
 --
+-- A statement that names a partition does not fire the trigger of the partitioned table: add one to each partition, too.
+--
 -- Set idle_in_transaction_session_timeout to less than the TTL of the lock: a paused holder then blocks no other. Use
 -- synchronous replication: after a failover to an older copy, an old token would be accepted again.
 

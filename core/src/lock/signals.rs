@@ -28,7 +28,7 @@ const REPEAT_TIME: Duration = Duration::from_millis(500);
 /// commands, as `nohup` wants it.
 pub struct CaughtSignals {
     streams: Vec<(Signal, unix::Signal)>,
-    asked_to_end: bool,
+    end_request: Option<Signal>,
 }
 
 impl CaughtSignals {
@@ -36,12 +36,31 @@ impl CaughtSignals {
         let ignored = read_ignored_signals();
         let wanted = FORWARDED.into_iter().filter(|signal| ignored >> (signal.as_raw() - 1) & 1 == 0);
         let caught = wanted.map(|signal| Ok((signal, unix::signal(SignalKind::from_raw(signal.as_raw()))?)));
-        Ok(CaughtSignals { streams: caught.collect::<io::Result<_>>()?, asked_to_end: false })
+        Ok(CaughtSignals { streams: caught.collect::<io::Result<_>>()?, end_request: None })
     }
 
-    /// Whether one of the signals so far usually ends a process that waits.
-    pub fn asked_to_end(&self) -> bool {
-        self.asked_to_end
+    /// The last signal so far that usually ends a process that waits.
+    pub fn end_request(&self) -> Option<Signal> {
+        self.end_request
+    }
+
+    /// For times without a command: USR1 and USR2 are meant for one, and are dropped.
+    pub async fn next_end_request(&mut self) -> Signal {
+        loop {
+            let signal = self.next().await;
+            if asks_to_end(signal) {
+                return signal;
+            }
+        }
+    }
+
+    /// After Ctrl-C, a shell goes on with its loop or script unless its child has died of that signal. Returns in all other cases.
+    pub fn die_if_interrupted(&self, exit_code: u8) {
+        let is_interrupted =
+            self.end_request == Some(Signal::INT) && exit_code == signal_exit_code(Signal::INT);
+        if is_interrupted && was_sent_to_group(Signal::INT) {
+            let _ = signal_hook::low_level::emulate_default_handler(Signal::INT.as_raw());
+        }
     }
 
     pub async fn next(&mut self) -> Signal {
@@ -54,9 +73,20 @@ impl CaughtSignals {
             Poll::Pending
         });
         let signal = signal.await;
-        self.asked_to_end |= !matches!(signal, Signal::USR1 | Signal::USR2);
+        if asks_to_end(signal) {
+            self.end_request = Some(signal);
+        }
         signal
     }
+}
+
+fn asks_to_end(signal: Signal) -> bool {
+    !matches!(signal, Signal::USR1 | Signal::USR2)
+}
+
+/// As in a shell.
+pub fn signal_exit_code(signal: Signal) -> u8 {
+    128 + signal.as_raw() as u8
 }
 
 /// Signal n is bit n-1.

@@ -2,6 +2,7 @@
 //! nodes is the token. kazoo and Curator look for different names, so each client has a node for either, made in one transaction.
 
 mod names;
+mod search;
 
 use super::clock::boot_time;
 use super::deadline::Renewal;
@@ -16,6 +17,7 @@ use crate::facts::{Trouble, TroubleKind};
 use crate::target::Target;
 use crate::transport::Deadline;
 use names::{CURATOR_MARK, KAZOO_MARK, read_sequence, sort_queue};
+use search::{MAX_SEARCHED, search_locks};
 use std::cell::RefCell;
 use std::time::Duration;
 use zookeeper_client::{Acls, Client, CreateMode, CreateOptions, Error, MultiWriteResult, Stat};
@@ -30,9 +32,6 @@ const WATCH_DELAY: Duration = Duration::from_millis(500);
 const WATCH_TIME: Duration = Duration::from_secs(30);
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
-
-/// Without a name, so many znodes are searched for locks.
-const MAX_SEARCHED: usize = 20_000;
 
 /// For sessions that only read.
 const READER_TIMEOUT: Duration = Duration::from_secs(4);
@@ -70,6 +69,11 @@ fn explain_error(error: Error) -> LockError {
     let kind = match error {
         Error::SessionExpired | Error::SessionMoved | Error::ClientClosed => {
             return LockError::Lost("its session has expired".into());
+        }
+        Error::NoChildrenForEphemerals => {
+            return LockError::Refused(
+                "an ephemeral znode has the path of this lock: use another name".into(),
+            );
         }
         Error::NoAuth | Error::InvalidAcl => TroubleKind::PermissionDenied,
         Error::AuthFailed => TroubleKind::Unauthenticated,
@@ -131,6 +135,7 @@ impl LockService for ZookeeperLocks {
                     let key = format!("{parent}/{node}");
                     match client.get_data(&key).await {
                         Err(Error::NoNode) => {}
+                        Ok((_, stat)) if stat.ephemeral_owner == 0 => {}
                         found => entries.push(describe_entry(key, found?)),
                     }
                 }
@@ -223,32 +228,8 @@ fn describe_entry(key: String, (data, stat): (Vec<u8>, Stat)) -> QueueEntry {
         holder: String::from_utf8_lossy(&data).into_owned(),
         token: stat.czxid.cast_unsigned(),
         session: format!("{:x}", stat.ephemeral_owner),
+        is_overdue: false,
     }
-}
-
-/// Returns whether all znodes were searched, too.
-async fn search_locks(client: &Client) -> Result<(Vec<String>, bool), Error> {
-    let mut names = Vec::new();
-    let mut waiting = vec![String::new()];
-    let mut searched = 0;
-    while let Some(path) = waiting.pop() {
-        searched += 1;
-        if searched > MAX_SEARCHED {
-            return Ok((names, false));
-        }
-        let children = match client.list_children(if path.is_empty() { "/" } else { &path }).await {
-            Err(Error::NoNode | Error::NoAuth) => continue,
-            children => children?,
-        };
-        if children.iter().any(|node| read_sequence(node).is_some()) {
-            names.push(path.clone());
-        } else {
-            let children = children.into_iter().filter(|node| !path.is_empty() || node != "zookeeper");
-            waiting.extend(children.map(|node| format!("{path}/{node}")));
-        }
-    }
-    names.sort();
-    Ok((names, true))
 }
 
 /// Our own nodes.
@@ -315,13 +296,20 @@ impl ZookeeperEntry<'_> {
         }
     }
 
-    /// Our server has applied the creation of our node, so it knows all older ones.
+    /// Our server has applied the creation of our node, so it knows all older ones. A persistent znode belongs to no client.
     async fn find_predecessor(&self, own: &OwnNodes) -> Result<Option<String>, Error> {
-        let queue = sort_queue(self.session.client.list_children(&self.parent).await?, own.sequence);
-        let before = queue.into_iter().rfind(|node| {
+        let client = &self.session.client;
+        let queue = sort_queue(client.list_children(&self.parent).await?, own.sequence);
+        let is_older = |node: &&String| {
             read_sequence(node).is_some_and(|sequence| sequence.wrapping_sub(own.sequence) < 0)
-        });
-        Ok(before.map(|node| format!("{}/{node}", self.parent)))
+        };
+        for node in queue.iter().rev().filter(is_older) {
+            let path = format!("{}/{node}", self.parent);
+            if client.check_stat(&path).await?.is_some_and(|stat| stat.ephemeral_owner != 0) {
+                return Ok(Some(path));
+            }
+        }
+        Ok(None)
     }
 
     /// Asks the leader.
@@ -367,6 +355,10 @@ fn deleted(own: &OwnNodes) -> LockError {
 impl LockSession for ZookeeperEntry<'_> {
     fn key(&self) -> String {
         self.own_nodes().path
+    }
+
+    fn id(&self) -> String {
+        format!("{:x}", self.session.client.session_id().0)
     }
 
     fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {

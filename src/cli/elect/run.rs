@@ -3,14 +3,16 @@
 use super::record::RunRecord;
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
-use crate::cli::lock::session::{LockOptions, describe_error, exit_code, finish, run_command};
+use crate::cli::lock::session::{
+    LockOptions, describe_error, exit_code, finish, run_command, run_with_signals,
+};
 use crate::cli::lock::{KubernetesArgs, LockCluster, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
-use crate::cli::{Context, TargetArgs, block_on};
+use crate::cli::{Context, TargetArgs};
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
 use crate::lock::clock::{BootTimer, boot_time};
 use crate::lock::held::{CommandEnd, HeldLock};
-use crate::lock::signals::CaughtSignals;
+use crate::lock::signals::{CaughtSignals, signal_exit_code};
 use crate::lock::{LockError, LockRequest};
 use crate::transport::Deadline;
 use clap::Args;
@@ -24,7 +26,8 @@ use std::time::Duration;
 /// exit code, and another machine is elected: let systemd or Kubernetes start it again.
 ///
 /// With --every, the leader runs COMMAND once in each period, however often the leader changes. A run that was interrupted is not
-/// repeated before the next period.
+/// repeated before the next period. TERM, INT, HUP and QUIT end quorate after the current run, with 128+N. USR1 and USR2 only
+/// reach a command that is running.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", lock_operand),
@@ -67,7 +70,7 @@ fn run_terms(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
     let candidate = Candidate { args, cluster: &cluster, request: &request, context };
-    block_on(candidate.run())?
+    run_with_signals(async |signals| candidate.run(signals).await)
 }
 
 struct Candidate<'a> {
@@ -78,26 +81,26 @@ struct Candidate<'a> {
 }
 
 impl Candidate<'_> {
-    async fn run(&self) -> Result<u8, Failure> {
-        let mut signals = CaughtSignals::catch()?;
+    async fn run(&self, signals: &mut CaughtSignals) -> Result<u8, Failure> {
         let rules = WaitRules { limit: None, for_cluster: true, grace: self.args.lock.grace };
         let notify = |text: &str| self.context.notify(text);
         loop {
-            let acquired = acquire(&*self.cluster.locks, self.request, rules, signals.next(), &notify).await;
+            let acquired =
+                acquire(&*self.cluster.locks, self.request, rules, signals.next_end_request(), &notify).await;
             let mut held = match acquired {
                 Ok(held) => held,
-                Err(NotAcquired::GivenUp(signal)) => return Ok(128 + signal.as_raw() as u8),
+                Err(NotAcquired::GivenUp(signal)) => return Ok(signal_exit_code(signal)),
                 Err(NotAcquired::TimedOut) => continue,
                 Err(NotAcquired::Failed(error)) => return Err(describe_error(error, self.cluster)),
             };
             notify(&format!("elected: leading {} with token {}", self.request.name, held.token));
             let end = match self.args.every {
-                None => self.run_job(&mut held, &mut signals).await,
-                Some(every) => self.run_periodically(&mut held, every, &mut signals).await,
+                None => self.run_job(&mut held, signals).await,
+                Some(every) => self.run_periodically(&mut held, every, signals).await,
             };
             match end {
                 Ok(CommandEnd::LockLost(why) | CommandEnd::LostBeforeStart(why))
-                    if !signals.asked_to_end() =>
+                    if signals.end_request().is_none() =>
                 {
                     notify(&format!("not the leader any more: {why}"));
                     held.abandon().await;
@@ -109,7 +112,7 @@ impl Candidate<'_> {
                 }
             }
             tokio::select! {
-                signal = signals.next() => return Ok(128 + signal.as_raw() as u8),
+                signal = signals.next_end_request() => return Ok(signal_exit_code(signal)),
                 () = tokio::time::sleep(CANDIDATE_PAUSE) => {}
             }
         }
@@ -152,6 +155,7 @@ impl Candidate<'_> {
         signals: &mut CaughtSignals,
     ) -> Result<CommandEnd, Failure> {
         let timer = BootTimer::new()?;
+        let mut is_new_term = true;
         loop {
             let deadline = Deadline::after(RECORD_TIMEOUT);
             let last = RunRecord::read_last(&*self.cluster.locks, &self.request.name, deadline).await;
@@ -159,19 +163,27 @@ impl Candidate<'_> {
                 Ok(last) => last.map_or(Duration::ZERO, |last| last.time_to_next(every, self.context.now())),
                 Err(error) => return self.explain_record_error(error),
             };
+            if std::mem::take(&mut is_new_term) && !wait.is_zero() {
+                let seconds = wait.as_secs() + 1;
+                self.context
+                    .notify(&format!("the command has run in this period: the next run is in {seconds} s"));
+            }
             let due = boot_time().after(wait);
             tokio::select! {
                 why = held.hold_until_lost() => return Ok(CommandEnd::LockLost(why)),
-                signal = signals.next() => return Ok(CommandEnd::Exited(128 + signal.as_raw() as u8)),
+                signal = signals.next_end_request() => return Ok(CommandEnd::Exited(signal_exit_code(signal))),
                 () = timer.wait_until(due) => {}
             }
             match self.run_job(held, signals).await? {
-                CommandEnd::Exited(code) if signals.asked_to_end() => return Ok(CommandEnd::Exited(code)),
                 CommandEnd::Exited(0) => {}
                 CommandEnd::Exited(code) => {
                     self.context.notify(&format!("the command failed with exit code {code}"))
                 }
                 other => return Ok(other),
+            }
+            // The exit code of one run does not say that the schedule has ended.
+            if let Some(signal) = signals.end_request() {
+                return Ok(CommandEnd::Exited(signal_exit_code(signal)));
             }
         }
     }

@@ -85,7 +85,7 @@ fn write_election(report: &ElectShowReport, page: &mut Page) {
     writeln!(page, "{}  {}  {}", escape(&report.cluster), report.backend, escape(&report.name));
     match &report.leader {
         Some(leader) => {
-            page.fact("leader", &escape(leader.name()));
+            page.fact("leader", &escape(&leader.name()));
             page.fact("token", &escape(&leader.token));
         }
         None => page.fact("leader", "none"),

@@ -1,14 +1,14 @@
 //! `quorate lock exec`.
 
-use super::session::{LockOptions, describe_error, exit_code, finish, run_command};
+use super::session::{LockOptions, describe_error, exit_code, finish, run_command, run_with_signals};
 use super::{KubernetesArgs, LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
-use crate::cli::{Context, TargetArgs, block_on, report_failure};
+use crate::cli::{Context, TargetArgs, report_failure};
+use crate::lock::LockRequest;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
-use crate::lock::signals::CaughtSignals;
-use crate::lock::{LockError, LockRequest};
+use crate::lock::signals::{CaughtSignals, signal_exit_code};
 use crate::transport::Deadline;
 use clap::Args;
 use std::ffi::OsString;
@@ -21,12 +21,15 @@ use std::time::Duration;
 /// does not know that its lock has expired: `quorate runbook show fencing`.
 ///
 /// If the lock is lost, COMMAND and all processes that it has started are ended before another client can get it: also if quorate
-/// itself is killed or stopped. Processes that COMMAND leaves running are ended too. Passwords and tokens of quorate are not in the
-/// environment of COMMAND.
+/// itself is killed or stopped. After `lock release --force`, they can overlap with the next holder for --grace. Processes that
+/// COMMAND leaves running are ended too. Passwords and tokens of quorate are not in the environment of COMMAND.
+///
+/// Signals are passed on to COMMAND. In the foreground of a terminal, use Ctrl-C or TERM: `kill -INT` is not passed on there.
 ///
 /// TARGET can also be k8s://NAMESPACE: then NAME is a Lease, as Kubernetes' controllers use it.
 ///
-/// The same lock as `etcdctl lock NAME`, `consul lock NAME`, and Lock("/NAME") of kazoo and InterProcessMutex of Curator.
+/// The same lock as `etcdctl lock NAME`, `consul lock NAME`, and Lock("/NAME") of kazoo and InterProcessMutex of Curator. On etcd,
+/// NAME and /NAME are two locks.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", lock_operand),
@@ -47,6 +50,8 @@ pub(in crate::cli) struct ExecArgs {
     #[command(flatten)]
     lock: LockOptions,
     /// Maximum wait for the lock; 0 does not wait [default: no limit]
+    ///
+    /// If the holder of a Lease seems to have died, quorate waits at least for the duration of that Lease, and then takes it.
     #[arg(long, value_parser = wait_limit, value_name = "DURATION")]
     wait: Option<Duration>,
     /// Command to run, with its arguments
@@ -69,42 +74,43 @@ fn run_locked(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "lock")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
-    block_on(run_when_free(args, &cluster, &request, context))?
+    run_with_signals(async |signals| run_when_free(args, &cluster, &request, signals, context).await)
 }
 
 async fn run_when_free(
     args: &ExecArgs,
     cluster: &LockCluster,
     request: &LockRequest,
+    signals: &mut CaughtSignals,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let mut signals = CaughtSignals::catch()?;
     let rules = WaitRules { limit: args.wait, for_cluster: false, grace: args.lock.grace };
     let notify = |text: &str| context.notify(text);
-    let acquired = acquire(&*cluster.locks, request, rules, signals.next(), &notify).await;
+    let acquired = acquire(&*cluster.locks, request, rules, signals.next_end_request(), &notify).await;
     let mut held = match acquired {
         Ok(held) => held,
-        Err(NotAcquired::GivenUp(signal)) => return Ok(128 + signal.as_raw() as u8),
+        Err(NotAcquired::GivenUp(signal)) => return Ok(signal_exit_code(signal)),
         Err(NotAcquired::TimedOut) => {
             report_holder(cluster, request, context).await;
             return Ok(WAIT_TIMED_OUT);
         }
         Err(NotAcquired::Failed(error)) => return Err(describe_error(error, cluster)),
     };
-    let end = run_command(&mut held, request, &args.command, args.lock.grace, &mut signals, context).await;
+    let end = run_command(&mut held, request, &args.command, args.lock.grace, signals, context).await;
     Ok(finish(held, end, cluster, context).await)
 }
 
 async fn report_holder(cluster: &LockCluster, request: &LockRequest, context: &Context) {
     let queue = cluster.locks.list_queue(&request.name, Deadline::after(HOLDER_TIMEOUT)).await;
-    let holder = match queue.as_deref() {
-        Ok([first, ..]) if !first.holder.is_empty() => format!(" ({})", first.holder),
-        Ok(_) | Err(LockError::Lost(_) | LockError::Refused(_) | LockError::Trouble(_)) => String::new(),
+    let name = &request.name;
+    let show = format!("see who: `{}`", cluster.suggest_show(name));
+    let failure = match queue.as_deref() {
+        Ok([]) if cluster.system == "consul" => Failure::failed(format!("the lock {name} was not available in time"))
+            .hint("after a holder has died, Consul refuses its lock for one more TTL (lock-delay): try again, or raise --wait"),
+        Ok([first, ..]) if !first.holder.is_empty() => {
+            Failure::failed(format!("another client holds the lock {name} ({})", first.holder)).hint(show)
+        }
+        _ => Failure::failed(format!("another client holds the lock {name}")).hint(show),
     };
-    let show = cluster.suggest_show(&request.name);
-    report_failure(
-        &Failure::failed(format!("another client holds the lock {}{holder}", request.name))
-            .hint(format!("see who: `{show}`")),
-        context,
-    );
+    report_failure(&failure, context);
 }

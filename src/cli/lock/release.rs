@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// Take a lock from its holder
 ///
-/// The lock of a client that has died expires by itself within its TTL. Use this for a holder that is alive and does not end. A
+/// The lock of a client that has died goes to the next client by itself. Use this for a holder that is alive and does not end. A
 /// command of `quorate lock exec` is ended when its lock is taken; that of another program runs on.
 #[derive(Debug, Args)]
 #[command(
@@ -78,6 +78,7 @@ async fn release_lock(
     let taken = cluster.locks.take_from(&consent, name, &holder, deadline).await;
     taken.map_err(|error| describe_error(error, cluster))?;
     context.print(format!("released {name}: token {} is not valid any more\n", holder.token).as_bytes())?;
+    context.notify("warning: the command of the old holder may still run beside the next one");
     Ok(0)
 }
 

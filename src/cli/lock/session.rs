@@ -3,7 +3,7 @@
 use super::{LOCK_LOST, LockCluster, NOT_STARTED};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
-use crate::cli::{Context, report_failure};
+use crate::cli::{Context, block_on, report_failure};
 use crate::facts::TroubleKind;
 use crate::lock::deadline::check_timing;
 use crate::lock::guard::GuardedCommand;
@@ -17,6 +17,8 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 pub(in crate::cli) struct LockOptions {
     /// How long the cluster keeps the lock if this machine is silent
+    ///
+    /// Consul can keep it up to three times as long. On ZooKeeper, use 40s if COMMAND must outlast a leader that freezes.
     #[arg(long, default_value = "15s", value_parser = duration, value_name = "DURATION")]
     ttl: Duration,
     /// Time between TERM and KILL when the lock is lost
@@ -39,6 +41,18 @@ pub(in crate::cli) fn exit_code(outcome: Result<u8, Failure>, context: &Context)
         report_failure(&failure, context);
         NOT_STARTED
     })
+}
+
+/// Runs `work` while signals are caught.
+pub(in crate::cli) fn run_with_signals(
+    work: impl AsyncFnOnce(&mut CaughtSignals) -> Result<u8, Failure>,
+) -> Result<u8, Failure> {
+    block_on(async {
+        let mut signals = CaughtSignals::catch()?;
+        let code = work(&mut signals).await?;
+        signals.die_if_interrupted(code);
+        Ok(code)
+    })?
 }
 
 /// Unique, and without anything that others must not read.
@@ -65,6 +79,7 @@ pub(in crate::cli) async fn run_command(
         ("FENCE_EPOCH", held.epoch.to_string()),
         ("LOCK_NAME", request.name.to_string()),
         ("LOCK_KEY", held.key()),
+        ("LOCK_SESSION", held.session_id()),
         ("LOCK_HOLDER", request.holder.clone()),
     ];
     let command = GuardedCommand { argv, variables: &variables, grace };
@@ -121,10 +136,11 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
     };
     let failure = Failure::failed(format!("{}: {trouble}", cluster.name));
     match trouble.kind {
-        TroubleKind::Unauthenticated | TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
+        TroubleKind::Unauthenticated => failure.hint("check the user and its password, token or certificate"),
+        TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
             failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
         }
-        TroubleKind::Unauthenticated | TroubleKind::PermissionDenied => failure.hint(
+        TroubleKind::PermissionDenied => failure.hint(
             "the user must be allowed to write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),
         TroubleKind::NoAnswer | TroubleKind::ServerError if !trouble.detail.contains("quorum") => {

@@ -26,7 +26,7 @@ use std::time::Duration;
 #[command(after_long_help = "Examples:\n  \
     quorate lock show prod-etcd\n  \
     quorate lock show prod-etcd deploy -o json | jq -r '.locks[0].holder.token'\n\n\
-    Exit codes: 0 ok · 2 the cluster cannot be read · 64 usage or configuration")]
+    Exit codes: 0 ok · 2 the cluster cannot be read · 4 its data is not valid · 64 usage or configuration")]
 pub(in crate::cli) struct ShowArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -79,11 +79,14 @@ pub(in crate::cli) struct ClientReport {
     key: String,
     /// Its lease or session.
     session: String,
+    /// Kubernetes: whether its Lease was not renewed in time, by the clock of this machine. The next client then takes it.
+    overdue: bool,
 }
 
 impl ClientReport {
-    pub(in crate::cli) fn name(&self) -> &str {
-        self.client.as_deref().unwrap_or("unnamed")
+    pub(in crate::cli) fn name(&self) -> String {
+        let name = self.client.as_deref().unwrap_or("unnamed");
+        if self.overdue { format!("{name} (not renewed)") } else { name.to_owned() }
     }
 }
 
@@ -94,6 +97,7 @@ impl From<QueueEntry> for ClientReport {
             token: entry.token.to_string(),
             key: entry.key,
             session: entry.session,
+            overdue: entry.is_overdue,
         }
     }
 }
@@ -162,8 +166,8 @@ fn write_locks(report: &LockShowReport, page: &mut Page) {
 fn lock_row(lock: &LockReport) -> Vec<String> {
     let waiting = lock.waiting.as_ref().map_or_else(|| "unknown".into(), |waiting| waiting.len().to_string());
     let (client, token, key) = match &lock.holder {
-        None => ("free", "-", "-"),
+        None => ("free".to_owned(), "-", "-"),
         Some(holder) => (holder.name(), holder.token.as_str(), holder.key.as_str()),
     };
-    vec![escape(&lock.name), escape(client), token.to_owned(), waiting, escape(key)]
+    vec![escape(&lock.name), escape(&client), token.to_owned(), waiting, escape(key)]
 }

@@ -62,15 +62,23 @@ fn another_candidate_takes_over_with_a_larger_token() {
 #[test]
 fn a_periodic_job_runs_once_in_each_period() {
     let cluster = Cluster::etcd(ETCD, 1);
-    let script = "date +%s%N >> runs; exit 3";
+    let script = "trap '' USR1; date +%s%N >> runs; exit 3";
     let mut candidates: Vec<Child> =
         (0..2).map(|_| candidate(&cluster, &["--every", "2s"], script)).collect();
     let runs = || read_lines(&cluster.home.path("runs"));
-    wait("it runs again", || runs().len() == 2);
+    wait("it runs", || !runs().is_empty() && show(&cluster)["waiting"] == 1);
+    wait("the run has ended", || show(&cluster)["last_run"]["exit_code"] == 3);
+    // It is meant for the job, and ends neither the leader nor the other candidate.
+    candidates.iter().for_each(|candidate| kill(candidate, "USR1"));
+    wait("it runs again", || runs().len() >= 2);
+    assert!(candidates.iter_mut().all(|candidate| candidate.try_wait().expect("a status").is_none()));
     let first = candidates.remove(find_leader(&cluster, &candidates).expect("a leader"));
     kill(&first, "TERM");
     assert_eq!(first.wait_with_output().expect("it ends").status.code(), Some(143));
-    wait("the other one goes on", || runs().len() == 4);
+    let before = runs().len();
+    wait("the other one goes on", || {
+        runs().len() >= before + 2 && show(&cluster)["last_run"]["exit_code"] == 3
+    });
     let last = show(&cluster)["last_run"].clone();
     assert_eq!((&last["exit_code"], last["epoch"].as_u64()), (&3.into(), Some(0)), "{last}");
     let other = candidates.pop().expect("the other one");

@@ -161,3 +161,22 @@ fn nothing_runs_on_without_its_guard_or_its_quorum() {
         "{code:?} {text}"
     );
 }
+
+/// As operators end a job that hangs. quorate has the name of the job in its arguments, too.
+#[test]
+fn pkill_of_a_job_leaves_its_guard_to_end_the_rest() {
+    let cluster = Cluster::etcd(ETCD, 1);
+    let dir = cluster.home.path("");
+    let job = cluster
+        .home
+        .file("job.sh", "env > variables; sleep 1000 & echo $! > pids; wait")
+        .display()
+        .to_string();
+    let mut holder =
+        lock_exec(&cluster, &["job"], &["sh", &job]).stdout(Stdio::null()).spawn().expect("quorate starts");
+    wait("it runs", || pids(&dir).len() == 1);
+    assert!(Command::new("pkill").args(["-9", "-f", &job]).status().expect("pkill runs").success());
+    assert_eq!(holder.wait().expect("it ends").code(), None);
+    wait("the child of the job is gone", || !alive(pids(&dir)[0]));
+    assert!(!read_lines(&dir.join("variables")).concat().contains("LOCK_GUARD"));
+}

@@ -7,8 +7,10 @@ mod fencing;
 mod interleavings;
 mod kubernetes;
 mod other_clients;
+mod other_data;
+mod runbook_examples;
 
-use crate::cluster::{Cluster, CommandResult, PATIENCE};
+use crate::cluster::{Cluster, CommandResult, PATIENCE, wait};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use quorate::facts::BackendKind;
@@ -223,6 +225,29 @@ fn clients_of_zookeeper_exclude_each_other() {
     CommandResult::new("lock exec".into(), &short.expect("quorate starts"))
         .exits(125)
         .says(&["at least 9 s"]);
+    outlast_frozen_follower(&cluster);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(wake_one_of_many(&cluster, BackendKind::Zookeeper));
+}
+
+/// A third of the holders is connected to it. The short grace leaves time for a busy machine.
+fn outlast_frozen_follower(cluster: &Cluster) {
+    let report = cluster.wait_for_quorum_state("healthy").json();
+    let members = report["clusters"][0]["members"].as_array().expect("a list");
+    let follower = members.iter().rfind(|member| member["role"] == "follower").expect("a follower");
+    let follower = follower["name"].as_str().expect("a name");
+    let job = ["sh", "-c", "echo >> holders; until [ -e ends ]; do sleep 0.5; done"];
+    let start = |at| {
+        lock_exec(cluster, &["--grace=1s", &format!("frozen{at}")], &job).spawn().expect("quorate starts")
+    };
+    let holders: Vec<_> = (0..12).map(start).collect();
+    wait("all jobs run", || read_lines(&cluster.home.path("holders")).len() == holders.len());
+    cluster.lab("pause", &[follower]);
+    std::thread::sleep(Duration::from_secs(10));
+    cluster.home.file("ends", "");
+    for holder in holders {
+        CommandResult::new("lock exec".into(), &holder.wait_with_output().expect("it ends")).exits(0);
+    }
+    cluster.lab("resume", &[follower]);
+    cluster.wait_for_quorum_state("healthy");
 }

@@ -24,7 +24,9 @@ impl EtcdEntry<'_> {
         let earlier = outcome.found.get(2).and_then(|own| own.kvs().first());
         self.created.set(earlier.map_or(outcome.revision, KeyValue::create_revision));
         if !outcome.found.first().is_some_and(|oldest| self.is_own(oldest)) {
-            return Ok(None);
+            // Older keys can belong to a lock with a longer name, or to no lock.
+            let before = self.find_predecessor(deadline).await?;
+            return Ok(before.is_none().then(|| self.created.get().cast_unsigned()));
         }
         self.epoch.set(outcome.found.get(1).map(decode_epoch).transpose()?);
         Ok(Some(self.created.get().cast_unsigned()))

@@ -1,7 +1,7 @@
 //! The guard as quorate sees it.
 
 use super::messages::Order;
-use super::{GUARD, GuardReport};
+use super::{GUARD, GuardReport, word_variable};
 use crate::host::ProcessId;
 use crate::host::descendants::{kill_descendants_except, list_descendants, list_descendants_except};
 use crate::lock::deadline::BootTime;
@@ -58,11 +58,12 @@ impl GuardProcess {
             stop_by.since_boot().as_nanos().to_string(),
             command.grace.as_nanos().to_string(),
             group.to_string(),
+            command.argv.len().to_string(),
         ];
         let child = trust::command("/proc/self/exe")
             .arg0(GUARD)
             .args(numbers)
-            .args(command.argv)
+            .envs(command.argv.iter().enumerate().map(|(position, word)| (word_variable(position), word)))
             .envs(command.variables.iter().map(|(name, value)| (name, value)))
             .stdin(OwnedFd::from(theirs))
             .process_group(0)

@@ -2,7 +2,7 @@
 
 use super::messages::{Order, parse_time};
 use super::process::{KILL_PAUSE, signal_child};
-use super::{GuardReport, LAUNCHER};
+use super::{GuardReport, LAUNCHER, word_variable};
 use crate::host::descendants::{kill_descendants, list_descendants, terminate_descendants};
 use crate::lock::clock::{BootTimer, boot_time};
 use crate::lock::deadline::{BootTime, StopSchedule, StopStep};
@@ -30,16 +30,20 @@ const KILL_PATIENCE: Duration = Duration::from_secs(2);
 /// A signal to all processes of a service reaches quorate and this process within this time.
 const SERVICE_SIGNAL_TIME: Duration = Duration::from_millis(500);
 
-/// `STOP-BY GRACE GROUP COMMAND…`: two times in nanoseconds, and the process group for the command.
+/// `STOP-BY GRACE GROUP WORDS`: two times in nanoseconds, the process group for the command, and the number of its words.
 pub(super) fn run(arguments: &[OsString]) -> u8 {
     let Some((schedule, group, command)) = parse_arguments(arguments) else { return 64 };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let outcome = runtime.and_then(|runtime| runtime.block_on(guard_command(schedule, group, command)));
+    let outcome = runtime.and_then(|runtime| runtime.block_on(guard_command(schedule, group, &command)));
     if outcome.is_ok() { 0 } else { 125 }
 }
 
-fn parse_arguments(arguments: &[OsString]) -> Option<(StopSchedule, i32, &[OsString])> {
-    let [stop_by, grace, group, command @ ..] = arguments else { return None };
+#[expect(clippy::disallowed_methods, reason = "the guard is a process of its own, without a context")]
+fn parse_arguments(arguments: &[OsString]) -> Option<(StopSchedule, i32, Vec<OsString>)> {
+    let [stop_by, grace, group, words] = arguments else { return None };
+    let positions = 0..words.to_str()?.parse().ok()?;
+    let command =
+        positions.map(|position| std::env::var_os(word_variable(position))).collect::<Option<_>>()?;
     let schedule = StopSchedule {
         stop_by: parse_time(stop_by.to_str()?)?,
         grace: parse_time(grace.to_str()?)?.since_boot(),
@@ -110,6 +114,9 @@ fn start_in_time(
 fn start_launcher(command: &[OsString], stdin: OwnedFd, group: i32) -> io::Result<Pid> {
     let mut launcher = trust::command("/proc/self/exe");
     launcher.arg0(LAUNCHER).arg(std::process::id().to_string()).args(command);
+    for position in 0..command.len() {
+        launcher.env_remove(word_variable(position));
+    }
     let child = launcher.stdin(stdin).process_group(group).spawn()?;
     // It is waited for with all others.
     i32::try_from(child.id()).ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::Other.into())

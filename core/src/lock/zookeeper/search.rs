@@ -1,0 +1,31 @@
+//! Finds all locks of an ensemble. ZooKeeper has no index of them.
+
+use super::names::read_sequence;
+use zookeeper_client::{Client, Error};
+
+/// Without a name, so many znodes are searched for locks.
+pub(super) const MAX_SEARCHED: usize = 20_000;
+
+/// Returns whether all znodes were searched, too.
+pub(super) async fn search_locks(client: &Client) -> Result<(Vec<String>, bool), Error> {
+    let mut names = Vec::new();
+    let mut waiting = vec![String::new()];
+    let mut searched = 0;
+    while let Some(path) = waiting.pop() {
+        searched += 1;
+        if searched > MAX_SEARCHED {
+            return Ok((names, false));
+        }
+        let children = match client.list_children(if path.is_empty() { "/" } else { &path }).await {
+            Err(Error::NoNode | Error::NoAuth) => continue,
+            children => children?,
+        };
+        if children.iter().any(|node| read_sequence(node).is_some()) {
+            names.push(path.clone());
+        }
+        let others = children.iter().filter(|node| read_sequence(node).is_none());
+        waiting.extend(others.map(|node| format!("{path}/{node}")).filter(|path| path != "/zookeeper"));
+    }
+    names.sort();
+    Ok((names, true))
+}

@@ -1,0 +1,55 @@
+//! Keys and znodes beside a lock that belong to no client of it.
+
+use super::{ETCD, ZOOKEEPER, lock_exec};
+use crate::cluster::{Cluster, CommandResult};
+use etcd_client::PutOptions;
+use zookeeper_client::{Acls, Client, CreateMode};
+
+fn try_lock(cluster: &Cluster, name: &str, command: &[&str]) -> CommandResult {
+    let output = lock_exec(cluster, &["--wait", "0", name], command).output();
+    CommandResult::new("lock exec".into(), &output.expect("quorate runs"))
+}
+
+fn assert_no_holder(cluster: &Cluster, name: &str) {
+    let shown = cluster.run(&["lock", "show", name, "-o", "json"]).exits(0).json();
+    assert!(shown["locks"][0]["holder"].is_null(), "{shown}");
+    let released = cluster.run(&["lock", "release", "--force", "--yes", name]).exits(0);
+    assert!(released.stdout.contains("is free"), "{}", released.stdout);
+}
+
+/// `a/b` is taken first, then `a`.
+fn assert_nested_names_are_two_locks(cluster: &Cluster) {
+    let script = r#""$0" lock exec --config "$1" --wait 0 a -- "$0" lock show --config "$1" -o json"#;
+    let command = ["sh", "-c", script, env!("CARGO_BIN_EXE_quorate"), cluster.config()];
+    let shown = try_lock(cluster, "a/b", &command).exits(0).json();
+    let locks = shown["locks"].as_array().expect("a list");
+    assert_eq!(locks.iter().filter(|lock| !lock["holder"].is_null()).count(), 2, "{shown}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn data_of_etcd_is_neither_shown_nor_released() {
+    let cluster = Cluster::etcd(ETCD, 1);
+    let mut client = cluster.client().await;
+    let lease = client.lease_grant(600, None).await.expect("a lease").id();
+    for (name, lease) in [("app", 0), ("service", lease)] {
+        let key = format!("{name}/password");
+        client.put(key.as_str(), "canary", Some(PutOptions::new().with_lease(lease))).await.expect("written");
+        let refused = try_lock(&cluster, name, &["true"]).exits(125).says(&[&key, "is not a lock"]);
+        assert!(!refused.stderr.contains("canary"), "{}", refused.stderr);
+        assert_no_holder(&cluster, name);
+        assert_eq!(client.get(key, None).await.expect("read").count(), 1);
+    }
+    assert_nested_names_are_two_locks(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_persistent_znode_of_zookeeper_holds_no_lock() {
+    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let client = Client::connect(cluster.endpoints()[0].trim_start_matches("zk://")).await.expect("connects");
+    let path = "/app/lock-0000000000";
+    client.mkdir(path, &CreateMode::Persistent.with_acls(Acls::anyone_all())).await.expect("created");
+    try_lock(&cluster, "app", &["true"]).exits(0);
+    assert_no_holder(&cluster, "app");
+    assert!(client.check_stat(path).await.expect("read").is_some());
+    assert_nested_names_are_two_locks(&cluster);
+}
