@@ -7,4 +7,5 @@ pub mod prometheus;
 pub mod source;
 pub mod bbolt;
 pub mod etcd;
+pub mod yaml;
 pub mod zookeeper;

@@ -8,6 +8,7 @@ use super::units::read_unit_command;
 use super::{InstalledServer, find_server_command};
 use crate::address::Address;
 use crate::facts::BackendKind;
+use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::target::{DeclaredMember, DeclaredService, TlsFiles};
@@ -65,7 +66,8 @@ impl<'a> Settings<'a> {
             None => return Ok(Settings { command, file: None }),
         };
         let text = server.read_file(host, &path, deadline).await?;
-        let file = serde_saphyr::from_str(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+        let file = serde_saphyr::from_str(&text)
+            .map_err(|error| format!("{}: {}", path.display(), describe_yaml_error(&error)))?;
         Ok(Settings { command, file: Some(file) })
     }
 

@@ -110,33 +110,34 @@ impl Queue<'_> {
             let epoch = session.read_epoch(deadline).await.map_err(NotAcquired::Failed)?;
             return Ok(AcquiredLock { token, epoch, renewal });
         }
-        let until = self.begin_wait(session.time_to_expire_holder()).ok_or(NotAcquired::TimedOut)?;
-        let (token, renewal) = until
-            .run(wait_and_renew(session, renewal, self.notify))
-            .await
-            .ok_or(NotAcquired::TimedOut)?
-            .map_err(NotAcquired::Failed)?;
+        let (token, renewal) = self.wait_for_holder(session, renewal).await?;
         // A recovery may have raised it meanwhile.
         let epoch = session.read_epoch(Deadline::after(renewal.attempt_time())).await;
         Ok(AcquiredLock { token, epoch: epoch.map_err(NotAcquired::Failed)?, renewal })
     }
 
-    /// Returns the end of the wait, or `None` if there is no wait. With a limit below `time_to_expire`, a dead holder would keep
-    /// the lock for ever.
-    fn begin_wait(&mut self, time_to_expire: Option<Duration>) -> Option<Deadline> {
-        let limit = self.rules.limit.unwrap_or(Duration::MAX).max(time_to_expire.unwrap_or_default());
-        if limit.is_zero() {
-            return None;
-        }
+    async fn wait_for_holder<T>(
+        &mut self,
+        session: &dyn LockSession,
+        renewal: Renewal,
+    ) -> Result<(u64, Renewal), NotAcquired<T>> {
         let name = &self.request.name;
-        self.notify_once(match time_to_expire {
-            Some(time) => format!(
-                "the holder of {name} has not renewed it in time: waiting up to {} s to be sure",
-                time.as_secs()
-            ),
-            None => format!("waiting for the lock {name}"),
-        });
-        Some(*self.until.get_or_insert(Deadline::after(limit)))
+        let until = *self.until.get_or_insert(Deadline::after(self.rules.limit.unwrap_or(Duration::MAX)));
+        // Also beyond the limit: with a short one, a dead holder would keep the lock for ever.
+        if let Some(succeeding) = session.succeed_dead_holder() {
+            self.notify_once(format!(
+                "the holder of {name} has not renewed it in time: waiting one TTL to be sure"
+            ));
+            if let Some(taken) = succeeding.await.map_err(NotAcquired::Failed)? {
+                return Ok(taken);
+            }
+        }
+        if until.remaining().is_zero() {
+            return Err(NotAcquired::TimedOut);
+        }
+        self.notify_once(format!("waiting for the lock {name}"));
+        let waited = until.run(wait_and_renew(session, renewal, self.notify)).await;
+        waited.ok_or(NotAcquired::TimedOut)?.map_err(NotAcquired::Failed)
     }
 
     /// Returns the error if trying again does not help.

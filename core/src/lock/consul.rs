@@ -98,17 +98,24 @@ impl ConsulLocks {
 
     /// Keys and the index of the answer. A quorum confirms it.
     async fn get(&self, path: &str, deadline: Deadline) -> Result<(Vec<StoredKey>, u64), LockError> {
-        let get = async |at: usize, deadline| {
-            let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-            let answer = server.api().get(path, deadline).await?;
-            let index = answer.header("x-consul-index").and_then(|index| index.parse().ok()).unwrap_or(0);
-            // Without a key, the status is 404 and the body is empty.
-            if answer.status == 404 && answer.body.is_empty() {
-                return Ok((Vec::new(), index));
-            }
-            Ok((parse_json(&require_success(answer)?.body, "the key")?, index))
-        };
+        let get = async |at: usize, deadline| self.get_at(at, path, deadline).await;
         self.failover.run(deadline, get).await.inspect_err(|_| self.had_outage.set(true))
+    }
+
+    async fn get_at(
+        &self,
+        at: usize,
+        path: &str,
+        deadline: Deadline,
+    ) -> Result<(Vec<StoredKey>, u64), LockError> {
+        let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
+        let answer = server.api().get(path, deadline).await?;
+        let index = answer.header("x-consul-index").and_then(|index| index.parse().ok()).unwrap_or(0);
+        // Without a key, the status is 404 and the body is empty.
+        if answer.status == 404 && answer.body.is_empty() {
+            return Ok((Vec::new(), index));
+        }
+        Ok((parse_json(&require_success(answer)?.body, "the key")?, index))
     }
 
     async fn read_key(&self, key: &str, deadline: Deadline) -> Result<Option<StoredKey>, LockError> {
@@ -118,7 +125,12 @@ impl ConsulLocks {
     /// The key, when it has changed after `index` or after some time.
     async fn watch_key(&self, key: &str, index: u64) -> Result<(Option<StoredKey>, u64), LockError> {
         let path = format!("kv/{key}?consistent&index={index}&wait={}s", WATCH_TIME.as_secs());
-        let (mut found, index) = self.get(&path, Deadline::after(WATCH_TIME + REQUEST_TIMEOUT)).await?;
+        // The share of one endpoint is too short for a request that waits.
+        let get =
+            async |at: usize, _| self.get_at(at, &path, Deadline::after(WATCH_TIME + REQUEST_TIMEOUT)).await;
+        let watch = self.failover.run(Deadline::after(REQUEST_TIMEOUT), get);
+        let (mut found, index) =
+            self.failover.until_moved(watch).await.inspect_err(|_| self.had_outage.set(true))?;
         Ok((found.pop(), index))
     }
 
@@ -384,11 +396,11 @@ impl LockSession for ConsulEntry<'_> {
                         self.leave_queue(Deadline::after(REQUEST_TIMEOUT)).await;
                         return Ok((token, None));
                     }
-                    Ok(None) | Err(LockError::Trouble(_)) => {
+                    Err(error) if !error.is_temporary() => return Err(error),
+                    Ok(None) | Err(_) => {
                         index = 0;
                         tokio::time::sleep(RETRY_PAUSE).await;
                     }
-                    Err(error) => return Err(error),
                 }
             }
         })

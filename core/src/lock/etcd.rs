@@ -147,7 +147,7 @@ impl EtcdLocks {
             }
         };
         // For the connection and the login, during which other requests wait.
-        self.request(Deadline::after(REQUEST_TIMEOUT), watch).await
+        self.failover.until_moved(self.request(Deadline::after(REQUEST_TIMEOUT), watch)).await
     }
 }
 
@@ -399,7 +399,7 @@ impl LockSession for EtcdEntry<'_> {
                     Err(error) => Err(error),
                 };
                 match waited {
-                    Err(LockError::Trouble(_)) => tokio::time::sleep(RETRY_PAUSE).await,
+                    Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
                     other => other?,
                 }
             }

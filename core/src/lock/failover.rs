@@ -4,17 +4,32 @@ use super::LockError;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use std::cell::Cell;
+use tokio::sync::Notify;
 
 /// Begins with the endpoint that answered last.
 #[derive(Debug)]
 pub(super) struct Failover {
     count: usize,
     current: Cell<usize>,
+    moved: Notify,
 }
 
 impl Failover {
     pub(super) fn new(count: usize) -> Failover {
-        Failover { count, current: Cell::new(0) }
+        Failover { count, current: Cell::new(0), moved: Notify::new() }
+    }
+
+    /// Ends a watch when a request has given up the current endpoint. A frozen or partitioned server keeps a watch open, and
+    /// reports nothing.
+    pub(super) async fn until_moved<T>(
+        &self,
+        watch: impl Future<Output = Result<T, LockError>>,
+    ) -> Result<T, LockError> {
+        tokio::select! {
+            biased;
+            outcome = watch => outcome,
+            () = self.moved.notified() => Err(Trouble::new(TroubleKind::NoAnswer, "the server of a watch does not answer").into()),
+        }
     }
 
     /// `attempt` receives the position of an endpoint and its share of the time. What it asks for may happen twice.
@@ -37,6 +52,7 @@ impl Failover {
             // Another request may have moved on already.
             if self.current.get() == at {
                 self.current.set((at + 1) % self.count.max(1));
+                self.moved.notify_waiters();
             }
             // A server that answers knows more than one that is down.
             let reported = match reason.take() {
@@ -75,6 +91,18 @@ mod tests {
         failover.current.set(2);
         assert!(failover.run(deadline, ask).await.is_err());
         assert_eq!(*asked.borrow(), [0, 1, 1, 2]);
+    }
+
+    #[tokio::test]
+    async fn a_watch_ends_when_a_request_leaves_its_endpoint() {
+        let failover = Failover::new(2);
+        let deadline = Deadline::after(Duration::from_secs(30));
+        let watch = deadline.run(failover.until_moved(std::future::pending::<Result<(), LockError>>()));
+        let ask = async |at: usize, _: Deadline| -> Result<(), LockError> {
+            if at == 0 { Err(Trouble::new(TroubleKind::NoAnswer, "frozen").into()) } else { Ok(()) }
+        };
+        let (watched, asked) = tokio::join!(biased; watch, failover.run(deadline, ask));
+        assert!(asked.is_ok() && watched.is_some_and(|ended| ended.is_err()));
     }
 
     #[tokio::test]

@@ -2,6 +2,7 @@
 //! queue: those who wait look again and again, and take a Lease whose holder has not changed it for its duration, by their own clocks.
 
 mod access;
+mod kubeconfig;
 #[cfg(test)]
 mod tests;
 
@@ -97,6 +98,9 @@ impl KubernetesLocks {
     }
 
     async fn read(&self, name: &str, deadline: Deadline) -> Result<Option<Value>, LockError> {
+        if name.contains('/') {
+            return Err(LockError::Refused(format!("the name of a Lease cannot contain a slash: {name}")));
+        }
         let (status, lease) = self.request(&format!("/{name}"), None, deadline).await?;
         Ok((status == 200).then_some(lease))
     }
@@ -145,6 +149,10 @@ fn read_version(lease: &Value) -> Result<u64, LockError> {
     version
         .parse()
         .map_err(|_| LockError::Refused(format!("the resourceVersion `{version}` is not a number")))
+}
+
+fn is_same_version(one: &Value, other: &Value) -> bool {
+    one["metadata"]["resourceVersion"] == other["metadata"]["resourceVersion"]
 }
 
 fn read_duration(lease: &Value) -> Option<Duration> {
@@ -257,9 +265,16 @@ impl<'a> KubernetesEntry<'a> {
         self.request.name.as_str()
     }
 
-    /// A Lease with our name is written again: an earlier request of ours got no answer, and may have arrived long ago.
     async fn try_take(&self, deadline: Deadline) -> Result<Option<(u64, Renewal)>, LockError> {
-        let found = self.locks.read(self.name(), deadline).await?;
+        self.take_if_free(self.locks.read(self.name(), deadline).await?, deadline).await
+    }
+
+    /// A Lease with our name is written again: an earlier request of ours got no answer, and may have arrived long ago.
+    async fn take_if_free(
+        &self,
+        found: Option<Value>,
+        deadline: Deadline,
+    ) -> Result<Option<(u64, Renewal)>, LockError> {
         let is_ours = |lease: &Value| read_holder(lease) == self.request.holder;
         if found.as_ref().is_some_and(|lease| !is_ours(lease) && !self.is_free(lease)) {
             return Ok(None);
@@ -299,9 +314,7 @@ impl<'a> KubernetesEntry<'a> {
         }
         let mut seen = self.seen.borrow_mut();
         match &*seen {
-            Some((known, since))
-                if known["metadata"]["resourceVersion"] == lease["metadata"]["resourceVersion"] =>
-            {
+            Some((known, since)) if is_same_version(known, lease) => {
                 boot_time() > since.after(read_duration(lease).unwrap_or(self.ttl))
             }
             _ => {
@@ -349,19 +362,34 @@ impl LockSession for KubernetesEntry<'_> {
         Box::pin(async move { Ok(self.try_take(deadline).await?.map(|(token, _)| token)) })
     }
 
-    fn time_to_expire_holder(&self) -> Option<Duration> {
-        let seen = self.seen.borrow();
-        let (lease, _) = seen.as_ref().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
-        Some(read_duration(lease).unwrap_or(self.ttl).saturating_add(POLL_INTERVAL + REQUEST_TIMEOUT))
+    fn succeed_dead_holder(&self) -> Option<LockFuture<'_, Option<(u64, Renewal)>>> {
+        let (lease, _) =
+            self.seen.borrow().clone().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
+        Some(Box::pin(async move {
+            loop {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                let deadline = Deadline::after(REQUEST_TIMEOUT);
+                let found = self.locks.read(self.name(), deadline).await?;
+                if found.as_ref().is_some_and(|found| !is_same_version(found, &lease)) {
+                    return Ok(None);
+                }
+                if let Some(taken) = self.take_if_free(found, deadline).await? {
+                    return Ok(Some(taken));
+                }
+            }
+        }))
     }
 
     fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
         Box::pin(async move {
+            let mut answered = boot_time();
             loop {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 match self.try_take(Deadline::after(REQUEST_TIMEOUT)).await {
                     Ok(Some((token, renewal))) => return Ok((token, Some(renewal))),
-                    Ok(None) | Err(LockError::Trouble(_)) => {}
+                    Ok(None) => answered = boot_time(),
+                    // An API server that starts can deny requests until it has read the roles.
+                    Err(LockError::Trouble(_)) if boot_time() < answered.after(self.ttl) => {}
                     Err(error) => return Err(error),
                 }
             }

@@ -55,6 +55,11 @@ impl LockError {
             }
         }
     }
+
+    /// Whether a client that waits can try again with the same session.
+    fn is_temporary(&self) -> bool {
+        matches!(self, LockError::Trouble(_)) && !self.is_final()
+    }
 }
 
 impl From<Trouble> for LockError {
@@ -119,8 +124,9 @@ pub trait LockSession {
     /// session.
     fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>>;
 
-    /// After [`Self::join`]: if the holder seems to have died, how long it takes to be sure. A Lease does not expire by itself.
-    fn time_to_expire_holder(&self) -> Option<Duration> {
+    /// After [`Self::join`]: if the holder seems to have died, a future that makes sure and takes the lock. It returns `None` as
+    /// soon as another client uses the lock. A Lease does not expire by itself.
+    fn succeed_dead_holder(&self) -> Option<LockFuture<'_, Option<(u64, Renewal)>>> {
         None
     }
 

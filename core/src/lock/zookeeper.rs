@@ -381,7 +381,7 @@ impl LockSession for ZookeeperEntry<'_> {
                 match self.take_turn(&own).await.map_err(explain_error) {
                     Ok(Some(token)) => return Ok((token, None)),
                     Ok(None) => {}
-                    Err(LockError::Trouble(_)) => tokio::time::sleep(RETRY_PAUSE).await,
+                    Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
                     Err(error) => return Err(error),
                 }
             }

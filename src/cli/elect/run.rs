@@ -26,8 +26,8 @@ use std::time::Duration;
 /// exit code, and another machine is elected: let systemd or Kubernetes start it again.
 ///
 /// With --every, the leader runs COMMAND once in each period, however often the leader changes. A run that was interrupted is not
-/// repeated before the next period. TERM, INT, HUP and QUIT end quorate after the current run, with 128+N. USR1 and USR2 only
-/// reach a command that is running.
+/// repeated before the next period. Signals are passed on to a command that is running. After TERM, INT, HUP or QUIT, quorate
+/// waits for its end and exits with 128+N.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", lock_operand),

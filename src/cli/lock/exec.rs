@@ -21,7 +21,8 @@ use std::time::Duration;
 /// does not know that its lock has expired: `quorate runbook show fencing`.
 ///
 /// If the lock is lost, COMMAND and all processes that it has started are ended before another client can get it: also if quorate
-/// itself is killed or stopped. After `lock release --force`, they can overlap with the next holder for --grace. Processes that
+/// itself is killed or stopped. After `lock release --force`, they can overlap with the next holder for --grace and the time
+/// until quorate notices. Processes that
 /// COMMAND leaves running are ended too. Passwords and tokens of quorate are not in the environment of COMMAND.
 ///
 /// Signals are passed on to COMMAND. In the foreground of a terminal, use Ctrl-C or TERM: `kill -INT` is not passed on there.
@@ -29,7 +30,7 @@ use std::time::Duration;
 /// TARGET can also be k8s://NAMESPACE: then NAME is a Lease, as Kubernetes' controllers use it.
 ///
 /// The same lock as `etcdctl lock NAME`, `consul lock NAME`, and Lock("/NAME") of kazoo and InterProcessMutex of Curator. On etcd,
-/// NAME and /NAME are two locks.
+/// NAME and /NAME are two locks, and keys directly below NAME/ belong to the lock: store no data there.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", lock_operand),

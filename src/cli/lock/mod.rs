@@ -126,15 +126,14 @@ fn open_kubernetes(
     context: &Context,
 ) -> Result<LockCluster, Failure> {
     crate::transport::tls::install_provider();
-    // As kubectl, but without merging several files.
-    let named = context.var("KUBECONFIG").and_then(|paths| paths.split(':').find(|path| !path.is_empty()));
-    let of_user = || context.var("HOME").map(|home| Path::new(home).join(".kube/config"));
-    let file = args.kubeconfig.clone().or(named.map(PathBuf::from));
-    let file = file.or_else(|| of_user().filter(|path| path.exists()));
-    let access = match (file, context.var("KUBERNETES_SERVICE_HOST"), context.var("KUBERNETES_SERVICE_PORT"))
-    {
-        (Some(file), _, _) => KubernetesAccess::from_kubeconfig(&file, namespace),
-        (None, Some(host), Some(port)) => KubernetesAccess::from_pod(host, port, namespace),
+    let files = args.kubeconfig.clone().map_or_else(|| find_kubeconfigs(context), |file| vec![file]);
+    let access = match (
+        files.as_slice(),
+        context.var("KUBERNETES_SERVICE_HOST"),
+        context.var("KUBERNETES_SERVICE_PORT"),
+    ) {
+        ([_, ..], _, _) => KubernetesAccess::from_kubeconfig(&files, namespace),
+        ([], Some(host), Some(port)) => KubernetesAccess::from_pod(host, port, namespace),
         _ => Err("there is no kubeconfig, and this is not a pod".to_owned()),
     };
     let access =
@@ -145,6 +144,20 @@ fn open_kubernetes(
         locks: Box::new(KubernetesLocks::new(access, context.now())),
         target: None,
     })
+}
+
+/// As kubectl, it skips files that do not exist. If no file of $KUBECONFIG exists, they are returned for the error.
+fn find_kubeconfigs(context: &Context) -> Vec<PathBuf> {
+    let named = context.var("KUBECONFIG").unwrap_or_default().split(':').filter(|path| !path.is_empty());
+    let (found, missing): (Vec<_>, Vec<_>) = named.map(PathBuf::from).partition(|path| path.exists());
+    if !found.is_empty() {
+        return found;
+    }
+    if !missing.is_empty() {
+        return missing;
+    }
+    let own = context.var("HOME").map(|home| Path::new(home).join(".kube/config"));
+    own.into_iter().filter(|path| path.exists()).collect()
 }
 
 pub(super) fn parse_name(name: &str) -> Result<LockName, Failure> {

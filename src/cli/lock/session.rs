@@ -141,7 +141,7 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
             failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
         }
         TroubleKind::PermissionDenied => failure.hint(
-            "the user must be allowed to write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
+            "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),
         TroubleKind::NoAnswer | TroubleKind::ServerError if !trouble.detail.contains("quorum") => {
             let message = format!("{}: has the cluster lost its quorum?", failure.message);

@@ -2,8 +2,8 @@
 
 use super::{ETCD, lock_exec, read_lines};
 use crate::cluster::{Cluster, wait};
-use etcd_client::Permission;
-use std::io::Write;
+use etcd_client::{Client, ConnectOptions, LockOptions, Permission};
+use std::io::{BufRead, BufReader, Write};
 use std::process::{Command, Output, Stdio};
 
 fn run(cluster: &Cluster, lock: &[&str], command: &[&str]) -> Output {
@@ -169,4 +169,18 @@ async fn a_user_needs_rights_only_for_its_lock() {
         refused.status.code() == Some(125) && why.contains("permission") && why.contains("NAME/"),
         "{why}"
     );
+
+    // A client that has lost its rights must not stay at the head of the queue.
+    let options = ConnectOptions::new().with_user("root", "canary");
+    let mut root = Client::connect([cluster.endpoints()[0]], Some(options)).await.expect("connects");
+    let lease = root.lease_grant(600, None).await.expect("a lease").id();
+    root.lock("deploy", Some(LockOptions::new().with_lease(lease))).await.expect("the lock");
+    let waiting = lock_exec(&cluster, &[&login[..], &["--wait=120s", "deploy"]].concat(), &["true"]).spawn();
+    let mut waiting = waiting.expect("quorate starts");
+    let mut lines = BufReader::new(waiting.stderr.take().expect("piped")).lines().map_while(Result::ok);
+    assert_eq!(lines.next().as_deref(), Some("waiting for the lock deploy"));
+    root.user_revoke_role("bob", "deployer").await.expect("revoked");
+    root.lease_revoke(lease).await.expect("released");
+    assert!(lines.collect::<String>().contains("permission"));
+    assert_eq!(waiting.wait().expect("it ends").code(), Some(125));
 }

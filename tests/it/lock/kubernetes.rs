@@ -6,6 +6,7 @@ use super::{ETCD, exclude_each_other, lock_exec};
 use crate::cluster::{Cluster, CommandResult, wait};
 use quorate::drill::proxy::Proxy;
 use quorate::lock::kubernetes::{KubernetesAccess, KubernetesLocks};
+use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 fn run_locked(cluster: &Cluster, lock: &[&str], command: &[&str]) -> CommandResult {
@@ -22,7 +23,42 @@ fn take_over_without_waiting(cluster: &Cluster, target: &[&str]) {
     run_locked(cluster, &lock, &["true"]).exits(124);
     holder.kill().and_then(|()| holder.wait()).expect("killed");
     wait("the Lease is overdue", || is_overdue() == Some(true));
-    run_locked(cluster, &lock, &["true"]).exits(0).says(&["has not renewed"]);
+    let start = |_| lock_exec(cluster, &lock, &["true"]).spawn().expect("quorate starts");
+    let mut codes = [0, 1, 2].map(start).map(|mut client| client.wait().expect("it ends").code());
+    codes.sort();
+    assert_eq!(codes, [Some(0), Some(124), Some(124)]);
+}
+
+/// Its token expires while it waits.
+fn end_wait_without_rights(cluster: &Cluster, kubeconfig: &Path, target: &[&str]) {
+    let text = std::fs::read_to_string(kubeconfig).expect("readable");
+    let mut settings: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    let user = &mut settings["users"][0]["user"];
+    let file = cluster.home.file("token", user["token"].as_str().expect("a token"));
+    *user = serde_json::json!({ "tokenFile": file });
+    let config = kubeconfig.with_file_name("expiring");
+    std::fs::write(&config, settings.to_string()).expect("written");
+    let job = ["sh", "-c", "touch held; until [ -e ends ]; do sleep 0.1; done"];
+    let mut holder =
+        lock_exec(cluster, &[target, &["standby"]].concat(), &job).spawn().expect("quorate starts");
+    wait("it runs", || cluster.home.path("held").exists());
+    let lock = [
+        "--kubeconfig",
+        config.to_str().expect("UTF-8"),
+        "k8s://default",
+        "standby",
+        "--ttl=4s",
+        "--grace=1s",
+        "--wait=60s",
+    ];
+    let mut waiting = lock_exec(cluster, &lock, &["true"]).spawn().expect("quorate starts");
+    let mut lines = BufReader::new(waiting.stderr.take().expect("piped")).lines().map_while(Result::ok);
+    assert_eq!(lines.next().as_deref(), Some("waiting for the lock standby"));
+    cluster.home.file("token", "expired");
+    assert!(lines.collect::<String>().contains("401"));
+    assert_eq!(waiting.wait().expect("it ends").code(), Some(125));
+    cluster.home.file("ends", "");
+    assert!(holder.wait().expect("it ends").success());
 }
 
 #[test]
@@ -34,6 +70,7 @@ fn a_lease_is_a_lock() {
     let target = ["--kubeconfig", kubeconfig, "k8s://default"];
     exclude_each_other(&cluster, &target);
     take_over_without_waiting(&cluster, &target);
+    end_wait_without_rights(&cluster, &path, &target);
     let elsewhere = ["--kubeconfig", kubeconfig, "k8s://missing", "job"];
     run_locked(&cluster, &elsewhere, &["true"]).exits(125).says(&["missing", "not found"]);
 
@@ -46,7 +83,7 @@ fn a_lease_is_a_lock() {
     lose_in_every_way(&cluster, "Kubernetes", "5s", &target, &["--kubeconfig", cut, "k8s://default"], &proxy);
 
     quorate::transport::tls::install_provider();
-    let access = KubernetesAccess::from_kubeconfig(&path, "default").expect("the lab's kubeconfig");
+    let access = KubernetesAccess::from_kubeconfig(&[path], "default").expect("the lab's kubeconfig");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     interleave(
         &KubernetesLocks::new(access, jiff::Timestamp::now()),

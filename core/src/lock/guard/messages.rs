@@ -2,7 +2,18 @@
 
 use super::GuardReport;
 use crate::lock::deadline::BootTime;
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStrExt;
 use std::time::Duration;
+
+/// Before all other messages. A word cannot contain a NUL.
+pub(super) fn encode_command(argv: &[OsString]) -> Vec<u8> {
+    argv.iter().map(|word| word.as_bytes()).collect::<Vec<_>>().join(&0)
+}
+
+pub(super) fn decode_command(bytes: &[u8]) -> Vec<OsString> {
+    bytes.split(|byte| *byte == 0).map(|word| OsStr::from_bytes(word).to_owned()).collect()
+}
 
 /// From quorate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,6 +101,8 @@ mod tests {
         for report in reports {
             assert_eq!(GuardReport::parse(report.to_line().trim_end()), Some(report));
         }
+        let argv = ["sh".into(), "".into(), OsStr::from_bytes(b"\xff\n").to_owned(), "".into()];
+        assert_eq!(decode_command(&encode_command(&argv)), argv);
         assert_eq!((Order::parse("signal x"), GuardReport::parse("ended 1")), (None, None));
     }
 }

@@ -17,11 +17,6 @@ use std::ffi::OsString;
 const GUARD: &str = "lock-guard";
 const LAUNCHER: &str = "lock-launcher";
 
-/// The variable with one word of the command. With the command in its arguments, `pkill -f COMMAND` would end the guard too.
-fn word_variable(position: usize) -> String {
-    format!("LOCK_GUARD_WORD_{position}")
-}
-
 /// What the guard tells quorate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GuardReport {

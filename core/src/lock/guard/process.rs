@@ -1,7 +1,7 @@
 //! The guard as quorate sees it.
 
-use super::messages::Order;
-use super::{GUARD, GuardReport, word_variable};
+use super::messages::{Order, encode_command};
+use super::{GUARD, GuardReport};
 use crate::host::ProcessId;
 use crate::host::descendants::{kill_descendants_except, list_descendants, list_descendants_except};
 use crate::lock::deadline::BootTime;
@@ -11,7 +11,7 @@ use rustix::io::Errno;
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
 use rustix::process::{Signal, WaitOptions, getpgrp, getpid, kill_process, set_child_subreaper, wait};
 use std::ffi::OsString;
-use std::io::{self, IoSlice};
+use std::io::{self, IoSlice, Write};
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -54,21 +54,23 @@ impl GuardProcess {
         set_child_subreaper(Some(getpid()))?;
         let (ours, theirs) = UnixStream::pair()?;
         let group = if has_terminal() { getpgrp().as_raw_nonzero().get() } else { OWN_GROUP };
+        // With the command in its arguments, `pkill -f COMMAND` would end the guard too.
+        let words = encode_command(command.argv);
         let numbers = [
             stop_by.since_boot().as_nanos().to_string(),
             command.grace.as_nanos().to_string(),
             group.to_string(),
-            command.argv.len().to_string(),
+            words.len().to_string(),
         ];
         let child = trust::command("/proc/self/exe")
             .arg0(GUARD)
             .args(numbers)
-            .envs(command.argv.iter().enumerate().map(|(position, word)| (word_variable(position), word)))
             .envs(command.variables.iter().map(|(name, value)| (name, value)))
             .stdin(OwnedFd::from(theirs))
             .process_group(0)
             .spawn()?;
         send_standard_input(&ours)?;
+        (&ours).write_all(&words)?;
         ours.set_nonblocking(true)?;
         let (reader, orders) = tokio::net::UnixStream::from_std(ours)?.into_split();
         Ok(GuardProcess { child, inherited, reports: BufReader::new(reader).lines(), orders })

@@ -1,8 +1,8 @@
 //! The guard process itself.
 
-use super::messages::{Order, parse_time};
+use super::messages::{Order, decode_command, parse_time};
 use super::process::{KILL_PAUSE, signal_child};
-use super::{GuardReport, LAUNCHER, word_variable};
+use super::{GuardReport, LAUNCHER};
 use crate::host::descendants::{kill_descendants, list_descendants, terminate_descendants};
 use crate::lock::clock::{BootTimer, boot_time};
 use crate::lock::deadline::{BootTime, StopSchedule, StopStep};
@@ -12,7 +12,7 @@ use rustix::io::Errno;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
 use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, getpid, set_child_subreaper, wait};
 use std::ffi::OsString;
-use std::io::{self, IoSliceMut};
+use std::io::{self, IoSliceMut, Read};
 use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
@@ -30,39 +30,37 @@ const KILL_PATIENCE: Duration = Duration::from_secs(2);
 /// A signal to all processes of a service reaches quorate and this process within this time.
 const SERVICE_SIGNAL_TIME: Duration = Duration::from_millis(500);
 
-/// `STOP-BY GRACE GROUP WORDS`: two times in nanoseconds, the process group for the command, and the number of its words.
+/// `STOP-BY GRACE GROUP BYTES`: two times in nanoseconds, the process group for the command, and its length on the socket.
 pub(super) fn run(arguments: &[OsString]) -> u8 {
-    let Some((schedule, group, command)) = parse_arguments(arguments) else { return 64 };
+    let Some((schedule, group, length)) = parse_arguments(arguments) else { return 64 };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let outcome = runtime.and_then(|runtime| runtime.block_on(guard_command(schedule, group, &command)));
+    let outcome = runtime.and_then(|runtime| runtime.block_on(guard_command(schedule, group, length)));
     if outcome.is_ok() { 0 } else { 125 }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the guard is a process of its own, without a context")]
-fn parse_arguments(arguments: &[OsString]) -> Option<(StopSchedule, i32, Vec<OsString>)> {
-    let [stop_by, grace, group, words] = arguments else { return None };
-    let positions = 0..words.to_str()?.parse().ok()?;
-    let command =
-        positions.map(|position| std::env::var_os(word_variable(position))).collect::<Option<_>>()?;
+fn parse_arguments(arguments: &[OsString]) -> Option<(StopSchedule, i32, usize)> {
+    let [stop_by, grace, group, length] = arguments else { return None };
     let schedule = StopSchedule {
         stop_by: parse_time(stop_by.to_str()?)?,
         grace: parse_time(grace.to_str()?)?.since_boot(),
         end_from: None,
         terminated: None,
     };
-    Some((schedule, group.to_str()?.parse().ok()?, command))
+    Some((schedule, group.to_str()?.parse().ok()?, length.to_str()?.parse().ok()?))
 }
 
-async fn guard_command(schedule: StopSchedule, group: i32, command: &[OsString]) -> io::Result<()> {
+async fn guard_command(schedule: StopSchedule, group: i32, length: usize) -> io::Result<()> {
     set_child_subreaper(Some(getpid()))?;
     let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let stdin = receive_standard_input(&socket)?;
+    let mut words = vec![0; length];
+    (&socket).read_exact(&mut words)?;
     // Caught before the command starts: what ends other processes must not end this one.
     let mut caught = CaughtSignals::catch()?;
     let mut children = signal(SignalKind::child())?;
     socket.set_nonblocking(true)?;
     let (reader, mut reports) = tokio::net::UnixStream::from_std(socket)?.into_split();
-    let command = match start_in_time(&schedule, command, stdin, group) {
+    let command = match start_in_time(&schedule, &decode_command(&words), stdin, group) {
         Ok(command) => command,
         Err(report) => return reports.write_all(report.to_line().as_bytes()).await,
     };
@@ -114,9 +112,6 @@ fn start_in_time(
 fn start_launcher(command: &[OsString], stdin: OwnedFd, group: i32) -> io::Result<Pid> {
     let mut launcher = trust::command("/proc/self/exe");
     launcher.arg0(LAUNCHER).arg(std::process::id().to_string()).args(command);
-    for position in 0..command.len() {
-        launcher.env_remove(word_variable(position));
-    }
     let child = launcher.stdin(stdin).process_group(group).spawn()?;
     // It is waited for with all others.
     i32::try_from(child.id()).ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::Other.into())

@@ -1,12 +1,12 @@
 //! How to reach an API server: from a kubeconfig, or as a pod.
 
+use super::kubeconfig::{ClusterEntry, CurrentContext, UserEntry, join_paths, read_current_context};
 use crate::format::base64::decode_base64;
 use crate::input::{InputPurpose, read_input};
 use crate::target::{Secret, TlsFiles};
 use crate::transport::http::HttpClient;
 use crate::transport::tls::TlsMaterial;
 use crate::trust;
-use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
@@ -41,98 +41,26 @@ impl ApiToken {
     }
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct Kubeconfig {
-    #[serde(default)]
-    current_context: String,
-    #[serde(default)]
-    contexts: Vec<NamedContext>,
-    #[serde(default)]
-    clusters: Vec<NamedCluster>,
-    #[serde(default)]
-    users: Vec<NamedUser>,
-}
-
-#[derive(Deserialize)]
-struct NamedContext {
-    name: String,
-    context: ContextEntry,
-}
-
-#[derive(Deserialize)]
-struct ContextEntry {
-    cluster: String,
-    #[serde(default)]
-    user: String,
-    namespace: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct NamedCluster {
-    name: String,
-    cluster: ClusterEntry,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct ClusterEntry {
-    server: String,
-    certificate_authority: Option<PathBuf>,
-    certificate_authority_data: Option<String>,
-    #[serde(default)]
-    insecure_skip_tls_verify: bool,
-    tls_server_name: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct NamedUser {
-    name: String,
-    user: UserEntry,
-}
-
-#[derive(Deserialize, Default)]
-#[serde(rename_all = "kebab-case")]
-struct UserEntry {
-    client_certificate: Option<PathBuf>,
-    client_certificate_data: Option<String>,
-    client_key: Option<PathBuf>,
-    client_key_data: Option<String>,
-    token: Option<String>,
-    #[serde(rename = "tokenFile")]
-    token_file: Option<PathBuf>,
-    exec: Option<serde_json::Value>,
-    auth_provider: Option<serde_json::Value>,
-}
-
 impl KubernetesAccess {
-    /// The current context of a kubeconfig. An empty namespace means that of the context. The error says what is wrong.
-    pub fn from_kubeconfig(path: &Path, namespace: &str) -> Result<KubernetesAccess, String> {
-        let wrong = |why: &str| format!("{}: {why}", path.display());
-        let text = trust::read_text(path).map_err(|error| wrong(&error.to_string()))?;
-        let config: Kubeconfig = serde_saphyr::from_str(&text).map_err(|error| wrong(&error.to_string()))?;
-        let current = &config.current_context;
-        let context = config.contexts.into_iter().find(|context| context.name == *current);
-        let context = context.ok_or_else(|| wrong("it has no current context"))?.context;
-        let cluster = config.clusters.into_iter().find(|cluster| cluster.name == context.cluster);
-        let cluster = cluster.ok_or_else(|| wrong("the cluster of the current context is missing"))?.cluster;
-        let user = config.users.into_iter().find(|user| user.name == context.user);
-        let user = user.map(|named| named.user).unwrap_or_default();
+    /// The current context of kubeconfig files. An empty namespace means that of the context. The error says what is wrong.
+    pub fn from_kubeconfig(paths: &[PathBuf], namespace: &str) -> Result<KubernetesAccess, String> {
+        let wrong = |why: &str| format!("{}: {why}", join_paths(paths));
+        let CurrentContext { cluster, user, namespace: default } = read_current_context(paths)?;
         if user.exec.is_some() || user.auth_provider.is_some() {
             return Err(wrong(
-                "its user logs in with another program, which quorate does not run: use a kubeconfig with a token \
-                 (`kubectl create token`) or a client certificate",
+                "its user logs in with another program, which quorate does not run: use a kubeconfig with a client \
+                 certificate or a token that lasts as long as the job (`kubectl create token --duration`)",
             ));
         }
-        let files = write_tls_files(&cluster, &user, path.parent().unwrap_or(Path::new("")))
-            .map_err(|error| wrong(&error.to_string()))?;
-        let beside = |file: PathBuf| path.parent().map_or_else(|| file.clone(), |dir| dir.join(&file));
+        if user.impersonated.as_ref().is_some_and(|name| !name.is_empty()) {
+            return Err(wrong("its user impersonates another one (`as`), which quorate does not do"));
+        }
+        let files = write_tls_files(&cluster, &user).map_err(|error| wrong(&error.to_string()))?;
         let token = match (user.token, user.token_file) {
-            (_, Some(file)) => Some(ApiToken::File(beside(file))),
+            (_, Some(file)) => Some(ApiToken::File(file)),
             (Some(token), None) => Some(ApiToken::Fixed(Secret::new(token))),
             (None, None) => None,
         };
-        let default = context.namespace.filter(|name| !name.is_empty()).unwrap_or_else(|| "default".into());
         let namespace = if namespace.is_empty() { default } else { namespace.to_owned() };
         KubernetesAccess::open(&cluster.server, &files.0, token, namespace).map_err(|why| wrong(&why))
     }
@@ -167,11 +95,7 @@ impl KubernetesAccess {
 }
 
 /// Certificates and keys are read from files: those in the kubeconfig itself are there until the directory is dropped.
-fn write_tls_files(
-    cluster: &ClusterEntry,
-    user: &UserEntry,
-    beside: &Path,
-) -> std::io::Result<(TlsFiles, TempDir)> {
+fn write_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> std::io::Result<(TlsFiles, TempDir)> {
     let dir = tempfile::tempdir()?;
     let file = |name: &str, data: &Option<String>, path: &Option<PathBuf>| match (data, path) {
         (Some(data), _) => {
@@ -181,7 +105,7 @@ fn write_tls_files(
             std::fs::write(&path, pem)?;
             Ok::<_, std::io::Error>(Some(path))
         }
-        (None, path) => Ok(path.as_ref().map(|path| beside.join(path))),
+        (None, path) => Ok(path.clone()),
     };
     let files = TlsFiles {
         ca: file(
@@ -212,7 +136,7 @@ mod tests {
              users: [{{name: u, user: {user}}}]\n"
         );
         std::fs::write(&path, text).expect("written");
-        KubernetesAccess::from_kubeconfig(&path, "")
+        KubernetesAccess::from_kubeconfig(&[path], "")
     }
 
     #[test]
@@ -227,5 +151,30 @@ mod tests {
         let refused = |user, server| open(user, server).err().expect("refused");
         assert!(refused("{exec: {command: aws}}", "https://k").contains("kubectl create token"));
         assert!(refused("{token: t}", "http://k").contains("not encrypted"));
+        assert!(refused("{token: t, as: viewer}", "https://k").contains("impersonates"));
+    }
+
+    #[test]
+    fn an_error_quotes_nothing_from_the_file() {
+        for user in ["canary", "{token: canary, token: canary}", "{token: [canary]}", "{token: canary"] {
+            let why = open(user, "https://k").err().expect("refused");
+            assert!(why.contains("at line") && !why.contains("canary"), "{why}");
+        }
+    }
+
+    #[test]
+    fn several_files_are_merged() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let texts = [
+            "",
+            "current-context: c\nclusters: null\nusers: [{name: other}, {name: u, user: {tokenFile: token}}]",
+            "current-context: d\ncontexts: [{name: c, context: {cluster: k, user: u}}]\n\
+             clusters: [{name: k, cluster: {server: 'https://k'}}]\nusers: [{name: u, user: null}]",
+        ];
+        let paths = ["a", "b", "c"].map(|name| dir.path().join(name));
+        paths.iter().zip(texts).for_each(|(path, text)| std::fs::write(path, text).expect("written"));
+        let context = read_current_context(&paths).expect("a context");
+        assert_eq!(context.cluster.server, "https://k");
+        assert_eq!(context.user.token_file, Some(dir.path().join("token")));
     }
 }

@@ -77,6 +77,6 @@ async fn only_a_holder_that_is_overdue_makes_a_client_wait_longer() {
         let request = request();
         let entry = KubernetesEntry::new(&locks, &request);
         assert_eq!(entry.join(Deadline::after(TTL)).await, Ok(None));
-        assert_eq!(entry.time_to_expire_holder().is_some_and(|time| time > TTL), is_overdue);
+        assert_eq!(entry.succeed_dead_holder().is_some(), is_overdue);
     }
 }

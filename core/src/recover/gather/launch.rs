@@ -3,6 +3,7 @@
 //! member's own.
 
 use crate::facts::Observed;
+use crate::format::yaml::describe_yaml_error;
 use crate::host::launch::manifest::{PodContainer, parse_manifest};
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::path_map::PathMap;
@@ -66,7 +67,7 @@ async fn read_settings(
     let file = paths.to_host(file).ok_or_else(|| describe_hidden(file))?;
     let text = host.read_file(&file, SETTINGS_LIMIT, deadline).await.map_err(|error| error.to_string())?;
     serde_saphyr::from_str(&String::from_utf8_lossy(&text))
-        .map_err(|error| format!("{}: {}", file.display(), error.without_snippet()))
+        .map_err(|error| format!("{}: {}", file.display(), describe_yaml_error(&error)))
 }
 
 fn describe_hidden(path: &Path) -> String {
