@@ -18,7 +18,8 @@ use std::time::Duration;
 pub(in crate::cli) struct LockOptions {
     /// How long the cluster keeps the lock if this machine is silent
     ///
-    /// Consul can keep it up to three times as long. On ZooKeeper, use 40s if COMMAND must outlast a leader that freezes.
+    /// Consul can keep it up to three times as long. COMMAND is ended if a failover takes too long for the TTL. To outlast a frozen
+    /// ZooKeeper leader, use 40s. To outlast a frozen or partitioned Consul server behind a client agent, use 60s.
     #[arg(long, default_value = "15s", value_parser = duration, value_name = "DURATION")]
     ttl: Duration,
     /// Time between TERM and KILL when the lock is lost
