@@ -40,7 +40,7 @@ fn every_command_of_etcd_in_a_page_is_one() {
             for command in
                 block.commands.iter().filter(|c| c.starts_with("etcdctl") || c.starts_with("etcdutl"))
             {
-                let mut words = command.split_whitespace();
+                let mut words = command.split_whitespace().take_while(|word| *word != "|");
                 let tool = tools.join(words.next().expect("a word"));
                 let ran = Command::new(tool).args(words).arg("--help").output().expect("the tool runs");
                 let said = String::from_utf8_lossy(&ran.stderr);
