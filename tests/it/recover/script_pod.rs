@@ -49,10 +49,11 @@ fn a_script_ends_the_api_server_that_waits_for_etcd() {
     let script = "set -eu; . \"$1\"; mkfifo \"$3\"; exec 8<>\"$3\"
         for etcd in https://127.0.0.1:2379 https://127.0.0.1:2379,https://b:2379; do
             bash -c 'exec -a kube-apiserver bash -c \"read _\" \"$0\"' \"--etcd-servers=$etcd\" <&8 &
+            killed_pid=${killed_pid-$!}
         done
         sleep 1
         end_waiting_api_server \"$2\"
-        wait -n && code=0 || code=$?
+        wait \"$killed_pid\" && code=0 || code=$?
         kill -0 \"$!\" && kill \"$!\"
         echo \"$code\"";
     let mut unshare = Command::new("unshare");
