@@ -110,13 +110,44 @@ impl Home {
     pub(crate) fn has_no_lab(&self) -> bool {
         !self.path("state/quorate/labs").exists()
     }
+
+    /// A server that exited by itself is often why a test failed, and its log is removed with the lab.
+    #[expect(clippy::print_stderr, reason = "shown with the failure of the test")]
+    fn print_logs_of_dead_members(&self) -> Option<()> {
+        let status = self.quorate().args(["lab", "status", "-o", "json"]).output().ok()?;
+        let status: Value = serde_json::from_slice(&status.stdout).ok()?;
+        let members = status["labs"].as_array()?.iter().filter_map(|lab| lab["members"].as_array()).flatten();
+        for member in members.filter(|member| member["state"] == "dead") {
+            let log = std::fs::read(member["log"].as_str()?).ok()?;
+            eprintln!(
+                "--- {} is dead; from its log:\n{}",
+                member["name"],
+                log_end(&String::from_utf8_lossy(&log))
+            );
+        }
+        Some(())
+    }
+}
+
+/// The last lines, or those around a panic of Go: its stack traces can have thousands of lines.
+fn log_end(log: &str) -> String {
+    const LINES: usize = 25;
+    let lines: Vec<&str> = log.lines().collect();
+    let crash =
+        lines.iter().rposition(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "));
+    let first = crash.map_or(lines.len().saturating_sub(LINES), |crash| crash.saturating_sub(5));
+    lines[first..lines.len().min(first + LINES)].join("\n")
 }
 
 impl Drop for Home {
     fn drop(&mut self) {
-        if !self.has_no_lab() {
-            let _ = self.quorate().args(["lab", "down", "--all"]).output();
+        if self.has_no_lab() {
+            return;
         }
+        if std::thread::panicking() {
+            self.print_logs_of_dead_members();
+        }
+        let _ = self.quorate().args(["lab", "down", "--all"]).output();
     }
 }
 
@@ -277,11 +308,12 @@ impl Cluster {
         loop {
             let asked = Instant::now();
             let ran = self.check(&[]);
-            let found = ran.json()["clusters"][0]["quorum"]["state"].clone();
-            if found == state {
+            let cluster = ran.json()["clusters"][0].take();
+            if cluster["quorum"]["state"] == state {
                 return ran;
             }
-            assert!(!deadline.remaining().is_zero(), "quorum is {found}, not {state}: {}", ran.describe());
+            let facts = ["quorum", "members", "unreachable"].map(|key| format!("{key}: {}", cluster[key]));
+            assert!(!deadline.remaining().is_zero(), "quorum is not {state}:\n{}", facts.join("\n"));
             pause_since(asked);
         }
     }
