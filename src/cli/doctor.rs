@@ -72,6 +72,8 @@ struct ToolReport {
     path: Option<String>,
     /// Version line that it prints.
     version: Option<String>,
+    /// Why it was not run.
+    note: Option<&'static str>,
 }
 
 /// The state directory.
@@ -123,11 +125,13 @@ fn find_server(program: &ServerProgram, search: &ServerSearch<'_>) -> Vec<Server
     candidates.into_iter().map(|candidate| server_report(program, candidate)).collect()
 }
 
+const FOREIGN_NOTE: &str = "not run: another user could have changed it";
+
 fn server_report(program: &ServerProgram, candidate: ServerCandidate) -> ServerReport {
     let note = match candidate.version {
         Ok(_) => None,
         Err(Unusable::Silent) => Some("it does not report its version".to_owned()),
-        Err(Unusable::Foreign) => Some("not run: another user could have changed it".to_owned()),
+        Err(Unusable::Foreign) => Some(FOREIGN_NOTE.to_owned()),
         Err(Unusable::Absent) => {
             Some(format!("{} is not set to {}", program.variable, program.form.describe()))
         }
@@ -158,11 +162,12 @@ async fn find_tool(
     context: &Context,
 ) -> ToolReport {
     let path = ServerSearch { env: &context.env, cwd: &context.cwd }.find_on_path(program);
-    let version = match &path {
-        Some(path) => read_version(path, ask).await,
-        None => None,
+    let (version, note) = match &path {
+        Some(path) if trust::may_run(path) => (read_version(path, ask).await, None),
+        Some(_) => (None, Some(FOREIGN_NOTE)),
+        None => (None, None),
     };
-    ToolReport { tool: program, needed_for, path: path.map(|p| p.display().to_string()), version }
+    ToolReport { tool: program, needed_for, path: path.map(|p| p.display().to_string()), version, note }
 }
 
 /// Timeout for printing a version: long enough for Java on a cold disk.
@@ -205,10 +210,11 @@ fn write_report(report: &DoctorReport, page: &mut Page) {
         .tools
         .iter()
         .map(|t| {
-            let version = t.path.as_ref().map_or_else(
-                || "missing".to_owned(),
-                |path| t.version.as_deref().map_or_else(|| escape(path), escape),
-            );
+            let version = match (&t.path, t.note) {
+                (None, _) => "missing".to_owned(),
+                (Some(path), Some(note)) => format!("{}: {note}", escape(path)),
+                (Some(path), None) => escape(t.version.as_ref().unwrap_or(path)),
+            };
             vec![t.tool.to_owned(), version, t.needed_for.to_owned()]
         })
         .collect();

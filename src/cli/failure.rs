@@ -138,7 +138,6 @@ impl From<LabError> for Failure {
             | LabError::Signal(_) => FailureKind::Usage,
             LabError::Server(_)
             | LabError::Homeless
-            | LabError::NoApiServer
             | LabError::NoFreePorts { .. }
             | LabError::Network { .. }
             | LabError::NotReady { .. }
@@ -173,10 +172,6 @@ fn lab_hint(error: &LabError) -> Option<String> {
             Some(format!("take it down with `{down}`, or give another --name"))
         }
         LabError::Homeless => Some("set HOME, or XDG_STATE_HOME to an absolute path".into()),
-        LabError::NoApiServer => Some(
-            "it is in the server archive of each Kubernetes release (dl.k8s.io), and in the package kubernetes-server of conda-forge"
-                .into(),
-        ),
         LabError::NotEmpty(_) => Some("give --dir an empty directory, or one that does not exist; `quorate lab down --dir` removes a kept lab".into()),
         LabError::NotALab(_) => Some("remove it yourself if it is of no use".into()),
         LabError::NoSuchLab { known: labs, .. } | LabError::WhichLab { known: labs } => known("labs", labs),

@@ -108,7 +108,8 @@ struct UpArgs {
     isolated: bool,
     /// Also start a Kubernetes API server that uses this etcd
     ///
-    /// The program kube-apiserver must be on PATH. The lab has a kubeconfig for kubectl and for `quorate lock exec k8s://`.
+    /// The program kube-apiserver must be on PATH, or installed with `scripts/servers kube-apiserver`. The lab has a kubeconfig
+    /// for kubectl and for `quorate lock exec k8s://`.
     #[arg(long, conflicts_with = "isolated")]
     with_apiserver: bool,
     /// Additional argument for every server

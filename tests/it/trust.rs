@@ -1,6 +1,6 @@
 //! Files that another user wrote or named, on a command that runs as root.
 
-use crate::cluster::{Cluster, CommandResult, Home};
+use crate::cluster::{Cluster, CommandResult, Home, VERSIONS, copy_program};
 use crate::other_user::OtherUser;
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -221,4 +221,32 @@ fn recorded_facts_are_private_and_hold_no_token() {
     assert!(text.contains(flag) && !text.contains(token), "the token is in {text}");
     let mode = std::fs::metadata(&facts).expect("there").permissions().mode() & 0o777;
     assert_eq!(mode, 0o600, "also where others could read the old file");
+}
+
+#[test]
+fn a_program_on_path_that_another_user_can_change_is_not_run() {
+    let home = Home::new();
+    let dir = home.path("bin");
+    std::fs::create_dir(&dir).expect("a directory");
+    mode(&dir, 0o777);
+    let mark = home.path("was-run");
+    let script = home.file("trap", &format!("#!/bin/sh\necho \"$0\" >>{}\n", mark.display()));
+    for name in ["kube-apiserver", "redis-server", "strace", "fio"] {
+        copy_program(&script, dir.join(name));
+    }
+    let run = |line: &str| {
+        let mut command = home.quorate();
+        command.args(line.split(' ')).env("PATH", &dir);
+        if line.starts_with("lab") {
+            let etcd = crate::readers::server::programs(VERSIONS[2]).join("etcd");
+            command.env("QUORATE_ETCD", etcd).env("QUORATE_SERVERS", home.path("no-servers"));
+        }
+        let ran = CommandResult::new(line.into(), &command.output().expect("quorate starts"));
+        assert!(!mark.exists(), "`{line}` has run {:?}", std::fs::read_to_string(&mark));
+        ran
+    };
+    assert!(run("doctor -o json").stdout.contains("another user could have changed it"));
+    run("lab up etcd --nodes 1 --with-apiserver").exits(2).says(&["scripts/servers kube-apiserver"]);
+    run("drill run naive-lock").says(&["redis-server", "other users"]);
+    run("drill run slow-disk").says(&["strace", "other users"]);
 }

@@ -2,6 +2,7 @@
 
 use super::home::LabHome;
 use super::member::{MemberSpec, Readiness};
+use super::servers::{ProgramForm, ServerProgram};
 use super::state::{Lab, LabMember, MemberState};
 use super::up::{StartProgress, ports_in_use, start_members, wait_until_ready, write_files};
 use super::{LabError, io_error, ports};
@@ -12,7 +13,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 const NAME: &str = "apiserver";
-const PROGRAM: &str = "kube-apiserver";
+
+const PROGRAM: ServerProgram = ServerProgram {
+    server: "kube-apiserver",
+    variable: "QUORATE_KUBE_APISERVER",
+    form: ProgramForm::Executable {
+        program: "kube-apiserver",
+        version_argument: "--version",
+        version_prefix: "Kubernetes",
+    },
+    default_version: "1.34.3",
+};
 
 /// For the user `admin`. The server listens on the loopback interface only.
 const TOKEN_BYTES: usize = 16;
@@ -23,7 +34,7 @@ const SIGNING_KEY: &str = "service-accounts.key";
 const PUBLIC_KEY: &str = "service-accounts.pub";
 
 pub(super) fn find_program(home: &LabHome<'_>) -> Result<PathBuf, LabError> {
-    home.server_search().find_on_path(PROGRAM).ok_or(LabError::NoApiServer)
+    Ok(home.server_search().find_server(&PROGRAM, None)?.path)
 }
 
 impl LabMember {

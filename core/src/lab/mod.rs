@@ -78,8 +78,6 @@ pub enum LabError {
     NotIsolated(String),
     #[error("`{command}` failed: {reason}")]
     Network { command: String, reason: String },
-    #[error("kube-apiserver is not on PATH")]
-    NoApiServer,
     #[error("another quorate is working on lab `{0}`")]
     Busy(String),
     #[error("{member} {what}")]

@@ -36,6 +36,11 @@ pub fn find_foreign_writer(path: &Path) -> io::Result<Option<ForeignWriter>> {
     Ok(resolve_and_check(path, None)?.1)
 }
 
+/// Whether a program that was found on PATH may run: no user other than root and this one can change or replace it.
+pub fn may_run(program: &Path) -> bool {
+    matches!(find_foreign_writer(program), Ok(None))
+}
+
 fn resolve_and_check(path: &Path, sudo_uid: Option<u32>) -> io::Result<(PathBuf, Option<ForeignWriter>)> {
     let own = rustix::process::geteuid().as_raw();
     let mut users = TrustedUsers::root_and_user(own);

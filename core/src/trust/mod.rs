@@ -7,7 +7,7 @@ mod files;
 mod ownership;
 mod secrets;
 
-pub use config::{ConfigError, SystemAccounts, find_foreign_writer, read_config};
+pub use config::{ConfigError, SystemAccounts, find_foreign_writer, may_run, read_config};
 pub use environment::{async_command, command};
 pub use files::{
     RECORD_LIMIT, SETTINGS_LIMIT, open_directory, open_regular, parse_utf8, read_given, read_limited,

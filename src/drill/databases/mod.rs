@@ -112,8 +112,15 @@ impl Drop for DatabaseServer {
     }
 }
 
-/// The first directory of PATH with this program.
+fn is_usable(program: &Path) -> bool {
+    program.is_file() && trust::may_run(program)
+}
+
+/// Where [`find_on_path`] looks, for messages.
+pub(super) const TRUSTED_PATH: &str = "PATH (without programs that other users can change)";
+
+/// The first program of this name on PATH that no other user can change.
 pub(super) fn find_on_path(path: Option<&str>, program: &str) -> Option<PathBuf> {
     let dirs = path.unwrap_or_default().split(':').filter(|dir| !dir.is_empty());
-    dirs.map(|dir| PathBuf::from(dir).join(program)).find(|program| program.is_file())
+    dirs.map(|dir| PathBuf::from(dir).join(program)).find(|program| is_usable(program))
 }

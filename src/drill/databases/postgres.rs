@@ -1,6 +1,9 @@
 //! PostgreSQL, used through `psql`.
 
-use super::{DatabaseServer, create_server_dir, explain_missing_setpriv, find_on_path, server_command};
+use super::{
+    DatabaseServer, TRUSTED_PATH, create_server_dir, explain_missing_setpriv, find_on_path, is_usable,
+    server_command,
+};
 use crate::trust;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -30,7 +33,7 @@ const PROGRAMS: [&str; 3] = ["initdb", "postgres", "psql"];
 pub(in crate::drill) fn find_programs(path: Option<&str>) -> Result<PathBuf, String> {
     // Some of them can be there without the others.
     let on_path = find_on_path(path, "initdb").and_then(|program| Some(program.parent()?.to_owned()));
-    if let Some(dir) = on_path.filter(|dir| PROGRAMS.iter().all(|name| dir.join(name).is_file())) {
+    if let Some(dir) = on_path.filter(|dir| PROGRAMS.iter().all(|name| is_usable(&dir.join(name)))) {
         return Ok(dir);
     }
     let versions = std::fs::read_dir(DEBIAN_DIR).into_iter().flatten().flatten();
@@ -40,7 +43,9 @@ pub(in crate::drill) fn find_programs(path: Option<&str>) -> Result<PathBuf, Str
         PROGRAMS.iter().all(|name| programs.join(name).is_file()).then_some((number, programs))
     });
     let newest = numbered.max().map(|(_, programs)| programs);
-    newest.ok_or_else(|| format!("not found on PATH or in {DEBIAN_DIR}: install the package postgresql"))
+    newest.ok_or_else(|| {
+        format!("not found in {DEBIAN_DIR} or on {TRUSTED_PATH}: install the package postgresql")
+    })
 }
 
 impl PostgresServer {

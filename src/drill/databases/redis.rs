@@ -1,6 +1,6 @@
 //! Redis or Valkey, with as much of their protocol as a lock needs.
 
-use super::{DatabaseServer, create_server_dir, find_on_path, server_command};
+use super::{DatabaseServer, TRUSTED_PATH, create_server_dir, find_on_path, server_command};
 use std::io;
 use std::path::{Path, PathBuf};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -14,7 +14,9 @@ pub(in crate::drill) struct RedisServer(DatabaseServer);
 pub(in crate::drill) fn find_server(path: Option<&str>) -> Result<PathBuf, String> {
     let found = ["redis-server", "valkey-server"].into_iter().find_map(|name| find_on_path(path, name));
     found.ok_or_else(|| {
-        "neither redis-server nor valkey-server is on PATH: install the package redis-server".into()
+        format!(
+            "neither redis-server nor valkey-server is on {TRUSTED_PATH}: install the package redis-server"
+        )
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Requirement, Scenario};
 use crate::drill::context::{DrillContext, ScenarioError};
-use crate::drill::databases::find_on_path;
+use crate::drill::databases::{TRUSTED_PATH, find_on_path};
 use crate::drill::oracle::ClientWrite;
 use crate::facts::{BackendKind, Facts};
 use crate::finding::{Finding, Severity, Status};
@@ -32,7 +32,8 @@ const CHECK: &str = "wal-fsync";
 
 /// The error says what to install.
 pub(super) fn find_strace(path: Option<&str>) -> Result<PathBuf, String> {
-    find_on_path(path, "strace").ok_or_else(|| "not found on PATH: install the package strace".to_owned())
+    find_on_path(path, "strace")
+        .ok_or_else(|| format!("not found on {TRUSTED_PATH}: install the package strace"))
 }
 
 pub(super) const SCENARIO: Scenario = Scenario {

@@ -62,7 +62,6 @@ fn end_wait_without_rights(cluster: &Cluster, kubeconfig: &Path, target: &[&str]
 }
 
 #[test]
-#[ignore = "needs kube-apiserver on PATH: scripts/test-kubernetes lease"]
 fn a_lease_is_a_lock() {
     let cluster = Cluster::etcd_with(ETCD, 1, &["--with-apiserver"]);
     let path = Path::new(cluster.config()).with_file_name("apiserver").join("kubeconfig");

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 /// Where `scripts/servers` keeps the programs of a version.
-fn programs(version: &str) -> PathBuf {
+pub(crate) fn programs(version: &str) -> PathBuf {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/servers");
     let output = Command::new(script).args(["--list", &format!("etcd@{version}")]).output().expect("it runs");
     let line = String::from_utf8_lossy(&output.stdout).into_owned();
