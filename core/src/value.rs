@@ -83,6 +83,12 @@ fn format_number(n: f64) -> String {
     if n.fract() == 0.0 || n.abs() >= 100.0 { format!("{n:.0}") } else { format!("{n:.1}") }
 }
 
+/// The numbers of a version: `3.6.0-rc.1` → 3, 6, 0. Compares as versions do.
+pub fn version_numbers(version: &str) -> Vec<u64> {
+    let core = version.trim_start_matches('v').split(['-', '+']).next().unwrap_or_default();
+    core.split('.').map_while(|number| number.parse().ok()).collect()
+}
+
 /// Lower-case hex digits.
 pub fn format_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()

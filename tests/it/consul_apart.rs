@@ -1,7 +1,7 @@
 //! Consul servers that run and are not one cluster: they never elected a leader, lead one cluster each, or have lost sight of
 //! each other. Every remedy is typed as it is printed.
 
-use crate::cluster::{Cluster, free_address};
+use crate::cluster::{Cluster, free_address, wait};
 use crate::consul::{NEWEST, consul, findings, found, quorum, until};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -317,4 +317,28 @@ fn servers_that_lost_sight_of_each_other() {
     type_consul(&cluster, "n1", &["join", &others[0], &others[1]]);
     cluster.wait_for_quorum_state("healthy");
     assert_eq!(type_consul(&cluster, "n2", &["kv", "get", "kept"]).trim(), "yes");
+}
+
+/// The query for the gossip keys crashed 3 of 732 servers that started while `check` ran.
+#[test]
+fn the_gossip_keys_are_not_asked_for_while_a_server_may_start() {
+    let cluster = consul(NEWEST, 3, &["--server-arg=-encrypt=AAAAAAAAAAAAAAAAAAAAAA=="]);
+    let count_queries = || {
+        let log = std::fs::read_to_string(cluster.lab["members"][0]["log"].as_str().expect("a path"));
+        log.expect("readable").matches("Received list-keys query").count()
+    };
+    cluster.lab("kill", &["n3"]);
+    let report = cluster.wait_for_quorum_state("at-risk").json();
+    cluster.run(&["status"]);
+    assert_eq!(count_queries(), 0);
+    let gap = findings(&report, "unknown").find(|f| f["check"] == "gossip-encryption").expect("a gap");
+    assert!(gap.to_string().contains("can crash a server"), "{gap:#}");
+
+    cluster.lab("start", &["n3"]);
+    // The HTTP addresses of the others are not known: their RPC ports show that they run.
+    let target = cluster.endpoints()[0].replace("http://", "consul://");
+    wait("the keys are asked for", || {
+        cluster.home.run(&["check", &target]);
+        count_queries() > 0
+    });
 }

@@ -374,9 +374,14 @@ impl ConsulFacts {
     }
 }
 
+/// How the reason begins if `ConsulFacts::keyring` is unknown because it was not safe to ask.
+pub const KEYRING_NOT_ASKED: &str = "not asked, because the query can crash";
+
 impl GossipServer {
     /// `status` of a server that takes part in gossip.
     pub const ALIVE: &'static str = "alive";
+    /// `status` of a server that was removed from gossip.
+    pub const LEFT: &'static str = "left";
 }
 
 impl RaftStats {

@@ -2,10 +2,10 @@
 //! membership until they are removed.
 
 use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram, version_numbers};
+use super::servers::{ProgramForm, ServerProgram};
 use crate::facts::BackendKind;
 use crate::format::base64::encode_base64;
-use crate::value::format_hex;
+use crate::value::{format_hex, version_numbers};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

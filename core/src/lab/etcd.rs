@@ -1,8 +1,9 @@
 //! An etcd member with the settings of kubeadm, periodic compaction and the corruption check at start.
 
 use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram, version_numbers};
+use super::servers::{ProgramForm, ServerProgram};
 use crate::facts::BackendKind;
+use crate::value::version_numbers;
 use std::collections::BTreeMap;
 
 pub const PROGRAM: ServerProgram = ServerProgram {

@@ -3,6 +3,7 @@
 
 use crate::transport::Deadline;
 use crate::trust;
+use crate::value::version_numbers;
 use rustix::fs::{Access, access};
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -276,12 +277,6 @@ impl ServerSearch<'_> {
         versions.sort_by(|(a, _), (b, _)| b.cmp(a));
         versions.into_iter().map(|(_, candidate)| candidate).collect()
     }
-}
-
-/// The numbers of a version: `3.6.0-rc.1` → 3, 6, 0. Compares as versions do.
-pub fn version_numbers(version: &str) -> Vec<u64> {
-    let core = version.trim_start_matches('v').split(['-', '+']).next().unwrap_or_default();
-    core.split('.').map_while(|number| number.parse().ok()).collect()
 }
 
 fn usable_server(program: &'static ServerProgram, candidate: ServerCandidate) -> Option<InstalledServer> {

@@ -2,9 +2,10 @@
 //! address only, and a member list with client ports.
 
 use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram, version_numbers};
+use super::servers::{ProgramForm, ServerProgram};
 use super::state::TlsPaths;
 use crate::facts::BackendKind;
+use crate::value::version_numbers;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 use crate::address::Address;
 use crate::checks::consul_pools::{SAME_KEY, Separation, find_separated};
 use crate::facts::{
-    CommonFacts, ConfiguredKey, ConsulFacts, ConsulMember, GossipServer, KeyringFile, Member, Observed,
-    TroubleKind,
+    CommonFacts, ConfiguredKey, ConsulFacts, ConsulMember, GossipServer, KEYRING_NOT_ASKED, KeyringFile,
+    Member, Observed, TroubleKind,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
@@ -24,6 +24,8 @@ pub(super) const CHECK: Check = Check {
     sources: &[
         "https://developer.hashicorp.com/consul/docs/security/encryption",
         "Consul agent/consul keyring.go: the option encrypt is ignored once the keyring file exists",
+        "serf.go, Create: the query for the keys can crash an agent in the moment of its start. quorate sends it only if all \
+         servers answer, and does not know when a client agent starts. A token without keyring = \"read\" cannot send it",
         "serf/local.keyring and the files of configuration, on members with host = { local = true } in the config file",
     ],
     rules: &[Rule::Consul {
@@ -80,6 +82,11 @@ fn has_only_local_peers(member: &Member) -> bool {
 
 /// From the keyring: how many nodes have each key, never the keys.
 fn check_key_distribution(consul: &ConsulFacts, tally: &mut Tally) {
+    if let Observed::Unknown(why) = &consul.keyring
+        && why.starts_with(KEYRING_NOT_ASKED)
+    {
+        tally.add_gap(format!("the gossip keys: {why}"), Severity::Info);
+    }
     for pool in consul.keyring.known().into_iter().flatten() {
         let partial = pool.held_by.iter().filter(|held| **held < pool.nodes).count();
         if partial > 0 {

@@ -50,14 +50,18 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                 statuses.push(query::query_status(consul, http, address, origin, options, deadline));
             }
         }
-        if statuses.is_empty() && details.is_empty() && rpc_ports.is_empty() && sockets.is_empty() {
-            break;
+        if statuses.is_empty() && rpc_ports.is_empty() {
+            shared.record_all_answers();
+            if details.is_empty() && sockets.is_empty() {
+                break;
+            }
         }
         tokio::select! {
             Some(status) = statuses.next(), if !statuses.is_empty() => {
                 let status = Rc::new(status);
                 responses.statuses.push(status.clone());
                 if status.is_consul {
+                    shared.record_running(status.rpc_address());
                     let listed = list_servers(&status, last.as_ref());
                     let guessed = guess_http_addresses(consul, &status, &listed, &responses.statuses).into_iter();
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
@@ -92,6 +96,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                 responses.details.insert(url, found);
             }
             Some(found) = rpc_ports.next(), if !rpc_ports.is_empty() => {
+                shared.record_running(found.answered.then(|| found.address.clone()));
                 responses.rpc_ports.insert(found.address.clone(), found);
             }
             Some((url, found)) = sockets.next(), if !sockets.is_empty() => {

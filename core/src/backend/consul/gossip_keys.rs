@@ -2,8 +2,32 @@
 
 use super::merge::{Responses, first_known};
 use super::query::MemberStatus;
-use crate::facts::{GossipKeys, Observed};
+use super::shared_queries::SharedQueries;
+use crate::facts::{GossipKeys, GossipServer, Observed};
+use crate::value::version_numbers;
 use std::collections::BTreeSet;
+
+/// Which server the query for the keys could crash. It goes to every agent of the pool, and serf has two bugs:
+///
+/// - Before 0.9.8, an agent crashes if its keys do not fit into one answer (serf pull request 649; seen with Consul 1.7.3 and
+///   26 keys).
+/// - An agent that starts can get the query before `serf.Create` has set its `memberlist` (seen with Consul 1.14.11). A
+///   server that is down may start at any time.
+pub(super) async fn find_crash_risk(status: &MemberStatus, shared: &SharedQueries) -> Option<&'static str> {
+    let own = status.agent.iter().map(|agent| &agent.config.version);
+    let others = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
+    if own.chain(others.map(|server| &server.version)).any(|version| is_too_old(version)) {
+        Some("Consul before 1.13")
+    } else if !shared.is_pool_running(status).await {
+        Some("a server that starts, and not all servers answer")
+    } else {
+        None
+    }
+}
+
+fn is_too_old(version: &str) -> bool {
+    version_numbers(version) < vec![1, 13]
+}
 
 /// The keys of the largest gossip pool; empty if no server encrypts.
 pub(super) fn merge_keyring(responses: &Responses) -> Observed<Vec<GossipKeys>> {
@@ -31,4 +55,15 @@ pub(super) fn number_keys(status: &MemberStatus, responses: &Responses) -> Vec<u
         .filter_map(|other| responses.details.get(&other.address.url()));
     let keys: BTreeSet<&String> = details.flat_map(|details| &details.gossip_keys).collect();
     all.iter().enumerate().filter(|(_, key)| keys.contains(*key)).map(|(number, _)| number).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_or_unknown_version_is_not_asked_for_its_keys() {
+        assert!(["1.7.3", "1.12.0", ""].into_iter().all(is_too_old));
+        assert!(!["1.13.0", "1.14.11", "1.22.1+ent", "2.0.0"].into_iter().any(is_too_old));
+    }
 }

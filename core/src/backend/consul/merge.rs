@@ -459,6 +459,7 @@ mod tests {
             address: address.authority(),
             listener: unknown_listener(&Socket::new(ListenerKind::Peer, address, ""), "in a test"),
             unreachable: rpc_trouble.map(|kind| Trouble::new(kind, "in a test")),
+            answered: false,
         };
         let refused = Trouble::new(TroubleKind::ConnectionRefused, "nothing listens on that port");
         explain_silence(Some(&port), Some(&refused))

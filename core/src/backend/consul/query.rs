@@ -4,7 +4,7 @@ use super::agent::Agent;
 use super::connect::{self, ServerApi, is_consul_response, is_token_refusal};
 use super::parse::{self, CaRoots};
 use super::shared_queries::SharedQueries;
-use super::{Consul, metrics, zones};
+use super::{Consul, gossip_keys, metrics, zones};
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::*;
@@ -362,6 +362,10 @@ async fn query_gossip_pool(
 ) -> MemberDetails {
     let mut details = MemberDetails::default();
     if !options.keyring || status.gossips_in_plaintext() || !shared.is_new_pool(status) {
+        return details;
+    }
+    if let Some(server) = gossip_keys::find_crash_risk(status, shared).await {
+        details.keyring = Some(Observed::unknown(format!("{KEYRING_NOT_ASKED} {server}")));
         return details;
     }
     let page = api.get_ok("operator/keyring?local-only=true", deadline.limited_to(KEYRING_TIMEOUT)).await;

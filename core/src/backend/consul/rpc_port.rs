@@ -35,6 +35,8 @@ pub(super) struct RpcPort {
     pub(super) listener: Listener,
     /// Why there was no connection.
     pub(super) unreachable: Option<Trouble>,
+    /// Whether the server sent something. The port accepts connections earlier, while the server starts.
+    pub(super) answered: bool,
 }
 
 /// Connects without credentials: in plaintext, then in TLS.
@@ -44,7 +46,12 @@ pub(super) async fn probe_rpc_port(address: Address, deadline: Deadline) -> RpcP
     let plain = match connect_tcp(&address, deadline).await {
         Err(trouble) => {
             let listener = unknown_listener(&address, &trouble.to_string());
-            return RpcPort { address: address.authority(), listener, unreachable: Some(trouble) };
+            return RpcPort {
+                address: address.authority(),
+                listener,
+                unreachable: Some(trouble),
+                answered: false,
+            };
         }
         Ok(mut stream) => {
             let ping = [&[MULTIPLEX_V2][..], &PING].concat();
@@ -85,7 +92,12 @@ pub(super) async fn probe_rpc_port(address: Address, deadline: Deadline) -> RpcP
         (Ok(chain), _) => Observed::Known(chain),
         (Err(why), _) => Observed::unknown(why),
     };
-    RpcPort { address: address.authority(), listener, unreachable: None }
+    RpcPort {
+        address: address.authority(),
+        listener,
+        unreachable: None,
+        answered: tls || plain == PingReply::Answered,
+    }
 }
 
 /// For a port that could not be reached from here.
