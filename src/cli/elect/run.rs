@@ -3,9 +3,8 @@
 use super::record::RunRecord;
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
-use crate::cli::lock::session::{
-    LockOptions, describe_error, exit_code, finish, run_command, run_with_signals,
-};
+use crate::cli::lock::errors::{describe_error, diagnose_error};
+use crate::cli::lock::session::{LockOptions, exit_code, finish, run_command, run_with_signals};
 use crate::cli::lock::{KubernetesArgs, LockCluster, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs};
@@ -91,7 +90,9 @@ impl Candidate<'_> {
                 Ok(held) => held,
                 Err(NotAcquired::GivenUp(signal)) => return Ok(signal_exit_code(signal)),
                 Err(NotAcquired::TimedOut) => continue,
-                Err(NotAcquired::Failed(error)) => return Err(describe_error(error, self.cluster)),
+                Err(NotAcquired::Failed(error)) => {
+                    return Err(diagnose_error(error, self.cluster, self.context).await);
+                }
             };
             notify(&format!("elected: leading {} with token {}", self.request.name, held.token));
             let end = match self.args.every {

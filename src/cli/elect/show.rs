@@ -2,7 +2,7 @@
 
 use super::record::RunRecord;
 use crate::cli::failure::Failure;
-use crate::cli::lock::session::describe_error;
+use crate::cli::lock::errors::diagnose_error;
 use crate::cli::lock::{ClientReport, KubernetesArgs, LockCluster, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -61,9 +61,10 @@ pub(super) fn run(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "name")?;
     let name = parse_name(&name)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
-    let report =
-        block_on(read_election(&cluster, &name))?.map_err(|error| describe_error(error, &cluster))?;
-    context.answer(args.output, &report, |page| write_election(&report, page))
+    match block_on(read_election(&cluster, &name))? {
+        Ok(report) => context.answer(args.output, &report, |page| write_election(&report, page)),
+        Err(error) => Err(block_on(diagnose_error(error, &cluster, context))?),
+    }
 }
 
 async fn read_election(cluster: &LockCluster, name: &LockName) -> Result<ElectShowReport, LockError> {

@@ -1,6 +1,7 @@
 //! `quorate lock exec`.
 
-use super::session::{LockOptions, describe_error, exit_code, finish, run_command, run_with_signals};
+use super::errors::diagnose_error;
+use super::session::{LockOptions, exit_code, finish, run_command, run_with_signals};
 use super::{KubernetesArgs, LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
@@ -95,7 +96,7 @@ async fn run_when_free(
             report_holder(cluster, request, context).await;
             return Ok(WAIT_TIMED_OUT);
         }
-        Err(NotAcquired::Failed(error)) => return Err(describe_error(error, cluster)),
+        Err(NotAcquired::Failed(error)) => return Err(diagnose_error(error, cluster, context).await),
     };
     let end = run_command(&mut held, request, &args.command, args.lock.grace, signals, context).await;
     Ok(finish(held, end, cluster, context).await)

@@ -1,5 +1,6 @@
 //! `quorate lock`: runs commands under a lock of the cluster, and shows locks.
 
+pub(super) mod errors;
 mod exec;
 mod release;
 pub(super) mod session;

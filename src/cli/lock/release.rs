@@ -1,6 +1,6 @@
 //! `quorate lock release --force`.
 
-use super::session::describe_error;
+use super::errors::{describe_error, diagnose_error};
 use super::{KubernetesArgs, LockCluster, lock_operand, open_cluster, parse_name};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
@@ -57,7 +57,7 @@ async fn release_lock(
     name: &LockName,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let Some(holder) = find_holder(cluster, name).await? else {
+    let Some(holder) = find_holder(cluster, name, context).await? else {
         context.print(format!("the lock {name} is free\n").as_bytes())?;
         return Ok(0);
     };
@@ -82,9 +82,15 @@ async fn release_lock(
     Ok(0)
 }
 
-async fn find_holder(cluster: &LockCluster, name: &LockName) -> Result<Option<QueueEntry>, Failure> {
-    let queue = cluster.locks.list_queue(name, Deadline::after(TIMEOUT)).await;
-    Ok(queue.map_err(|error| describe_error(error, cluster))?.into_iter().next())
+async fn find_holder(
+    cluster: &LockCluster,
+    name: &LockName,
+    context: &Context,
+) -> Result<Option<QueueEntry>, Failure> {
+    match cluster.locks.list_queue(name, Deadline::after(TIMEOUT)).await {
+        Ok(queue) => Ok(queue.into_iter().next()),
+        Err(error) => Err(diagnose_error(error, cluster, context).await),
+    }
 }
 
 fn describe_release(name: &LockName, holder: &QueueEntry) -> String {

@@ -4,7 +4,6 @@ use super::{LOCK_LOST, LockCluster, NOT_STARTED};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
 use crate::cli::{Context, block_on, report_failure};
-use crate::facts::TroubleKind;
 use crate::lock::deadline::check_timing;
 use crate::lock::guard::GuardedCommand;
 use crate::lock::held::{CommandEnd, HeldLock};
@@ -126,28 +125,5 @@ pub(in crate::cli) async fn finish(
             report_failure(&Failure::failed(format!("the command cannot be started: {why}")), context);
             NOT_STARTED
         }
-    }
-}
-
-/// Why a lock could not be taken.
-pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) -> Failure {
-    let trouble = match error {
-        LockError::Lost(why) | LockError::Refused(why) => return Failure::refused(why),
-        LockError::Trouble(trouble) => trouble,
-    };
-    let failure = Failure::failed(format!("{}: {trouble}", cluster.name));
-    match trouble.kind {
-        TroubleKind::Unauthenticated => failure.hint("check the user and its password, token or certificate"),
-        TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
-            failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
-        }
-        TroubleKind::PermissionDenied => failure.hint(
-            "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
-        ),
-        TroubleKind::NoAnswer | TroubleKind::ServerError if !trouble.detail.contains("quorum") => {
-            let message = format!("{}: has the cluster lost its quorum?", failure.message);
-            cluster.add_check_hint(Failure { message, ..failure })
-        }
-        _ => cluster.add_check_hint(failure),
     }
 }

@@ -1,6 +1,6 @@
 //! `quorate lock show`.
 
-use super::session::describe_error;
+use super::errors::diagnose_error;
 use super::{KubernetesArgs, LockCluster, open_cluster, parse_name};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, load_config};
@@ -108,8 +108,10 @@ pub(super) fn run(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_words(&args.target, context)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
     let name = name.as_deref().map(parse_name).transpose()?;
-    let report = block_on(read_locks(&cluster, name))?.map_err(|error| describe_error(error, &cluster))?;
-    context.answer(args.output, &report, |page| write_locks(&report, page))
+    match block_on(read_locks(&cluster, name))? {
+        Ok(report) => context.answer(args.output, &report, |page| write_locks(&report, page)),
+        Err(error) => Err(block_on(diagnose_error(error, &cluster, context))?),
+    }
 }
 
 /// One word is the cluster if the config file has one of this name, or if it is a URL.

@@ -9,6 +9,7 @@ mod kubernetes;
 mod other_clients;
 mod other_data;
 mod runbook_examples;
+mod wrong_settings;
 
 use crate::cluster::{Cluster, CommandResult, PATIENCE, wait};
 use futures_util::StreamExt;

@@ -7,6 +7,7 @@ use crate::facts::{Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::address::Address;
 use crate::transport::diagnose::{is_over_connection_limit, over_connection_limit};
+use crate::transport::exchange::GO_TLS_REQUIRED;
 use crate::transport::http::{HttpClient, HttpResponse, HttpStream};
 use crate::transport::{Credentials, Deadline};
 use serde::de::DeserializeOwned;
@@ -154,6 +155,9 @@ pub(crate) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
             let detail =
                 format!("it redirects to {location}, which is not followed: the token would go there");
             (TroubleKind::WrongService, detail)
+        }
+        400 if body.contains(GO_TLS_REQUIRED) => {
+            (TroubleKind::PlaintextOnTls, "the port speaks TLS: use https://".to_owned())
         }
         401 | 403 if body.contains("ACL not found") => {
             (TroubleKind::Unauthenticated, "the server does not know the token: ACL not found".to_owned())
