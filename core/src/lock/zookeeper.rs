@@ -2,6 +2,7 @@
 //! nodes is the token. kazoo and Curator look for different names, so each client has a node for either, made in one transaction.
 
 mod names;
+mod paths;
 mod search;
 
 use super::clock::boot_time;
@@ -20,7 +21,7 @@ use names::{CURATOR_MARK, KAZOO_MARK, read_sequence, sort_queue};
 use search::{MAX_SEARCHED, search_locks};
 use std::cell::RefCell;
 use std::time::Duration;
-use zookeeper_client::{Acls, Client, CreateMode, CreateOptions, Error, MultiWriteResult, Stat};
+use zookeeper_client::{Acls, Client, CreateMode, Error, MultiWriteResult, Stat};
 
 /// A follower tells the leader twice in a tick which sessions it has heard from. Ticks of up to 3 s are covered.
 const HEARTBEAT: Duration = Duration::from_millis(1500);
@@ -89,10 +90,6 @@ fn lock_path(name: &LockName) -> String {
 
 fn record_path(name: &LockName) -> String {
     format!("/{OWN_PREFIX}/last/{}", name.without_slash().replace('/', "|"))
-}
-
-fn open_to_all() -> CreateOptions<'static> {
-    CreateMode::Persistent.with_acls(Acls::anyone_all())
 }
 
 impl LockService for ZookeeperLocks {
@@ -268,7 +265,7 @@ impl ZookeeperEntry<'_> {
         let client = &self.session.client;
         let (path, twin) = match self.create_both(&starts).await {
             Err(Error::NoNode) => {
-                client.mkdir(&self.parent, &open_to_all()).await?;
+                paths::create_path(client, &self.parent).await?;
                 self.create_both(&starts).await?
             }
             created => created?,
@@ -429,7 +426,7 @@ impl LockSession for ZookeeperEntry<'_> {
             let client = &self.session.client;
             let write = async {
                 if client.check_stat(&path).await?.is_none() {
-                    client.mkdir(&path, &open_to_all()).await?;
+                    paths::create_path(client, &path).await?;
                 }
                 let mut writer = client.new_multi_writer();
                 writer.add_check_version(&own.path, 0)?;

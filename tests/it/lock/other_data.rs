@@ -3,7 +3,7 @@
 use super::{ETCD, ZOOKEEPER, lock_exec};
 use crate::cluster::{Cluster, CommandResult};
 use etcd_client::PutOptions;
-use zookeeper_client::{Acls, Client, CreateMode};
+use zookeeper_client::{Acl, Acls, AuthId, Client, CreateMode, Permission};
 
 fn try_lock(cluster: &Cluster, name: &str, command: &[&str]) -> CommandResult {
     let output = lock_exec(cluster, &["--wait", "0", name], command).output();
@@ -52,4 +52,30 @@ async fn a_persistent_znode_of_zookeeper_holds_no_lock() {
     assert_no_holder(&cluster, "app");
     assert!(client.check_stat(path).await.expect("read").is_some());
     assert_nested_names_are_two_locks(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lock_below_a_protected_znode_of_zookeeper_is_protected() {
+    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &[]);
+    let endpoint = cluster.endpoints()[0];
+    let client = Client::connect(endpoint.trim_start_matches("zk://")).await.expect("connects");
+    client.auth("digest", b"ops:secret").await.expect("logged in");
+    let password = cluster.home.file("password", "secret");
+    let config = format!(
+        "[clusters.z]\nbackend = 'zookeeper'\nendpoints = ['{endpoint}']\nauth = {{ user = 'ops', password_file = {password:?} }}"
+    );
+    let config = cluster.home.file("login.toml", &config).display().to_string();
+    // Without `admin`, the ACL cannot be copied, and without `read` it cannot be read.
+    let permissions = [Permission::ALL, Permission::CREATE | Permission::READ, Permission::CREATE];
+    for (number, permission) in permissions.into_iter().enumerate() {
+        let acl = [Acl::new(permission, AuthId::authed())];
+        let options = CreateMode::Persistent.with_acls(Acls::new(&acl));
+        client.mkdir(&format!("/team{number}"), &options).await.expect("created");
+        let name = format!("team{number}/jobs/deploy");
+        let lock = ["lock", "exec", "--config", &config, "--ttl=30s", &name, "--"];
+        let anonymous =
+            [env!("CARGO_BIN_EXE_quorate"), "lock", "release", "--force", "--yes", endpoint, &name];
+        cluster.home.run(&[&lock[..], &anonymous].concat()).exits(2).says(&["permission-denied"]);
+        cluster.home.run(&[&lock[..], &["true"]].concat()).exits(0);
+    }
 }
