@@ -3,6 +3,7 @@
 
 mod bare;
 mod dead_client_port;
+mod digests;
 mod groups;
 mod limits;
 mod unlisted_servers;

@@ -34,6 +34,9 @@ pub struct ZookeeperQuorumPort {
     pub own_machine: bool,
 }
 
+/// The metric that counts transactions after which the digest of a server differed from the leader's.
+pub const DIGEST_MISMATCHES: &str = "digest_mismatches_count";
+
 /// What one server reports about itself.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
@@ -55,6 +58,8 @@ pub struct ZookeeperMember {
     pub config: Observed<ZookeeperConfig>,
     /// Numbers of `mntr`, the AdminServer's `monitor`, or the Prometheus page, under one spelling.
     pub metrics: Observed<ZookeeperMetrics>,
+    /// It has counted digest mismatches, but none for the transactions during this observation.
+    pub digest_matches_again: bool,
     /// What changed in them since an earlier look; `Unknown` when there was nothing to compare with.
     pub window: Observed<ZookeeperWindow>,
     /// How the server is set up.

@@ -1,8 +1,8 @@
 use crate::checks::NEEDS_DEEP;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{
-    ASKED_ONLY_BY_DEEP, CommonFacts, EtcdFacts, HashComparison, MemberHash, Observed, ZookeeperFacts,
-    ZookeeperMember,
+    ASKED_ONLY_BY_DEEP, CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed,
+    ZookeeperFacts, ZookeeperMember,
 };
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
@@ -131,16 +131,43 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
     let others_agree = leader_and_majority_agree(zookeeper);
     each_server_with_metrics(zookeeper, Severity::Warning, |member, tally| {
         let what = "whether its data differs from the leader's";
-        let count = need_metric(member, MISMATCHES, what, Severity::Warning, tally);
-        if let Some(count) = count.filter(|count| *count > 0.0) {
-            let message = "its data differed from the leader's after {count} transactions";
-            let problem = Problem::new(Severity::Critical, message).with_value("count", count as u64);
-            tally.add_problem(if others_agree { problem } else { problem.with_remedy(KEEP_ALL_COPIES) });
-        }
+        let count = need_metric(member, DIGEST_MISMATCHES, what, Severity::Warning, tally);
+        let Some(count) = count.filter(|count| *count > 0.0) else { return };
+        let problem = if has_right_data_again(member, zookeeper) {
+            let message = "its data is the same again; digest mismatches since its start: {count}";
+            Problem::new(Severity::Info, message).with_remedy(NO_REPAIR)
+        } else {
+            let problem = Problem::new(
+                Severity::Critical,
+                "its data differed from the leader's after {count} transactions",
+            );
+            if others_agree { problem } else { problem.with_remedy(KEEP_ALL_COPIES) }
+        };
+        tally.add_problem(problem.with_value("count", count as u64));
     })
 }
 
-const MISMATCHES: &str = "digest_mismatches_count";
+/// A leader, and a server that is alone, compare their digests with their own: only followers can show that they are right.
+fn has_right_data_again(member: &ZookeeperMember, zookeeper: &ZookeeperFacts) -> bool {
+    match member.srvr.known().map(|srvr| srvr.mode.as_str()) {
+        Some("follower" | "observer") => member.digest_matches_again,
+        Some("leader") => {
+            let followers = zookeeper.serving_members().filter(|(_, srvr)| srvr.mode == "follower");
+            let mut followers = followers.map(|(follower, _)| follower).peekable();
+            member.digest_matches_again && followers.peek().is_some() && followers.all(confirms_leader)
+        }
+        _ => false,
+    }
+}
+
+/// Before the first transaction of an epoch, a follower has compared nothing with its leader.
+fn confirms_leader(follower: &ZookeeperMember) -> bool {
+    let has_compared = follower.zxid_before.known().is_some_and(|zxid| zxid & u64::from(u32::MAX) > 0);
+    follower.digest_matches_again || has_compared && follower.metric(DIGEST_MISMATCHES) == Some(0.0)
+}
+
+const NO_REPAIR: &str = "No repair is needed. This can happen when a server receives a snapshot during writes. Its log shows \
+                         when it was: look for `First digest mismatch`. A restart resets the counter.";
 
 /// The leader itself may be wrong.
 const KEEP_ALL_COPIES: &str = "Copy the data of all servers before you change anything, and start no server without its data. \
@@ -149,7 +176,9 @@ const KEEP_ALL_COPIES: &str = "Copy the data of all servers before you change an
 
 /// Whether a majority of the servers that serve, the leader among them, has seen no difference.
 fn leader_and_majority_agree(zookeeper: &ZookeeperFacts) -> bool {
-    let agrees = |member: &ZookeeperMember| member.metric(MISMATCHES) == Some(0.0);
+    let agrees = |member: &ZookeeperMember| {
+        member.metric(DIGEST_MISMATCHES) == Some(0.0) || has_right_data_again(member, zookeeper)
+    };
     let agreeing: Vec<&str> = zookeeper
         .serving_members()
         .filter(|(member, srvr)| srvr.mode != "standalone" && agrees(member))
@@ -227,11 +256,32 @@ mod tests {
     }
 
     #[test]
+    fn a_zookeeper_digest_that_matches_again_is_information() {
+        let sample = |servers: usize, counted: &[(&str, bool)]| {
+            let mut sample = zookeeper_ensemble(servers);
+            for (name, matches_again) in counted {
+                sample.zookeeper_metrics_mut(name).insert(DIGEST_MISMATCHES.into(), 1.0);
+                sample.zookeeper_member_mut(name).digest_matches_again = *matches_again;
+            }
+            sample
+        };
+        assert_problems(&CHECK, &sample(3, &[("n2", true)]), &[Severity::Info]);
+        assert_problems(&CHECK, &sample(3, &[("n1", true)]), &[Severity::Info]);
+        // The leader n1 always matches itself.
+        assert_problems(&CHECK, &sample(1, &[("n1", true)]), &[Severity::Critical]);
+        let Outcome::Judged { problems, .. } = sample(3, &[("n1", true), ("n2", false)]).run_check(&CHECK)
+        else {
+            unreachable!("problems")
+        };
+        assert!(problems.iter().all(|problem| problem.remedy == Some(KEEP_ALL_COPIES)));
+    }
+
+    #[test]
     fn no_zookeeper_server_is_emptied_unless_the_leader_and_a_majority_agree() {
         let remedy = |servers: usize, different: &[&str]| {
             let mut sample = zookeeper_ensemble(servers);
             for name in different {
-                sample.zookeeper_metrics_mut(name).insert(MISMATCHES.into(), 2.0);
+                sample.zookeeper_metrics_mut(name).insert(DIGEST_MISMATCHES.into(), 2.0);
             }
             let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { unreachable!("problems") };
             problems[0].remedy

@@ -183,6 +183,7 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
             read_at: "2026-11-24T12:00:00Z".parse().expect("a valid time"),
             numbers: numbers.iter().map(|(name, value)| ((*name).to_owned(), *value)).collect(),
         }),
+        digest_matches_again: false,
         window: Observed::unknown("there is no earlier look to compare with"),
         settings: ZookeeperSettings {
             properties: settings_map(&[

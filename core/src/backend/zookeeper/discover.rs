@@ -9,7 +9,7 @@ use super::merge::{self, Responses};
 use super::other_ports::PortProbe;
 use super::outdated_list::replace_outdated_lists;
 use super::query::{self, ServerResponse};
-use super::{Zookeeper, listeners};
+use super::{Zookeeper, digest, listeners};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
@@ -52,6 +52,11 @@ async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, option
     let members = members::find_members(zookeeper, &servers, &hosts, last.as_ref());
     let (peer_ports, quorum_port) = probe_peer_ports(&servers, &members, deadline).await;
     let unknown_addresses = port_probe.finish(&members, &mut servers, deadline).await;
+    let rechecks = servers.iter_mut().map(|server| {
+        let page = admin_address(zookeeper, &server.address);
+        digest::recheck_digest(zookeeper, server, page, http.as_ref(), options, deadline)
+    });
+    join_all(rechecks).await;
     let mut earlier = BTreeMap::new();
     if let Some(window) = options.window {
         tokio::time::sleep(window).await;

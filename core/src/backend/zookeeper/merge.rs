@@ -366,6 +366,7 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
             .metrics
             .and_then(|now| window::build_window(now, measured.or(last_run), measured.is_some())),
         metrics: server.metrics.clone(),
+        digest_matches_again: server.digest_matches_again,
         settings: merge_settings(server),
         admin: server.admin.admin.clone(),
         answers_any_word: server.any_word.clone(),

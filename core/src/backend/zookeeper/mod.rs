@@ -5,6 +5,7 @@ mod assignment;
 mod client_port;
 mod commit;
 mod connect;
+mod digest;
 mod discover;
 mod ensemble_session;
 mod guessed_ports;

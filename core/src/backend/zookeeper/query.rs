@@ -46,6 +46,7 @@ pub(super) struct ServerResponse {
     /// The second reading of `srvr`.
     pub(super) again: Observed<ZookeeperSrvr>,
     pub(super) listeners: Vec<Listener>,
+    pub(super) digest_matches_again: bool,
 }
 
 impl ServerResponse {
@@ -68,6 +69,7 @@ impl ServerResponse {
             any_word: Observed::default(),
             again: Observed::default(),
             listeners: Vec::new(),
+            digest_matches_again: false,
         }
     }
 
