@@ -167,7 +167,7 @@ fn confirms_leader(follower: &ZookeeperMember) -> bool {
 }
 
 const NO_REPAIR: &str = "No repair is needed. This can happen when a server receives a snapshot during writes. Its log shows \
-                         when it was: look for `First digest mismatch`. A restart resets the counter.";
+                         when it was: look for `First digest mismatch`.";
 
 /// The leader itself may be wrong.
 const KEEP_ALL_COPIES: &str = "Copy the data of all servers before you change anything, and start no server without its data. \
