@@ -4,7 +4,7 @@ use super::clock::{BootTimer, boot_time};
 use super::deadline::Renewal;
 use super::guard::{GuardProcess, GuardReport, GuardedCommand};
 use super::renew::{SessionNews, keep_lock};
-use super::signals::{CaughtSignals, EndRequests, SignalStep, was_sent_to_group};
+use super::signals::{CaughtSignals, EndRequests, SignalStep, signal_exit_code, was_sent_to_group};
 use super::{LockError, LockSession};
 use crate::transport::Deadline;
 use rustix::process::Signal;
@@ -63,6 +63,9 @@ impl HeldLock<'_> {
         if let Err(error) = self.renew_before_start(command.grace).await {
             return Ok(CommandEnd::LostBeforeStart(error.to_string()));
         }
+        if let Some(signal) = signals.end_request() {
+            return Ok(CommandEnd::Exited(signal_exit_code(signal)));
+        }
         let mut guard = GuardProcess::start(command, self.renewal.stop_by())?;
         let (sender, mut news) = mpsc::unbounded_channel();
         let keeping = keep_lock(&*self.session, self.renewal, sender);
@@ -71,10 +74,17 @@ impl HeldLock<'_> {
         let mut lost = None;
         let mut trouble = None;
         let mut requests = EndRequests::default();
+        let mut has_started = false;
         let end = loop {
             tokio::select! {
                 biased;
                 report = guard.next_report() => match report {
+                    Some(GuardReport::Started) => {
+                        while let Some(signal) = signals.take_pending() {
+                            pass_on(signal, &mut requests, &mut guard, notify).await;
+                        }
+                        has_started = true;
+                    }
                     Some(GuardReport::Unkillable(pids)) => notify(&format!(
                         "waiting for processes that were killed and have not ended: {pids}"
                     )),
@@ -97,7 +107,9 @@ impl HeldLock<'_> {
                         lost = Some(why);
                     }
                 },
-                signal = signals.next() => pass_on(signal, &mut requests, &mut guard, notify).await,
+                signal = signals.next() => if !(has_started && was_sent_to_group(signal)) {
+                    pass_on(signal, &mut requests, &mut guard, notify).await;
+                },
                 () = timer.wait_until(self.renewal.stop_by().after(GUARD_DELAY)) => {
                     guard.kill();
                     break None;
@@ -110,7 +122,11 @@ impl HeldLock<'_> {
                 "the lock-guard process did not respond: the command and its processes were killed".into(),
             ));
         };
-        Ok(describe_end(report, lost, trouble.map(|trouble| trouble.to_string()), notify))
+        let end = describe_end(report, lost, trouble.map(|trouble| trouble.to_string()), notify);
+        if let CommandEnd::Exited(code) = end {
+            signals.note_command_end(code);
+        }
+        Ok(end)
     }
 
     /// It can take long to get the lock, and the last renewal can have failed. After an error there is no time for a command.
@@ -167,9 +183,6 @@ async fn pass_on(
     guard: &mut GuardProcess,
     notify: &dyn Fn(&str),
 ) {
-    if was_sent_to_group(signal) {
-        return;
-    }
     match requests.next_step(signal, boot_time()) {
         SignalStep::Ignore => {}
         SignalStep::Forward => {
@@ -192,6 +205,9 @@ fn describe_end(
     let (code, by_guard, left) = match report {
         GuardReport::Ended { code, by_guard, left } => (code, by_guard, left),
         GuardReport::NotStarted(why) | GuardReport::Unkillable(why) => return CommandEnd::NotStarted(why),
+        GuardReport::Started => {
+            return CommandEnd::LockLost("the lock-guard process did not report the end".into());
+        }
         GuardReport::TooLate => return CommandEnd::LostBeforeStart(NOT_RUNNING.into()),
     };
     if left > 0 && lost.is_none() {

@@ -5,6 +5,8 @@
 //! - `timeout` sends its signal to quorate and to the process group of quorate. Without a terminal the command has a group of its own.
 //!   With one, the command gets this signal twice.
 //!
+//! No command is started after a request to end. A signal that comes while the command is being started is always passed on.
+//!
 //! TERM or INT again, after the command had time to react, kills the command and all that it started.
 
 use super::deadline::BootTime;
@@ -14,6 +16,8 @@ use rustix::process::{Signal, getpgrp};
 use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Poll;
 use std::time::Duration;
 use tokio::signal::unix::{self, SignalKind};
@@ -27,20 +31,38 @@ const REPEAT_TIME: Duration = Duration::from_millis(500);
 /// From now on these signals do not end this process. Those that were ignored when it started stay ignored, here and in
 /// commands, as `nohup` wants it.
 pub struct CaughtSignals {
-    streams: Vec<(Signal, unix::Signal)>,
+    caught: Vec<CaughtSignal>,
     end_request: Option<Signal>,
+    /// Whether a command had the last end request, and did not die of Ctrl-C.
+    is_handled: bool,
+}
+
+struct CaughtSignal {
+    signal: Signal,
+    /// Set by the handler itself. The stream learns of a signal only when the runtime polls for events.
+    is_pending: Arc<AtomicBool>,
+    wakeups: unix::Signal,
+}
+
+impl CaughtSignal {
+    fn catch(signal: Signal) -> io::Result<CaughtSignal> {
+        let is_pending = Arc::default();
+        signal_hook::flag::register(signal.as_raw(), Arc::clone(&is_pending))?;
+        Ok(CaughtSignal { signal, is_pending, wakeups: unix::signal(SignalKind::from_raw(signal.as_raw()))? })
+    }
 }
 
 impl CaughtSignals {
     pub fn catch() -> io::Result<CaughtSignals> {
         let ignored = read_ignored_signals();
         let wanted = FORWARDED.into_iter().filter(|signal| ignored >> (signal.as_raw() - 1) & 1 == 0);
-        let caught = wanted.map(|signal| Ok((signal, unix::signal(SignalKind::from_raw(signal.as_raw()))?)));
-        Ok(CaughtSignals { streams: caught.collect::<io::Result<_>>()?, end_request: None })
+        let caught = wanted.map(CaughtSignal::catch).collect::<io::Result<_>>()?;
+        Ok(CaughtSignals { caught, end_request: None, is_handled: false })
     }
 
-    /// The last signal so far that usually ends a process that waits.
-    pub fn end_request(&self) -> Option<Signal> {
+    /// The last signal so far that usually ends a process that waits. For times without a command: pending signals are dropped.
+    pub fn end_request(&mut self) -> Option<Signal> {
+        self.drop_pending();
         self.end_request
     }
 
@@ -54,29 +76,43 @@ impl CaughtSignals {
         }
     }
 
-    /// After Ctrl-C, a shell goes on with its loop or script unless its child has died of that signal. Returns in all other cases.
-    pub fn die_if_interrupted(&self, exit_code: u8) {
-        let is_interrupted =
-            self.end_request == Some(Signal::INT) && exit_code == signal_exit_code(Signal::INT);
+    /// Signals until now were for this command, also those that are read only after its end.
+    pub(super) fn note_command_end(&mut self, exit_code: u8) {
+        self.drop_pending();
+        self.is_handled = exit_code != signal_exit_code(Signal::INT);
+    }
+
+    /// After Ctrl-C, a shell goes on with its loop or script unless its child has died of that signal. Returns without Ctrl-C, and
+    /// if the exit code is that of a command that has handled it.
+    pub fn die_if_interrupted(&mut self, exit_code: u8) {
+        let is_interrupted = self.end_request() == Some(Signal::INT)
+            && (!self.is_handled || exit_code == signal_exit_code(Signal::INT));
         if is_interrupted && was_sent_to_group(Signal::INT) {
             let _ = signal_hook::low_level::emulate_default_handler(Signal::INT.as_raw());
         }
     }
 
     pub async fn next(&mut self) -> Signal {
-        let signal = std::future::poll_fn(|context| {
-            for (signal, stream) in &mut self.streams {
-                if let Poll::Ready(Some(())) = stream.poll_recv(context) {
-                    return Poll::Ready(*signal);
-                }
+        let next = std::future::poll_fn(|context| {
+            for caught in &mut self.caught {
+                while let Poll::Ready(Some(())) = caught.wakeups.poll_recv(context) {}
             }
-            Poll::Pending
+            self.take_pending().map_or(Poll::Pending, Poll::Ready)
         });
-        let signal = signal.await;
+        next.await
+    }
+
+    pub(super) fn take_pending(&mut self) -> Option<Signal> {
+        let signal =
+            self.caught.iter().find(|caught| caught.is_pending.swap(false, Ordering::SeqCst))?.signal;
         if asks_to_end(signal) {
-            self.end_request = Some(signal);
+            (self.end_request, self.is_handled) = (Some(signal), false);
         }
-        signal
+        Some(signal)
+    }
+
+    pub(super) fn drop_pending(&mut self) {
+        while self.take_pending().is_some() {}
     }
 }
 

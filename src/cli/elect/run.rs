@@ -69,7 +69,7 @@ fn run_terms(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
     let candidate = Candidate { args, cluster: &cluster, request: &request, context };
-    run_with_signals(async |signals| candidate.run(signals).await)
+    run_with_signals(context, async |signals| candidate.run(signals).await)
 }
 
 struct Candidate<'a> {
@@ -171,6 +171,7 @@ impl Candidate<'_> {
             }
             let due = boot_time().after(wait);
             tokio::select! {
+                biased;
                 why = held.hold_until_lost() => return Ok(CommandEnd::LockLost(why)),
                 signal = signals.next_end_request() => return Ok(CommandEnd::Exited(signal_exit_code(signal))),
                 () = timer.wait_until(due) => {}

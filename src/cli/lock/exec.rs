@@ -76,7 +76,7 @@ fn run_locked(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "lock")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, &args.kubernetes, context)?;
-    run_with_signals(async |signals| run_when_free(args, &cluster, &request, signals, context).await)
+    run_with_signals(context, async |signals| run_when_free(args, &cluster, &request, signals, context).await)
 }
 
 async fn run_when_free(

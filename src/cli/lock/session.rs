@@ -45,11 +45,12 @@ pub(in crate::cli) fn exit_code(outcome: Result<u8, Failure>, context: &Context)
 
 /// Runs `work` while signals are caught.
 pub(in crate::cli) fn run_with_signals(
+    context: &Context,
     work: impl AsyncFnOnce(&mut CaughtSignals) -> Result<u8, Failure>,
 ) -> Result<u8, Failure> {
     block_on(async {
         let mut signals = CaughtSignals::catch()?;
-        let code = work(&mut signals).await?;
+        let code = exit_code(work(&mut signals).await, context);
         signals.die_if_interrupted(code);
         Ok(code)
     })?

@@ -3,7 +3,7 @@
 use super::{ETCD, lock_exec, read_lines};
 use crate::cluster::{Cluster, wait};
 use etcd_client::{Client, ConnectOptions, LockOptions, Permission};
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::process::{Command, Output, Stdio};
 
 fn run(cluster: &Cluster, lock: &[&str], command: &[&str]) -> Output {
@@ -55,23 +55,6 @@ fn a_command_uses_our_input_and_gets_our_signals() {
     wait("the signal has come", || read_lines(&seen) == ["ready", "usr1"]);
     assert!(kill("TERM").expect("kill runs").success());
     assert_eq!(running.wait().expect("it ends").code(), Some(9));
-}
-
-#[test]
-fn ctrl_c_ends_a_loop_of_the_shell() {
-    let cluster = Cluster::etcd(ETCD, 1);
-    let lock = format!("{} lock exec --config {} loop", env!("CARGO_BIN_EXE_quorate"), cluster.config());
-    let script = format!("{lock} -- sh -c 'touch first; exec sleep 1000'\ntouch second\n");
-    cluster.home.file("loop.sh", &script);
-    let mut terminal = Command::new("script");
-    terminal.args(["-qec", "exec env --default-signal=INT bash loop.sh", "/dev/null"]);
-    terminal.current_dir(cluster.home.path("")).stdin(Stdio::piped()).stdout(Stdio::null());
-    let mut terminal = terminal.spawn().expect("script, of util-linux, runs");
-    wait("it runs", || cluster.home.path("first").exists());
-    terminal.stdin.as_mut().expect("piped").write_all(b"\x03").expect("typed");
-    terminal.wait().expect("it ends");
-    assert!(!cluster.home.path("second").exists());
-    assert!(run(&cluster, &["--wait", "0", "loop"], &["true"]).status.success(), "the lock was given back");
 }
 
 /// Neither in the environment of the command nor in the cluster.

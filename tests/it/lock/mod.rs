@@ -1,6 +1,7 @@
 //! `quorate lock` on real clusters of all three systems.
 
 mod commands;
+mod ctrl_c;
 mod elections;
 mod faults;
 mod fencing;

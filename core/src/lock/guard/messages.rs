@@ -56,6 +56,7 @@ pub(super) fn parse_time(nanos: &str) -> Option<BootTime> {
 impl GuardReport {
     pub(super) fn to_line(&self) -> String {
         match self {
+            GuardReport::Started => "started\n".to_owned(),
             GuardReport::Ended { code, by_guard, left } => {
                 format!("ended {code} {} {left}\n", u8::from(*by_guard))
             }
@@ -68,6 +69,7 @@ impl GuardReport {
     pub(super) fn parse(line: &str) -> Option<GuardReport> {
         let (kind, rest) = line.split_once(' ').unwrap_or((line, ""));
         match kind {
+            "started" => Some(GuardReport::Started),
             "ended" => {
                 let mut numbers = rest.split(' ');
                 let code = numbers.next()?.parse().ok()?;
@@ -93,6 +95,7 @@ mod tests {
             assert_eq!(Order::parse(order.to_line().trim_end()), Some(order));
         }
         let reports = [
+            GuardReport::Started,
             GuardReport::Ended { code: 137, by_guard: true, left: 3 },
             GuardReport::Unkillable("7, 8".into()),
             GuardReport::NotStarted("no memory".into()),

@@ -20,6 +20,8 @@ const LAUNCHER: &str = "lock-launcher";
 /// What the guard tells quorate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GuardReport {
+    /// From now on the command gets the signals of its process group.
+    Started,
     /// The command and all that it started have ended.
     Ended {
         /// As in a shell.

@@ -60,10 +60,13 @@ async fn guard_command(schedule: StopSchedule, group: i32, length: usize) -> io:
     let mut children = signal(SignalKind::child())?;
     socket.set_nonblocking(true)?;
     let (reader, mut reports) = tokio::net::UnixStream::from_std(socket)?.into_split();
+    // The command does not have these: quorate passes them on.
+    caught.drop_pending();
     let command = match start_in_time(&schedule, &decode_command(&words), stdin, group) {
         Ok(command) => command,
         Err(report) => return reports.write_all(report.to_line().as_bytes()).await,
     };
+    let _ = reports.write_all(GuardReport::Started.to_line().as_bytes()).await;
     let mut guard = Guard::new(command, schedule);
     let mut orders = BufReader::new(reader).lines();
     let timer = BootTimer::new()?;
