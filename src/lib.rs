@@ -6,8 +6,8 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 pub use quorate_core::{
-    address, backend, consent, facts, files, format, host, input, inventory, lab, listener, lock, offline,
-    policy, private, probe, quorum, quote, recover, snapshot, target, transport, trust, value,
+    address, backend, consent, facts, files, format, host, input, interrupt, inventory, lab, listener, lock,
+    offline, policy, private, probe, quorum, quote, recover, snapshot, target, transport, trust, value,
 };
 
 pub mod runbook;

@@ -16,6 +16,7 @@ pub mod consent;
 pub mod trust;
 pub mod private;
 pub mod input;
+pub mod interrupt;
 pub mod format;
 pub mod files;
 pub mod offline;

@@ -7,6 +7,7 @@ use super::state::{Lab, LabMember, MemberState, SCHEMA, TlsPaths};
 use super::{
     LabError, api_server, certificates, config, control, io_error, network, ports, process, random_bytes,
 };
+use crate::interrupt;
 use crate::private;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
@@ -73,6 +74,7 @@ pub async fn start_lab(
         network::require_root()?;
     }
     let program = home.server_search().find_server(server.program(), request.version.as_deref())?;
+    interrupt::catch_ctrl_c_and_term();
     let mut entry = claim_entry(server, request, home)?;
     let lock = match home::mark_directory(&mut entry) {
         Ok(lock) => lock,
@@ -358,7 +360,7 @@ pub(super) async fn wait_until_ready(
 ) -> Result<(), LabError> {
     tokio::select! {
         outcome = poll_until_ready(lab, names, deadline, on_progress) => outcome,
-        Ok(()) = tokio::signal::ctrl_c() => Err(LabError::Interrupted),
+        () = interrupt::wait_for_ctrl_c_or_term() => Err(LabError::Interrupted),
     }
 }
 

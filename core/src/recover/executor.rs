@@ -170,15 +170,17 @@ impl Executor<'_> {
             return Err(ExecutionError::WentBack);
         }
         for step in &self.plan.steps {
-            if (self.cancelled)() {
-                return Err(ExecutionError::Cancelled { step: step.id.clone() });
-            }
+            self.check_not_cancelled(step)?;
             self.execute_step(step, consent).await?;
         }
         if !journal::is_over(self.journal.lines()) {
             self.append_record(JournalRecord::Finished)?;
         }
         Ok(())
+    }
+
+    fn check_not_cancelled(&self, next: &Step) -> Result<(), ExecutionError> {
+        if (self.cancelled)() { Err(ExecutionError::Cancelled { step: next.id.clone() }) } else { Ok(()) }
     }
 
     async fn execute_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
@@ -188,14 +190,12 @@ impl Executor<'_> {
         let done = progress == StepProgress::Done;
         match (done, self.recheck_effect(step, progress).await?) {
             (true, None) => (self.emit)(StepEvent::Skipped { step: id() }),
-            (false, None) => {
-                self.append_record(JournalRecord::Done { step: id(), already: true, took_ms: 0 })?;
-                (self.emit)(StepEvent::AlreadyTrue { step: id() });
-            }
+            (false, None) => self.record_already_done(step)?,
             (true, Some(not)) => return Err(ExecutionError::Regressed { step: id(), why: not.why }),
             (false, Some(_)) => {
-                if let Some(not) = self.find_unmet(step, &step.pre).await? {
-                    return Err(ExecutionError::NotAsPlanned { step: id(), what: not.what, why: not.why });
+                if let Err(error) = self.check_preconditions(step).await {
+                    let is_done = progress == StepProgress::InDoubt && self.has_finished_since(step).await?;
+                    return if is_done { self.record_already_done(step) } else { Err(error) };
                 }
                 self.append_record(JournalRecord::Started { step: id() })?;
                 (self.emit)(StepEvent::Started { step: id() });
@@ -205,6 +205,27 @@ impl Executor<'_> {
                 (self.emit)(StepEvent::Done { step: id(), took_ms });
             }
         }
+        Ok(())
+    }
+
+    async fn check_preconditions(&self, step: &Step) -> Result<(), ExecutionError> {
+        match self.find_unmet(step, &step.pre).await? {
+            Some(Unmet { what, why }) => {
+                Err(ExecutionError::NotAsPlanned { step: step.id.clone(), what, why })
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The command of a killed process goes on. A server that it stops no longer answers, before it can be seen to have stopped.
+    async fn has_finished_since(&self, step: &Step) -> Result<bool, ExecutionError> {
+        self.wait_until_idle(step, &step.action).await?;
+        Ok(matches!(self.find_unmet(step, &step.effect).await, Ok(None)))
+    }
+
+    fn record_already_done(&mut self, step: &Step) -> Result<(), ExecutionError> {
+        self.append_record(JournalRecord::Done { step: step.id.clone(), already: true, took_ms: 0 })?;
+        (self.emit)(StepEvent::AlreadyTrue { step: step.id.clone() });
         Ok(())
     }
 
@@ -270,6 +291,7 @@ impl Executor<'_> {
             }
         }
         for step in &steps {
+            self.check_not_cancelled(step)?;
             self.undo_step(step, consent).await?;
         }
         for step in steps {

@@ -152,6 +152,21 @@ fn going_back_from_anywhere_before_a_client_writes_restores_what_was() {
 }
 
 #[test]
+fn a_rollback_stops_on_request_and_continues_later() {
+    for layout in SampleLayout::ALL {
+        let (plan, before) = (layout.plan(), layout.stuck_cluster());
+        let (model, storage) = (ModelDriver::new(before.clone(), None), MemoryStorage::default());
+        run_plan(&plan, &model, &storage).expect("recovers");
+        let began = model.action_count();
+        let stopped = run_process(&plan, &model, &storage, true, 1);
+        assert!(matches!(stopped, Err(ExecutionError::Cancelled { .. })), "{stopped:?}");
+        assert_eq!(model.action_count(), began + 1);
+        run_process(&plan, &model, &storage, true, usize::MAX).expect("goes back");
+        assert_eq!(model.state.borrow().running, before.running);
+    }
+}
+
+#[test]
 fn there_is_no_way_back_once_a_client_has_written() {
     for layout in SampleLayout::ALL {
         let plan = layout.plan();

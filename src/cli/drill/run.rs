@@ -5,7 +5,6 @@ use super::{EvidenceArgs, backends, formats, list_formats};
 use crate::backend::LocalBoxFuture;
 use crate::cli::check::duration;
 use crate::cli::failure::{Failure, FailureKind};
-use crate::cli::probe::wait_for_interrupt;
 use crate::cli::recover::{self, OperatorInput, RunDirs};
 use crate::cli::settings::{find_config_file, parse_backend, read_target};
 use crate::cli::{Context, block_on, files};
@@ -15,6 +14,7 @@ use crate::drill::report::{DrillReport, DrillVerdict};
 use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
 use crate::drill::{self, DrillEnvironment, DrillRequest, RecoveryCommand};
 use crate::facts::{BackendKind, Observed};
+use crate::interrupt;
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
 use crate::offline;
@@ -131,11 +131,7 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
         notify: &|message| progress.show_event(&message),
         now: &|| context.now(),
     };
-    let stop = async {
-        if wait_for_interrupt().await.is_err() {
-            std::future::pending::<()>().await;
-        }
-    };
+    let stop = interrupt::wait_for_ctrl_c_or_term();
     let tasks = tokio::task::LocalSet::new();
     let outcome = block_on(tasks.run_until(drill::run(&request, &environment, &evidence, stop)))?;
     progress.finish();

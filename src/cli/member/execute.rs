@@ -9,11 +9,11 @@ use crate::backend::membership::{
     ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
 use crate::cli::failure::{Failure, FailureKind};
-use crate::cli::probe::wait_for_interrupt;
 use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Role, Trouble, TroubleKind};
+use crate::interrupt;
 use crate::membership::{self, ChangeVerdict, MembershipChange, PlannedChange};
 use crate::quote;
 use crate::render::{self, escape};
@@ -76,12 +76,14 @@ pub(super) fn execute_changes(
         None => Consent::obtain(confirmation_question(order), |prompt| context.prompt(prompt))
             .map_err(Failure::from)
             .and_then(|consent| {
+                interrupt::catch_ctrl_c_and_term();
                 let work = ChangeExecution {
                     subject,
                     api,
                     consent: &consent,
                     timeout: order.how.timeout,
                     settle: CONFIRM_TIMEOUT,
+                    is_interrupted: &interrupt::is_requested,
                     context,
                 };
                 block_on(work.run_steps(&mut report))?
@@ -159,6 +161,7 @@ struct ChangeExecution<'a> {
     timeout: Duration,
     /// For how long a change without an answer is looked for.
     settle: Duration,
+    is_interrupted: &'a dyn Fn() -> bool,
     context: &'a Context,
 }
 
@@ -227,6 +230,10 @@ impl ChangeExecution<'_> {
         let mut waiting = WaitNotice::default();
         loop {
             let facts = self.subject.backend.observe(&observe_options(self.context)).await;
+            if (self.is_interrupted)() {
+                let failure = Failure::failed("interrupted; nothing was changed");
+                return Err(StepFailure::new(ChangeOutcome::Failed, failure));
+            }
             let then = &self.subject.facts.common.cluster_ids;
             let now = &facts.common.cluster_ids;
             if !now.is_empty() && now != then {
@@ -310,7 +317,7 @@ impl ChangeExecution<'_> {
         }
     }
 
-    /// Waits for a moment; fails when the time is up or the user interrupts.
+    /// Waits for a moment; fails when the time is up.
     async fn wait_before_retry(&self, deadline: Deadline, why: &str) -> Result<(), StepFailure> {
         if deadline.remaining().is_zero() {
             let waited = humantime::format_duration(self.timeout);
@@ -320,13 +327,8 @@ impl ChangeExecution<'_> {
                 failure.hint("give it more time with --timeout"),
             ));
         }
-        tokio::select! {
-            () = tokio::time::sleep(RETRY_INTERVAL) => Ok(()),
-            Ok(()) = wait_for_interrupt() => {
-                let failure = Failure::failed("interrupted while waiting; nothing was changed");
-                Err(StepFailure::new(ChangeOutcome::Failed, failure))
-            }
-        }
+        tokio::time::sleep(RETRY_INTERVAL).await;
+        Ok(())
     }
 
     async fn request_change(

@@ -1,6 +1,5 @@
 //! `quorate probe commit`: how long a client waits for a write.
 
-use super::wait_for_interrupt;
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
 use crate::cli::check::duration;
@@ -10,6 +9,7 @@ use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Member, Trouble, TroubleKind};
 use crate::finding::format_millis;
+use crate::interrupt;
 use crate::probe::commit::{self, CommitPlan, CommitReport, CommitStopReason, VALUE_BYTES};
 use crate::quorum::{self, QuorumState};
 use crate::render::{self, Page, escape};
@@ -151,12 +151,7 @@ async fn measure_commits(
         .await
         .map_err(|trouble| scratch_failure(api.expires_with(), target, trouble))?;
     let bar = progress_bar(plan, context);
-    let stop = async {
-        if wait_for_interrupt().await.is_err() {
-            // Without a handler Ctrl-C ends the process; the lease cleans up.
-            std::future::pending::<()>().await;
-        }
-    };
+    let stop = interrupt::wait_for_ctrl_c_or_term();
     let measured =
         commit::run_commit_probe(scratch.as_mut(), plan, stop, |tried| bar.set_position(tried)).await;
     let removed = remove_scratch(scratch.as_mut(), plan).await;

@@ -1,11 +1,11 @@
 //! `quorate probe disk`: is this disk fast enough for a write-ahead log?
 
-use super::wait_for_interrupt;
 use crate::cli::check::duration;
 use crate::cli::config::parse_bytes;
 use crate::cli::failure::Failure;
 use crate::cli::{Context, OutputFormat, block_on, settings};
 use crate::finding::format_millis;
+use crate::interrupt;
 use crate::probe::disk::{
     self, DiskError, DiskMeasurement, DiskPlan, DiskReport, DiskStopReason, DiskVerdict, FSYNC_P99_WARN,
 };
@@ -13,8 +13,6 @@ use crate::render::{self, Page, escape};
 use clap::{Args, ValueEnum};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Measure how fast a disk syncs writes
@@ -138,41 +136,22 @@ fn print_dry_run(plan: &DiskPlan, context: &Context) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Measures on a thread of its own, so that signals and a hung disk are noticed here.
+/// Measures on a thread of its own, so that a hung disk is noticed here.
 async fn measure_disk(plan: &DiskPlan, context: &Context) -> Result<DiskMeasurement, Failure> {
-    let stop = Arc::new(AtomicBool::new(false));
+    interrupt::catch_ctrl_c_and_term();
     let bar = progress_bar(plan, context);
     let on_thread = plan.clone();
-    let seen = stop.clone();
     let told = bar.clone();
-    let mut work = tokio::task::spawn_blocking(move || {
-        disk::run_disk_probe(
-            &on_thread,
-            || seen.load(Ordering::Relaxed),
-            |samples| told.set_position(samples),
-        )
+    let work = tokio::task::spawn_blocking(move || {
+        disk::run_disk_probe(&on_thread, interrupt::is_requested, |samples| told.set_position(samples))
     });
-    let hung = tokio::time::sleep(plan.timeout.saturating_add(HUNG_DISK_TIMEOUT));
-    tokio::pin!(hung);
-    let done = loop {
-        tokio::select! {
-            done = &mut work => break done,
-            pressed = wait_for_interrupt() => {
-                pressed?;
-                // The second time we no longer wait for the disk.
-                if stop.swap(true, Ordering::Relaxed) {
-                    return Err(Failure::failed("interrupted"));
-                }
-            }
-            () = &mut hung => {
-                return Err(Failure::failed(format!(
-                    "the disk of {} did not finish one write and fdatasync in {}",
-                    plan.directory.display(),
-                    humantime::format_duration(HUNG_DISK_TIMEOUT),
-                ))
-                .hint("check the kernel log for I/O errors"));
-            }
-        }
+    let Ok(done) = tokio::time::timeout(plan.timeout.saturating_add(HUNG_DISK_TIMEOUT), work).await else {
+        return Err(Failure::failed(format!(
+            "the disk of {} did not finish one write and fdatasync in {}",
+            plan.directory.display(),
+            humantime::format_duration(HUNG_DISK_TIMEOUT),
+        ))
+        .hint("check the kernel log for I/O errors"));
     };
     bar.finish_and_clear();
     done.map_err(|error| Failure::failed(format!("the measuring thread failed: {error}")))?

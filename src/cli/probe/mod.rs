@@ -9,7 +9,6 @@ pub(crate) use tls::TlsReport;
 use super::Context;
 use super::failure::Failure;
 use clap::Subcommand;
-use tokio::signal::unix::{SignalKind, signal};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ProbeCommand {
@@ -23,14 +22,5 @@ pub(super) fn run(probe: &ProbeCommand, context: &Context) -> Result<u8, Failure
         ProbeCommand::Disk(args) => disk::run(args, context),
         ProbeCommand::Commit(args) => commit::run(args, context),
         ProbeCommand::Tls(args) => tls::run(args, context),
-    }
-}
-
-/// Returns when the user interrupts: Ctrl-C or SIGTERM.
-pub(in crate::cli) async fn wait_for_interrupt() -> std::io::Result<()> {
-    let mut term = signal(SignalKind::terminate())?;
-    tokio::select! {
-        pressed = tokio::signal::ctrl_c() => pressed,
-        _ = term.recv() => Ok(()),
     }
 }

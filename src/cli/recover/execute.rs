@@ -6,6 +6,7 @@ use super::{ResumeArgs, RunArgs, next_command};
 use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentRequest};
+use crate::interrupt;
 use crate::private;
 use crate::quote;
 use crate::recover::driver::LiveDriver;
@@ -16,8 +17,6 @@ use crate::recover::journal::{
 use crate::recover::plan::{MemberOutcome, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Which way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -181,29 +180,22 @@ impl RunSession<'_> {
         let begun = JournalRecord::Begun { verb: self.way.name().into(), consent: how.into() };
         journal.append(begun, context.now()).map_err(|error| self.journal_write_failure(error))?;
         let mut emit = |event: StepEvent| context.notify(&render::recover::progress_line(self.plan, &event));
-        let cancelled = Arc::new(AtomicBool::new(false));
-        let asked = Arc::clone(&cancelled);
         let clock = || context.now();
-        let ended = block_on(async {
-            // Ctrl-C is looked at between steps; a second one ends the process, which can be resumed all the same.
-            tokio::spawn(async move {
-                if tokio::signal::ctrl_c().await.is_ok() {
-                    asked.store(true, Ordering::Relaxed);
-                }
-            });
-            let mut executor = Executor {
-                plan: self.plan,
-                driver: self.driver,
-                journal: &mut journal,
-                clock: &clock,
-                emit: &mut emit,
-                cancelled: &|| cancelled.load(Ordering::Relaxed),
-            };
+        let mut executor = Executor {
+            plan: self.plan,
+            driver: self.driver,
+            journal: &mut journal,
+            clock: &clock,
+            emit: &mut emit,
+            cancelled: &interrupt::is_requested,
+        };
+        let steps = async {
             match self.way {
                 RunMode::Run | RunMode::Resume => executor.run(consent).await,
                 RunMode::Rollback => executor.rollback(consent).await,
             }
-        })?;
+        };
+        let ended = block_on(announce_ctrl_c(steps, context))?;
         match ended {
             Ok(()) => {
                 let (left, unseen) = block_on(self.driver.find_leftovers(self.plan))?;
@@ -290,17 +282,31 @@ impl RunSession<'_> {
                     .hint(format!("after the repair: {}", on("rollback")))
             }
             other => {
+                let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
+                let next = if is_cancelled { "continue" } else { "after the repair" };
                 let failure =
                     Failure { kind: FailureKind::Resumable, message: other.to_string(), hints: vec![] };
                 if self.way == RunMode::Rollback {
-                    return failure.hint(format!("after the repair: {}", on("rollback")));
+                    return failure.hint(format!("{next}: {}", on("rollback")));
                 }
                 failure
-                    .hint(format!("after the repair: {}", on("resume")))
+                    .hint(format!("{next}: {}", on("resume")))
                     .hint(format!("or roll back: {}", on("rollback")))
             }
         }
     }
+}
+
+/// The executor looks for Ctrl-C between steps, and a step can take minutes.
+async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -> T {
+    tokio::pin!(steps);
+    tokio::select! {
+        biased;
+        () = interrupt::wait_for_ctrl_c() => {}
+        ended = &mut steps => return ended,
+    }
+    context.notify("stopping after this step; press Ctrl-C again to stop now");
+    steps.await
 }
 
 fn journal_failure(error: JournalError) -> Failure {

@@ -149,7 +149,7 @@ enum PlanFormat {
 /// Plan a recovery, ask for confirmation, and run it
 ///
 /// Each step is written to a journal before and after. If quorate is interrupted, continue with `quorate recover
-/// resume`. Nothing is deleted: old data directories are renamed.
+/// resume`. Ctrl-C stops after the current step, a second one at once. Nothing is deleted: old data directories are renamed.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \

@@ -4,9 +4,9 @@ use super::transfer::SaveRun;
 use crate::backend::{self, ObserveOptions};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
-use crate::cli::probe::wait_for_interrupt;
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::interrupt;
 use crate::offline::SnapshotManifest;
 use crate::quorum;
 use crate::render::{self, Page};
@@ -123,10 +123,7 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
         let run = SaveRun { args, context, target, backend: backend.as_ref(), api, facts: &facts, quorum };
         tokio::select! {
             saved = run.save_snapshots(&place, &mut report.snapshots) => saved,
-            stopped = wait_for_interrupt() => {
-                stopped?;
-                Err(Failure::failed("interrupted: nothing was saved"))
-            }
+            () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed("interrupted: nothing was saved")),
         }
     })?;
     if saved.is_ok() || !report.snapshots.is_empty() {

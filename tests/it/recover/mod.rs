@@ -6,6 +6,7 @@ mod rollback;
 mod tokens;
 mod backup;
 mod copied_database;
+mod ctrl_c;
 mod damaged;
 mod directories;
 mod endings;

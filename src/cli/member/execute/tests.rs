@@ -110,7 +110,7 @@ fn test_context() -> Context {
     }
 }
 
-/// Runs the changes; returns the outcome of each and how the command ends.
+/// Runs the changes; returns the outcome of each and how the command ends. The user interrupts when the answers are used up.
 fn run_changes(
     facts: &TestFacts,
     changes: &[MembershipChange],
@@ -154,6 +154,7 @@ fn run_changes(
         consent: &consent,
         timeout,
         settle,
+        is_interrupted: &|| api.answers.borrow().is_empty(),
         context: &context,
     };
     let done = block_on(work.run_steps(&mut report)).expect("a runtime");
@@ -239,4 +240,12 @@ fn half_a_replacement_says_how_to_go_on() {
     assert_eq!(failure.kind, FailureKind::Resumable);
     let hint = failure.hints.last().expect("a hint");
     assert!(hint.contains("quorate member add --peer-urls=https://10.0.0.9:2380 sample n9"), "{hint}");
+}
+
+#[test]
+fn no_change_is_requested_after_an_interrupt() {
+    let (outcomes, asked, done) =
+        run_changes(&etcd_cluster(3), &[removal("3")], vec![not_ready()], select_members(&["1", "2", "3"]));
+    assert_eq!((outcomes, asked), (vec![ChangeOutcome::Failed], 1));
+    assert_eq!(done.expect_err("interrupted").message, "interrupted; nothing was changed");
 }
