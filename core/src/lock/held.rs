@@ -186,7 +186,10 @@ async fn pass_on(
     match requests.next_step(signal, boot_time()) {
         SignalStep::Ignore => {}
         SignalStep::Forward => {
-            tokio::time::sleep(SIGNAL_DELAY).await;
+            // Ctrl-C does not reach the guard, and a short command would have ended by then.
+            if !was_sent_to_group(signal) {
+                tokio::time::sleep(SIGNAL_DELAY).await;
+            }
             guard.forward_signal(signal).await;
         }
         SignalStep::Kill => {

@@ -84,7 +84,12 @@ impl CaughtSignals {
 
     /// After Ctrl-C, a shell goes on with its loop or script unless its child has died of that signal. Returns without Ctrl-C, and
     /// if the exit code is that of a command that has handled it.
-    pub fn die_if_interrupted(&mut self, exit_code: u8) {
+    pub fn die_if_interrupted(mut self, exit_code: u8) {
+        // Also of one that comes between now and the exit.
+        if self.caught.iter().any(|caught| caught.signal == Signal::INT) {
+            let _ =
+                signal_hook::flag::register_conditional_default(Signal::INT.as_raw(), Arc::new(true.into()));
+        }
         let is_interrupted = self.end_request() == Some(Signal::INT)
             && (!self.is_handled || exit_code == signal_exit_code(Signal::INT));
         if is_interrupted && was_sent_to_group(Signal::INT) {
