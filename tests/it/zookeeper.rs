@@ -48,7 +48,7 @@ fn says(report: &Value, check: &str) -> String {
 }
 
 /// What a server says to a word, as any monitor asks it.
-fn word(endpoint: &str, word: &str) -> String {
+pub(crate) fn word(endpoint: &str, word: &str) -> String {
     let authority = endpoint.rsplit('/').next().expect("an authority");
     let mut stream = TcpStream::connect(authority).expect("connects");
     stream.write_all(word.as_bytes()).expect("asks");

@@ -4,11 +4,18 @@ use super::oracle::{data_dir, take_disks};
 use super::reseed::{KEYS, LONG_SESSIONS, Store, filled, has_keys, take_token};
 use super::reseed_rollback::name_last_run;
 use crate::cluster::{Cluster, wait};
+use crate::zookeeper::word;
 
 /// Without a place for a lost server, the survivor goes on alone.
 fn go_on_alone(cluster: &Cluster) {
     cluster.lab("pause", &["n2"]);
     cluster.lab("kill", &["n3"]);
+    if cluster.lab["backend"] == "zookeeper" {
+        // It follows a paused leader until syncLimit is over. Checks meanwhile would fill the listen queue of n2.
+        wait("n1 has no leader", || {
+            word(&cluster.endpoint_of("n1"), "srvr").contains("not currently serving")
+        });
+    }
     cluster.wait_for_quorum_state("lost");
     let config = std::fs::read_to_string(cluster.config()).expect("readable");
     let (survivor, others) = config.split_once(".members.n2]").expect("n2 is after n1");
