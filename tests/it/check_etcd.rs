@@ -16,7 +16,7 @@ fn failing(report: &Value, severity: &str) -> Vec<String> {
 }
 
 /// Healthy, then worse and worse.
-fn decline(version: &str) {
+fn a_cluster_declines(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     let leader = cluster.with_role("leader");
     let followers = cluster.with_role("follower");
@@ -65,40 +65,21 @@ fn decline(version: &str) {
     assert_eq!(quorum(&unknown)["state"], "unknown");
 }
 
-#[test]
-fn etcd_3_4_declines() {
-    decline("3.4.23");
-}
-
-#[test]
-fn etcd_3_5_declines() {
-    decline("3.5.35");
-}
-
-#[test]
-fn etcd_3_6_declines() {
-    decline("3.6.16");
-}
-
-#[test]
-fn etcd_3_7_declines() {
-    decline("3.7.3");
-}
+for_each_etcd!(a_cluster_declines);
 
 /// An election answers reads that are under way with `leader changed`: no reason to call the quorum lost. The deadline
 /// leaves room for an election, so that a leader is found whatever its timeout was drawn to be.
-#[test]
-fn a_killed_leader_is_not_a_lost_quorum() {
-    for version in ["3.4.23", "3.6.16"] {
-        let cluster = Cluster::etcd(version, 3);
-        let leader = cluster.with_role("leader");
-        cluster.lab("kill", &[leader[0].as_str()]);
-        let report = cluster.check(&["--timeout", "10s"]).exits(0).json();
-        assert_eq!(quorum(&report)["state"], "at-risk", "{report:#}");
-        assert_ne!(quorum(&report)["leader"], leader[0].as_str());
-        assert_eq!(failing(&report, "critical"), [""; 0]);
-    }
+fn a_killed_leader_is_not_a_lost_quorum(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    let leader = cluster.with_role("leader");
+    cluster.lab("kill", &[leader[0].as_str()]);
+    let report = cluster.check(&["--timeout", "10s"]).exits(0).json();
+    assert_eq!(quorum(&report)["state"], "at-risk", "{report:#}");
+    assert_ne!(quorum(&report)["leader"], leader[0].as_str());
+    assert_eq!(failing(&report, "critical"), [""; 0]);
 }
+
+cases!(a_killed_leader_is_not_a_lost_quorum { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
 
 /// A deadline too short for any answer to a read proves nothing.
 #[test]

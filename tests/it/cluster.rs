@@ -1,10 +1,11 @@
 //! The harness: quorate in a home of its own, and real clusters made with `quorate lab`, gone when dropped. A server
 //! that is not there fails the test, and the message says how to get it.
 
+use crate::needs;
 use quorate::host::ProcessStat;
 use quorate::transport::Deadline;
 use serde_json::Value;
-use std::fs::File;
+
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
@@ -39,7 +40,7 @@ impl Ports {
     }
 
     fn take_for_process() -> Ports {
-        Ports::take(28_000, 8, 500)
+        Ports::take(28_000, 32, 125)
     }
 
     /// One of `blocks` blocks of `count` ports, from port `base` on.
@@ -211,16 +212,6 @@ pub(crate) struct Cluster {
     pub(crate) home: Home,
     /// What `lab up -o json` said.
     pub(crate) lab: Value,
-    /// Released after the servers have stopped.
-    _turn: Option<File>,
-}
-
-/// Waits until no other test runs ZooKeeper servers. A JVM that starts uses a whole processor for seconds, and with nine of
-/// them a read takes longer than the limit.
-pub(crate) fn wait_for_turn() -> File {
-    let file = File::open(std::env::current_exe().expect("a program")).expect("readable");
-    file.lock().expect("locked");
-    file
 }
 
 impl Cluster {
@@ -241,7 +232,9 @@ impl Cluster {
 
     /// Servers of any system, of exactly this version, with more options of `lab up`.
     pub(crate) fn of(backend: &str, version: &str, nodes: usize, options: &[&str]) -> Cluster {
-        let turn = (backend == "zookeeper").then(wait_for_turn);
+        if backend == "zookeeper" {
+            needs::group(&["zookeeper", "alone"]);
+        }
         let home = Home::new();
         let nodes = nodes.to_string();
         let mut args = vec!["lab", "up", backend, "-o", "json", "--version", version, "--nodes", &nodes];
@@ -249,7 +242,7 @@ impl Cluster {
         let up = home.run(&args);
         assert_eq!(up.code, 0, "a server is missing or does not start: {}", up.describe());
         let lab = up.json();
-        Cluster { home, lab, _turn: turn }
+        Cluster { home, lab }
     }
 
     /// Its config file.
@@ -423,6 +416,7 @@ pub(crate) struct BusyMachine(Vec<Child>);
 
 impl BusyMachine {
     pub(crate) fn new() -> BusyMachine {
+        needs::whole_machine();
         let loops = std::iter::repeat_with(|| {
             Command::new("nice").args(["-n19", "sh", "-c", "while :; do :; done"]).spawn().expect("sh runs")
         });

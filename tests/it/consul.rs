@@ -89,7 +89,7 @@ const PLAIN: [&str; 8] = [
 ];
 
 /// Healthy, then worse and worse; leaderless servers still tell whom they know.
-fn decline(version: &str) {
+fn a_cluster_declines(version: &str) {
     let cluster = consul(version, 3, &[]);
     let healthy = all_told(&cluster);
     assert_eq!(quorum(&healthy)["state"], "healthy");
@@ -145,32 +145,23 @@ fn decline(version: &str) {
     assert_eq!((quorum(&gone)["state"].as_str(), quorum(&gone)["voters"].as_u64()), (Some("lost"), Some(3)));
 }
 
-#[test]
-fn consul_1_14_declines() {
-    decline("1.14.11");
-}
-
-#[test]
-fn consul_1_13_declines() {
-    decline("1.13.9");
-}
+cases!(a_cluster_declines { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });
 
 /// A server counts our own connections, too.
-#[test]
-fn a_check_needs_one_connection_for_each_client() {
-    for limit in [1, 2] {
-        let limit = format!("--server-arg=-hcl=limits {{ http_max_conns_per_client = {limit} }}");
-        let cluster = consul(NEWEST, 3, &[&limit]);
-        all_told(&cluster);
-        let _busy = BusyMachine::new();
-        for _ in 0..5 {
-            let report = cluster.check(&["--timeout", "20s"]).json();
-            assert_eq!(quorum(&report)["state"], "healthy", "{limit} {report:#}");
-            assert_eq!(report["clusters"][0]["unreachable"], json!([]), "{limit} {report:#}");
-            assert_eq!(findings(&report, "unknown").next(), None, "{limit} {report:#}");
-        }
+fn a_check_needs_one_connection_for_each_client(limit: usize) {
+    let limit = format!("--server-arg=-hcl=limits {{ http_max_conns_per_client = {limit} }}");
+    let cluster = consul(NEWEST, 3, &[&limit]);
+    all_told(&cluster);
+    let _busy = BusyMachine::new();
+    for _ in 0..5 {
+        let report = cluster.check(&["--timeout", "20s"]).json();
+        assert_eq!(quorum(&report)["state"], "healthy", "{limit} {report:#}");
+        assert_eq!(report["clusters"][0]["unreachable"], json!([]), "{limit} {report:#}");
+        assert_eq!(findings(&report, "unknown").next(), None, "{limit} {report:#}");
     }
 }
+
+cases!(a_check_needs_one_connection_for_each_client { one(1) } matrix { two(2) });
 
 /// `/v1/status/leader` goes on naming a leader that is gone, for as long as an election takes to begin. With Consul's own
 /// default timing (raft_multiplier 5) that is five seconds and more.
@@ -199,15 +190,14 @@ pub(crate) fn run<T>(work: impl Future<Output = T>) -> T {
 }
 
 /// Sizes that tolerate no more than one fewer would.
-#[test]
-fn even_numbers_of_servers() {
-    for (nodes, severity) in [(2, "critical"), (4, "warning"), (6, "warning")] {
-        let cluster = consul(NEWEST, nodes, &[]);
-        let report = cluster.check(&["--fail-on", "never"]).exits(0).json();
-        assert_eq!(quorum(&report)["voters"], nodes, "{report:#}");
-        assert_eq!(found(&report, "even-voters"), [severity]);
-    }
+fn even_numbers_of_servers(nodes: usize, severity: &str) {
+    let cluster = consul(NEWEST, nodes, &[]);
+    let report = cluster.check(&["--fail-on", "never"]).exits(0).json();
+    assert_eq!(quorum(&report)["voters"], nodes, "{report:#}");
+    assert_eq!(found(&report, "even-voters"), [severity]);
 }
+
+cases!(even_numbers_of_servers { two(2, "critical"), four(4, "warning") } matrix { six(6, "warning") });
 
 /// A cluster with TLS, tokens and a gossip key, and the API of its first server.
 pub(crate) struct Secured {
@@ -392,7 +382,10 @@ fn dangerous_settings() {
     assert_eq!(found(&report, "single-voter"), ["warning"]);
     // On loopback that is how proxies are meant to be served.
     assert_eq!(found(&report, "grpc-tls"), ["info"], "{report:#}");
+}
 
+#[test]
+fn dangerous_settings_of_tls() {
     let lax = Secured::new(
         1,
         &[

@@ -36,17 +36,7 @@ fn save(cluster: &Cluster, to: &Path) -> (PathBuf, Value) {
     (PathBuf::from(saved["path"].as_str().expect("a path")), saved["manifest"].clone())
 }
 
-#[test]
-fn of_1_14_with_and_without_a_leader() {
-    saved_and_restored(NEWEST);
-}
-
-#[test]
-fn of_1_13_with_and_without_a_leader() {
-    saved_and_restored("1.13.9");
-}
-
-fn saved_and_restored(version: &str) {
+fn saved_and_restored_with_and_without_a_leader(version: &str) {
     let cluster = consul(version, 3, &[]);
     cluster.wait_for_quorum_state("healthy");
     put(&cluster, "kv/app/a", b"one");
@@ -98,3 +88,5 @@ fn saved_and_restored(version: &str) {
     assert!(!path.exists() && survived.exists());
     assert_eq!(files(), 2);
 }
+
+cases!(saved_and_restored_with_and_without_a_leader { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });

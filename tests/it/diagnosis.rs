@@ -1,6 +1,7 @@
 //! Whatever is at the other end: a named diagnosis, in time, never a hang or a panic.
 
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::VERSIONS;
+use crate::readers::server::programs;
 use crate::tls_servers::{Alone, Ca, answers, greets, server, serves_its_own_ca, stalls_after};
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose};
 use serde_json::Value;
@@ -235,7 +236,7 @@ fn probe_tls_tells_what_is_there() {
 #[test]
 fn a_real_server_that_takes_a_broken_cipher_is_told_and_stops_when_told() {
     // Go took 3DES until 1.22, where the certificate has an RSA key; etcd itself refuses what is older than TLS 1.2.
-    let program = Cluster::etcd(VERSIONS[0], 1).program().to_owned();
+    let program = programs(VERSIONS[0]).join("etcd");
     let ca = Ca::new();
     let (cert, key) = ca.rsa_leaf();
     for (suites, weak) in [(None, true), (Some("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), false)] {

@@ -1,7 +1,7 @@
 //! Drills, whole, on real servers: they pass when nothing is lost, turn red when something is, and leave evidence that
 //! cannot be changed unnoticed, and no lab.
 
-use crate::cluster::{CommandResult, Home, PATIENCE, VERSIONS, wait_for_turn};
+use crate::cluster::{CommandResult, Home, PATIENCE};
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::process::{Child, Stdio};
@@ -47,13 +47,13 @@ fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-#[test]
-fn a_stuck_quorum_is_recovered_on_every_version_and_the_evidence_is_one_chain() {
-    let homes: Vec<Home> = VERSIONS.iter().map(|_| Home::new()).collect();
+/// Two clusters: both drills add to the chain.
+fn drills_at_the_same_time_leave_one_chain_of_evidence(versions: [&str; 2]) {
+    let homes: Vec<Home> = versions.iter().map(|_| Home::new()).collect();
     let shelf = Home::new();
     let evidence = shelf.path("evidence").display().to_string();
     std::thread::scope(|scope| {
-        for (version, home) in VERSIONS.iter().zip(&homes) {
+        for (version, home) in versions.iter().zip(&homes) {
             let evidence = &evidence;
             scope.spawn(move || {
                 let record = passes(home, "stuck-quorum", version, &["--evidence", evidence]);
@@ -78,14 +78,14 @@ fn a_stuck_quorum_is_recovered_on_every_version_and_the_evidence_is_one_chain() 
     });
     let on = |args: &[&str]| shelf.run(&[args, &["--evidence", &evidence]].concat());
     let listed = on(&["drill", "list", "-o", "json"]).exits(0).json();
-    assert_eq!((list(&listed, "drills").len(), list(&listed, "breaks").len()), (4, 0), "{listed:#}");
-    on(&["drill", "show", "--verify"]).exits(0).says(&["4 drills", "as they were sealed"]);
+    assert_eq!((list(&listed, "drills").len(), list(&listed, "breaks").len()), (2, 0), "{listed:#}");
+    on(&["drill", "show", "--verify"]).exits(0).says(&["2 drills", "as they were sealed"]);
     on(&["drill", "due", "--max-age", "90d"]).exits(0);
-    on(&["drill", "due", "--server-version", "3.4"]).exits(0);
+    on(&["drill", "due", "--server-version", &versions[0][..3]]).exits(0);
     on(&["drill", "due", "--server-version", "3.8"]).exits(2);
     on(&["drill", "due", "--scenario", "dead-return"]).exits(2);
     on(&["drill", "due", "--max-age", "1ms"]).exits(2);
-    let id = listed["drills"][1]["id"].as_str().expect("an id");
+    let id = listed["drills"][0]["id"].as_str().expect("an id");
     let page = on(&["drill", "show", id, "-o", "html"]).exits(0).stdout;
     assert!(
         page.contains("<svg") && page.contains("class=\"phase work\"") && page.contains("permanently lost")
@@ -111,12 +111,18 @@ fn a_stuck_quorum_is_recovered_on_every_version_and_the_evidence_is_one_chain() 
     let lines = std::fs::read_to_string(&chain).expect("readable");
     let end = lines.trim_end().rfind('\n').expect("several lines") + 1;
     std::fs::write(&chain, &lines[..end]).expect("written");
-    let last = listed["drills"][3]["id"].as_str().expect("an id");
+    let last = listed["drills"][1]["id"].as_str().expect("an id");
     std::fs::remove_dir_all(shelf.path("evidence").join(last)).expect("removed");
     let found = checked();
     assert_eq!((found["status"].as_str(), found["severity"].as_str()), (Some("fail"), Some("warning")));
     assert!(found["summary"].as_str().expect("words").contains("the end is missing"), "{found}");
 }
+
+cases!(drills_at_the_same_time_leave_one_chain_of_evidence {
+    etcd_3_4_and_3_6(["3.4.23", "3.6.16"]),
+} matrix {
+    etcd_3_5_and_3_7(["3.5.35", "3.7.3"]),
+});
 
 /// Its servers go on as the same cluster.
 #[track_caller]
@@ -203,7 +209,6 @@ fn old_members_join(backend: &str, version: &str) {
 /// This is also the drill of a stuck quorum: it begins with one.
 #[test]
 fn old_members_of_zookeeper_take_the_data_of_the_others() {
-    let _turn = wait_for_turn();
     old_members_join("zookeeper", "3.9.5");
 }
 

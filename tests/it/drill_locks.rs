@@ -1,6 +1,6 @@
 //! The drills of locks, on real servers and databases.
 
-use crate::cluster::{CommandResult, Home, wait, wait_for_turn};
+use crate::cluster::{CommandResult, Home, wait};
 use serde_json::Value;
 use std::fs::{File, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -71,16 +71,10 @@ fn loses_updates_without_tokens(backend: &str) {
     shows(&found, "no payment is lost: balance 130");
 }
 
+cases!(loses_updates_without_tokens { etcd("etcd"), consul("consul"), zookeeper("zookeeper") });
+
 #[test]
-fn every_lock_loses_updates_without_tokens() {
-    std::thread::scope(|scope| {
-        scope.spawn(|| loses_updates_without_tokens("etcd"));
-        scope.spawn(|| loses_updates_without_tokens("consul"));
-        scope.spawn(|| {
-            let _turn = wait_for_turn();
-            loses_updates_without_tokens("zookeeper");
-        });
-    });
+fn a_missing_database_is_named() {
     let place = Place::new();
     let without = place.drill("naive-lock", &[]).env("PATH", place.home.path("empty")).output();
     let ran = CommandResult::new("naive-lock".into(), &without.expect("quorate starts"));

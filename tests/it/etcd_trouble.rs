@@ -60,34 +60,34 @@ fn etcdctl(cluster: &Cluster, arguments: &[&str]) -> String {
 }
 
 /// The status, the members and the quorum need no login: a healthy cluster must not look like a broken one.
-#[tokio::test(flavor = "multi_thread")]
-async fn authentication_without_a_user_hides_no_quorum() {
-    for version in ["3.4.23", "3.6.16"] {
-        let cluster = tokio::task::spawn_blocking(move || Cluster::etcd(version, 3)).await.expect("starts");
-        cluster.wait_for_quorum_state("healthy");
-        let mut client = cluster.client().await;
-        client.user_add("root", "secret", None).await.expect("a user");
-        client.user_grant_role("root", "root").await.expect("a role");
-        client.auth_enable().await.expect("auth is on");
-        // As somebody who has never seen this cluster.
-        let (home, target) = (Home::new(), cluster.target());
-        let report = agreed(|words| home.run(&[words, &[target.as_str()]].concat()));
-        assert_eq!(report["quorum"]["state"], "healthy", "{version}: {report:#}");
-        assert_eq!(report["quorum"]["failures_until_stuck"], 1, "{version}");
-        let saved = home.run(&["snapshot", "save", &target, "."]);
-        assert_eq!(saved.code, 2, "{version}");
-        let saved = saved.says(&["--user"]);
-        assert!(!saved.stderr.contains("stop a member"), "{version}: {}", saved.stderr);
-        if version == "3.6.16" {
-            let alarms = finding(&report, "alarms");
-            assert!(alarms["status"] == "unknown" && alarms.to_string().contains("--user"), "{alarms}");
-        }
-        cluster.lab("kill", &["n2", "n3"]);
-        wait("the loss is seen", || {
-            home.run(&["status", &target, "-o", "json"]).json()["clusters"][0]["quorum"]["state"] == "lost"
-        });
+#[tokio::main]
+async fn authentication_without_a_user_hides_no_quorum(version: &'static str) {
+    let cluster = tokio::task::spawn_blocking(move || Cluster::etcd(version, 3)).await.expect("starts");
+    cluster.wait_for_quorum_state("healthy");
+    let mut client = cluster.client().await;
+    client.user_add("root", "secret", None).await.expect("a user");
+    client.user_grant_role("root", "root").await.expect("a role");
+    client.auth_enable().await.expect("auth is on");
+    // As somebody who has never seen this cluster.
+    let (home, target) = (Home::new(), cluster.target());
+    let report = agreed(|words| home.run(&[words, &[target.as_str()]].concat()));
+    assert_eq!(report["quorum"]["state"], "healthy", "{version}: {report:#}");
+    assert_eq!(report["quorum"]["failures_until_stuck"], 1, "{version}");
+    let saved = home.run(&["snapshot", "save", &target, "."]);
+    assert_eq!(saved.code, 2, "{version}");
+    let saved = saved.says(&["--user"]);
+    assert!(!saved.stderr.contains("stop a member"), "{version}: {}", saved.stderr);
+    if version == "3.6.16" {
+        let alarms = finding(&report, "alarms");
+        assert!(alarms["status"] == "unknown" && alarms.to_string().contains("--user"), "{alarms}");
     }
+    cluster.lab("kill", &["n2", "n3"]);
+    wait("the loss is seen", || {
+        home.run(&["status", &target, "-o", "json"]).json()["clusters"][0]["quorum"]["state"] == "lost"
+    });
 }
+
+cases!(authentication_without_a_user_hides_no_quorum { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
 
 /// Writes certificates of another CA for all members, which expired yesterday.
 fn expire_certificates(cluster: &Cluster) -> Ca {
@@ -134,10 +134,10 @@ fn members_that_restarted_with_expired_certificates() {
 /// One setting, seen as a flag and as a variable. With both, etcd does not start.
 #[test]
 fn a_variable_beside_ordinary_flags_is_seen() {
-    let cluster = Cluster::etcd("3.6.16", 1);
+    let program = crate::readers::server::programs("3.6.16").join("etcd");
     for (variable, flags) in [(Some("true"), &[][..]), (None, &["--force-new-cluster"][..])] {
         let (home, client, peer) = (Home::new(), url(), url());
-        let mut command = Command::new(cluster.program());
+        let mut command = Command::new(&program);
         command
             .args([format!("--data-dir={}", home.path("data").display()), "--name=n1".into()])
             .args([format!("--listen-client-urls={client}"), format!("--advertise-client-urls={client}")])

@@ -60,6 +60,8 @@ fn every_kind_of_copy(version: &str) {
     killed(version, &home, &data, &wal, &acknowledged);
 }
 
+for_each_etcd!(every_kind_of_copy);
+
 fn running(version: &str, home: &Home, server: &Server, members: &Value) {
     let (data, wal) = (server.path("data"), server.path("log-disk"));
     let before =
@@ -185,26 +187,6 @@ fn killed(version: &str, home: &Home, data: &Path, wal: &Path, acknowledged: &BT
     assert_eq!(part.len() as u64, told, "{version}");
 }
 
-#[test]
-fn copies_of_etcd_3_4() {
-    every_kind_of_copy("3.4.23");
-}
-
-#[test]
-fn copies_of_etcd_3_5() {
-    every_kind_of_copy("3.5.35");
-}
-
-#[test]
-fn copies_of_etcd_3_6() {
-    every_kind_of_copy("3.6.16");
-}
-
-#[test]
-fn copies_of_etcd_3_7() {
-    every_kind_of_copy("3.7.3");
-}
-
 /// Five members, one of them paused while the others go on; then all are killed.
 fn survivors(version: &str) {
     let cluster = Cluster::etcd(version, 5);
@@ -270,15 +252,7 @@ fn survivors(version: &str) {
     other.exits(64).says(&["different clusters", &fast, "log-disk"]);
 }
 
-#[test]
-fn survivors_of_etcd_3_4() {
-    survivors("3.4.23");
-}
-
-#[test]
-fn survivors_of_etcd_3_7() {
-    survivors("3.7.3");
-}
+cases!(survivors { etcd_3_7("3.7.3") } matrix { etcd_3_4("3.4.23") });
 
 /// A stopped server's directory, whose files a test may break.
 fn stopped(home: &Home) -> PathBuf {

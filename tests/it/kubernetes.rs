@@ -62,40 +62,40 @@ fn encrypted(provider_and_key: &str) -> Vec<u8> {
     [b"k8s:enc:", provider_and_key.as_bytes(), b":\x9f\x00\xffciphertext"].concat()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn every_version_tells_plaintext_from_encrypted() {
-    for version in VERSIONS {
-        let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
-        let mut client = server.client().await;
+#[tokio::main]
+async fn plaintext_is_told_from_encrypted(version: &'static str) {
+    let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
+    let mut client = server.client().await;
 
-        client.put("/app/config", "k8s\0", None).await.expect("is written");
-        let (findings, code) = check(&server, &[]);
-        let nothing = findings[0]["evidence"]["nothing_to_check"].as_str();
-        assert!(nothing.is_some_and(|why| why.starts_with(NO_OBJECTS)), "{version}: {nothing:?}");
-        assert_eq!(code, Some(0), "{version}");
+    client.put("/app/config", "k8s\0", None).await.expect("is written");
+    let (findings, code) = check(&server, &[]);
+    let nothing = findings[0]["evidence"]["nothing_to_check"].as_str();
+    assert!(nothing.is_some_and(|why| why.starts_with(NO_OBJECTS)), "{version}: {nothing:?}");
+    assert_eq!(code, Some(0), "{version}");
 
-        load(&mut client, secrets(3, "a", PROTOBUF)).await;
-        load(&mut client, secrets(2, "b", JSON)).await;
-        load(&mut client, secrets(1, "c", CBOR)).await;
-        let (findings, code) = check(&server, &["--fail-on", "warning"]);
-        assert_eq!((findings.len(), code), (1, Some(1)), "{version}: {findings:#?}");
-        assert_eq!(findings[0]["severity"], "warning");
-        assert_eq!(
-            (&findings[0]["evidence"]["plaintext"], &findings[0]["evidence"]["total"]),
-            (&6.into(), &6.into())
-        );
+    load(&mut client, secrets(3, "a", PROTOBUF)).await;
+    load(&mut client, secrets(2, "b", JSON)).await;
+    load(&mut client, secrets(1, "c", CBOR)).await;
+    let (findings, code) = check(&server, &["--fail-on", "warning"]);
+    assert_eq!((findings.len(), code), (1, Some(1)), "{version}: {findings:#?}");
+    assert_eq!(findings[0]["severity"], "warning");
+    assert_eq!(
+        (&findings[0]["evidence"]["plaintext"], &findings[0]["evidence"]["total"]),
+        (&6.into(), &6.into())
+    );
 
-        // Encryption was switched on, the rewrite is not through.
-        for key in ["secretbox:v1:key1", "secretbox:v1:key2"] {
-            load(&mut client, secrets(2, key, &encrypted(key))).await;
-        }
-        let (findings, _) = check(&server, &[]);
-        let summaries: Vec<&str> = findings.iter().filter_map(|f| f["summary"].as_str()).collect();
-        assert_eq!(summaries.len(), 2, "{version}: {summaries:?}");
-        assert!(summaries[0].contains("6 stored in plaintext and 4 encrypted"), "{summaries:?}");
-        assert!(summaries[1].contains("secretbox:v1:key1: 2, secretbox:v1:key2: 2"), "{summaries:?}");
+    // Encryption was switched on, the rewrite is not through.
+    for key in ["secretbox:v1:key1", "secretbox:v1:key2"] {
+        load(&mut client, secrets(2, key, &encrypted(key))).await;
     }
+    let (findings, _) = check(&server, &[]);
+    let summaries: Vec<&str> = findings.iter().filter_map(|f| f["summary"].as_str()).collect();
+    assert_eq!(summaries.len(), 2, "{version}: {summaries:?}");
+    assert!(summaries[0].contains("6 stored in plaintext and 4 encrypted"), "{summaries:?}");
+    assert!(summaries[1].contains("secretbox:v1:key1: 2, secretbox:v1:key2: 2"), "{summaries:?}");
 }
+
+for_each_etcd!(plaintext_is_told_from_encrypted);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_api_server_with_a_prefix_of_its_own_is_declared() {

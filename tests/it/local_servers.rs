@@ -30,21 +30,20 @@ fn a_machine_without_servers_says_what_to_do() {
         .says(&["no server of etcd, ZooKeeper or Consul was found here", "etcd://HOST:2379"]);
 }
 
-#[test]
-fn the_servers_of_this_machine_are_the_target() {
-    for system in ["etcd", "zookeeper", "consul"] {
-        let home = Home::new();
-        let ran = run_alone(
-            &home,
-            &format!("quorate lab up {system} >&2\nquorate status -o json\nquorate lab down {system} >&2\n"),
-        )
-        .exits(0)
-        .says(&[&format!("this machine has {system}"), "it is asked at"]);
-        let cluster = &ran.json()["clusters"][0];
-        assert_eq!(cluster["members"].as_array().map(Vec::len), Some(3), "{system}: {cluster}");
-        assert_eq!(cluster["quorum"]["state"], "healthy", "{system}: {cluster}");
-    }
+fn the_servers_of_this_machine_are_the_target(system: &str) {
+    let home = Home::new();
+    let ran = run_alone(
+        &home,
+        &format!("quorate lab up {system} >&2\nquorate status -o json\nquorate lab down {system} >&2\n"),
+    )
+    .exits(0)
+    .says(&[&format!("this machine has {system}"), "it is asked at"]);
+    let cluster = &ran.json()["clusters"][0];
+    assert_eq!(cluster["members"].as_array().map(Vec::len), Some(3), "{system}: {cluster}");
+    assert_eq!(cluster["quorum"]["state"], "healthy", "{system}: {cluster}");
 }
+
+cases!(the_servers_of_this_machine_are_the_target { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
 
 #[test]
 fn of_two_clusters_none_is_chosen_and_each_command_can_be_typed() {

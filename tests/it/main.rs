@@ -2,6 +2,9 @@
 
 #![allow(clippy::disallowed_methods, reason = "tests make the files that they read")]
 
+#[macro_use]
+mod cases;
+
 mod catalogue;
 mod check_etcd;
 mod cli;
@@ -30,6 +33,7 @@ mod layers;
 mod machines;
 mod member;
 mod member_replaced;
+mod needs;
 mod probe;
 mod readers;
 mod recover;

@@ -122,6 +122,8 @@ fn a_cluster_lives(version: &str) {
     a_dead_one_is_replaced(version, &cluster);
 }
 
+for_each_etcd!(a_cluster_lives);
+
 /// What a hint suggests works as it stands, in another directory too.
 fn type_suggested_command(cluster: &Cluster, refused: &CommandResult) {
     let command = refused.stderr.split('`').find(|part| part.starts_with("quorate ")).expect("a command");
@@ -159,26 +161,6 @@ fn a_dead_one_is_replaced(version: &str, cluster: &Cluster) {
     let whole = cluster.wait_for_quorum_state("healthy").json();
     assert_eq!(whole["clusters"][0]["quorum"]["voters"], 3, "{version}");
     assert_ne!(ids(cluster), before, "{version}: another member took its place");
-}
-
-#[test]
-fn a_cluster_lives_3_4() {
-    a_cluster_lives(VERSIONS[0]);
-}
-
-#[test]
-fn a_cluster_lives_3_5() {
-    a_cluster_lives(VERSIONS[1]);
-}
-
-#[test]
-fn a_cluster_lives_3_6() {
-    a_cluster_lives(VERSIONS[2]);
-}
-
-#[test]
-fn a_cluster_lives_3_7() {
-    a_cluster_lives(VERSIONS[3]);
 }
 
 /// What a member of a stuck cluster shows of having been asked to change who is in it.
@@ -227,45 +209,44 @@ fn page(url: &str) -> String {
     String::from_utf8_lossy(&answer).into_owned()
 }
 
-#[test]
-fn a_stuck_cluster_is_left_alone() {
-    for version in VERSIONS {
-        let cluster = Cluster::etcd(version, 3);
-        cluster.wait_for_quorum_state("healthy");
-        let before = ids(&cluster);
-        cluster.lab("kill", &["n1", "n2"]);
-        cluster.wait_for_quorum_state("lost");
-        let survivor = Survivor::of(&cluster, 2);
-        let peer = url();
-        let attempts: [&[&str]; 6] = [
-            &["add", "n4", "--peer-urls", &peer],
-            &["add", "n4", "--peer-urls", &peer, "--voter"],
-            &["remove", "n1"],
-            &["promote", "n3"],
-            &["replace", "n1"],
-            &["lead", "n3"],
-        ];
-        for attempt in attempts {
-            for how in ["--yes", "--dry-run"] {
-                let ran = member(&cluster, &[attempt, &[how]].concat()).exits(4).says(&["quorum is lost"]);
-                assert_eq!(ran.json()["steps"][0]["outcome"], "refused", "{version}");
-            }
+fn a_stuck_cluster_is_left_alone(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    cluster.wait_for_quorum_state("healthy");
+    let before = ids(&cluster);
+    cluster.lab("kill", &["n1", "n2"]);
+    cluster.wait_for_quorum_state("lost");
+    let survivor = Survivor::of(&cluster, 2);
+    let peer = url();
+    let attempts: [&[&str]; 6] = [
+        &["add", "n4", "--peer-urls", &peer],
+        &["add", "n4", "--peer-urls", &peer, "--voter"],
+        &["remove", "n1"],
+        &["promote", "n3"],
+        &["replace", "n1"],
+        &["lead", "n3"],
+    ];
+    for attempt in attempts {
+        for how in ["--yes", "--dry-run"] {
+            let ran = member(&cluster, &[attempt, &[how]].concat()).exits(4).says(&["quorum is lost"]);
+            assert_eq!(ran.json()["steps"][0]["outcome"], "refused", "{version}");
         }
-        assert_eq!(Survivor::of(&cluster, 2), survivor, "{version}: nothing was proposed");
-        assert!(survivor.asked.len() >= 5, "{version}: the server counts: {:?}", survivor.asked);
-        assert!(survivor.asked.iter().all(|line| line.ends_with(" 0")), "{version}: {:?}", survivor.asked);
-        // It is seen when a member of a stuck cluster is asked.
-        let program = std::path::Path::new(cluster.program()).with_file_name("etcdctl");
-        let mut etcdctl = Command::new(program);
-        etcdctl.args(["--command-timeout=1s", "--endpoints", cluster.endpoints()[2]]).env("ETCDCTL_API", "3");
-        let asked = etcdctl.args(["member", "add", "n4", &format!("--peer-urls={peer}")]).output();
-        assert!(!asked.expect("etcdctl runs").status.success());
-        assert_ne!(Survivor::of(&cluster, 2).asked, survivor.asked, "{version}");
-        cluster.lab("start", &["n1", "n2"]);
-        cluster.wait_for_quorum_state("healthy");
-        assert_eq!(ids(&cluster), before, "{version}: nothing was left behind to be committed later");
     }
+    assert_eq!(Survivor::of(&cluster, 2), survivor, "{version}: nothing was proposed");
+    assert!(survivor.asked.len() >= 5, "{version}: the server counts: {:?}", survivor.asked);
+    assert!(survivor.asked.iter().all(|line| line.ends_with(" 0")), "{version}: {:?}", survivor.asked);
+    // It is seen when a member of a stuck cluster is asked.
+    let program = std::path::Path::new(cluster.program()).with_file_name("etcdctl");
+    let mut etcdctl = Command::new(program);
+    etcdctl.args(["--command-timeout=1s", "--endpoints", cluster.endpoints()[2]]).env("ETCDCTL_API", "3");
+    let asked = etcdctl.args(["member", "add", "n4", &format!("--peer-urls={peer}")]).output();
+    assert!(!asked.expect("etcdctl runs").status.success());
+    assert_ne!(Survivor::of(&cluster, 2).asked, survivor.asked, "{version}");
+    cluster.lab("start", &["n1", "n2"]);
+    cluster.wait_for_quorum_state("healthy");
+    assert_eq!(ids(&cluster), before, "{version}: nothing was left behind to be committed later");
 }
+
+for_each_etcd!(a_stuck_cluster_is_left_alone);
 
 #[test]
 fn down_to_one_and_no_further() {
@@ -309,24 +290,24 @@ fn words_that_name_no_member() {
     member(&cluster, &["list"]).exits(3);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn only_root_changes_who_is_in() {
-    for version in VERSIONS {
-        let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
-        let mut client = server.client().await;
-        client.user_add("root", "secret", None).await.expect("a user");
-        client.user_grant_role("root", "root").await.expect("a role");
-        client.auth_enable().await.expect("auth is on");
-        let home = crate::cluster::Home::new();
-        let password = home.file("password", "secret\n");
-        let (target, peer) = (server.target(), url());
-        let add = ["member", "add", &target, "n2", "--peer-urls", &peer, "--yes", "-o", "json"];
-        let refused = home.run(&add);
-        assert!([2, 4].contains(&refused.code), "{version}: {}", refused.stderr);
-        let login = ["--user", "root", "--password-file", password.to_str().expect("a path")];
-        let added = home.run(&[&add[..], &login].concat()).exits(0).json();
-        let id = added["steps"][0]["id"].as_str().expect("an id").to_owned();
-        let remove = ["member", "remove", &target, &id, "--yes"];
-        home.run(&[&remove[..], &login].concat()).exits(0);
-    }
+#[tokio::main]
+async fn only_root_changes_who_is_in(version: &'static str) {
+    let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
+    let mut client = server.client().await;
+    client.user_add("root", "secret", None).await.expect("a user");
+    client.user_grant_role("root", "root").await.expect("a role");
+    client.auth_enable().await.expect("auth is on");
+    let home = crate::cluster::Home::new();
+    let password = home.file("password", "secret\n");
+    let (target, peer) = (server.target(), url());
+    let add = ["member", "add", &target, "n2", "--peer-urls", &peer, "--yes", "-o", "json"];
+    let refused = home.run(&add);
+    assert!([2, 4].contains(&refused.code), "{version}: {}", refused.stderr);
+    let login = ["--user", "root", "--password-file", password.to_str().expect("a path")];
+    let added = home.run(&[&add[..], &login].concat()).exits(0).json();
+    let id = added["steps"][0]["id"].as_str().expect("an id").to_owned();
+    let remove = ["member", "remove", &target, &id, "--yes"];
+    home.run(&[&remove[..], &login].concat()).exits(0);
 }
+
+for_each_etcd!(only_root_changes_who_is_in);

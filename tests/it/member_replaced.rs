@@ -78,16 +78,6 @@ fn zookeeper_without_reconfig_is_told_the_lines() {
     member(&cluster, "remove", &["n2", "--yes"]).exits(4).says(&["quorum is lost"]);
 }
 
-#[test]
-fn a_consul_server_of_1_14() {
-    a_consul_server(NEWEST);
-}
-
-#[test]
-fn a_consul_server_of_1_13() {
-    a_consul_server("1.13.9");
-}
-
 fn a_consul_server(version: &str) {
     let cluster = consul(version, 3, &[]);
     cluster.wait_for_quorum_state("healthy");
@@ -113,3 +103,5 @@ fn a_consul_server(version: &str) {
     cluster.wait_for_quorum_state("lost");
     member(&cluster, "remove", &["n3", "--yes"]).exits(4).says(&["quorum is lost"]);
 }
+
+cases!(a_consul_server { consul_1_14(NEWEST) } matrix { consul_1_13("1.13.9") });

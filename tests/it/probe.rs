@@ -95,34 +95,34 @@ async fn left(server: &Cluster) -> (i64, usize) {
     (keys, client.leases().await.expect("reads").leases().len())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn commit_writes_only_with_consent_and_cleans_up() {
-    for version in VERSIONS {
-        let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
-        let target = server.target();
-        let revision = || async {
-            let mut client = server.client().await;
-            client.get("x", None).await.expect("reads").header().expect("a header").revision()
-        };
-        let before = revision().await;
-        let output = quorate(&["probe", "commit", &target]);
-        assert_eq!(output.status.code(), Some(4), "{version}: {output:?}");
-        let output = quorate(&["probe", "commit", &target, "--dry-run"]);
-        assert_eq!(output.status.code(), Some(0), "{version}: {output:?}");
-        assert!(String::from_utf8_lossy(&output.stdout).contains("100 writes"), "{output:?}");
-        assert_eq!(revision().await, before, "nothing was written");
+#[tokio::main]
+async fn commit_writes_only_with_consent_and_cleans_up(version: &'static str) {
+    let server = tokio::task::spawn_blocking(move || Cluster::etcd(version, 1)).await.expect("starts");
+    let target = server.target();
+    let revision = || async {
+        let mut client = server.client().await;
+        client.get("x", None).await.expect("reads").header().expect("a header").revision()
+    };
+    let before = revision().await;
+    let output = quorate(&["probe", "commit", &target]);
+    assert_eq!(output.status.code(), Some(4), "{version}: {output:?}");
+    let output = quorate(&["probe", "commit", &target, "--dry-run"]);
+    assert_eq!(output.status.code(), Some(0), "{version}: {output:?}");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("100 writes"), "{output:?}");
+    assert_eq!(revision().await, before, "nothing was written");
 
-        let output = quorate(&["probe", "commit", &target, "-n", "20", "--yes", "-o", "json"]);
-        let report = json(&output);
-        assert_eq!(output.status.code(), Some(0), "{version}: {output:?}");
-        assert_eq!(report["schema"], "quorate.probe-commit/v1");
-        assert_eq!((&report["committed"], &report["failed"]), (&20.into(), &0.into()));
-        assert_eq!((report["role"].as_str(), &report["removed"]), (Some("leader"), &true.into()));
-        assert!(report["commit"]["min_ms"].as_f64() > Some(0.0));
-        assert_eq!(revision().await, before + 21, "twenty writes and one delete");
-        assert_eq!(left(&server).await, (0, 0), "{version}");
-    }
+    let output = quorate(&["probe", "commit", &target, "-n", "20", "--yes", "-o", "json"]);
+    let report = json(&output);
+    assert_eq!(output.status.code(), Some(0), "{version}: {output:?}");
+    assert_eq!(report["schema"], "quorate.probe-commit/v1");
+    assert_eq!((&report["committed"], &report["failed"]), (&20.into(), &0.into()));
+    assert_eq!((report["role"].as_str(), &report["removed"]), (Some("leader"), &true.into()));
+    assert!(report["commit"]["min_ms"].as_f64() > Some(0.0));
+    assert_eq!(revision().await, before + 21, "twenty writes and one delete");
+    assert_eq!(left(&server).await, (0, 0), "{version}");
 }
+
+for_each_etcd!(commit_writes_only_with_consent_and_cleans_up);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn commit_says_what_the_server_refuses() {

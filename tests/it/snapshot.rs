@@ -1,6 +1,5 @@
 //! `quorate snapshot` and `check --snapshot` on real clusters of every version.
 
-use crate::cluster::VERSIONS;
 use crate::cluster::{Cluster, CommandResult, Home, pids};
 use etcd_client::{Certificate, Client, ConnectOptions, DeleteOptions, Identity, TlsOptions};
 use serde_json::Value;
@@ -83,92 +82,82 @@ fn folder(home: &Home, name: &str) -> PathBuf {
     path
 }
 
-#[test]
-fn saved_verified_and_compared_on_every_version() {
-    for version in VERSIONS {
-        let cluster = Cluster::etcd(version, 3);
-        cluster.wait_for_quorum_state("healthy");
-        load(&cluster);
-        let dir = folder(&cluster.home, "backups");
-        let saved = save(&cluster, &dir, &[]).exits(0).json();
-        let (path, manifest) = (&saved["snapshots"][0]["path"], &saved["snapshots"][0]["manifest"]);
-        let path = PathBuf::from(path.as_str().expect("a path"));
-        assert_eq!(names(&dir).len(), 2, "{version}: the snapshot and its manifest, nothing else");
-        assert_eq!(
-            (&manifest["role"], &manifest["behind_entries"]),
-            (&"follower".into(), &0.into()),
-            "{version}"
-        );
-        assert_eq!(manifest["server_version"], version);
-        assert_eq!(manifest["others"].as_array().map(Vec::len), Some(2), "{version}");
+fn saved_verified_and_compared(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    cluster.wait_for_quorum_state("healthy");
+    load(&cluster);
+    let dir = folder(&cluster.home, "backups");
+    let saved = save(&cluster, &dir, &[]).exits(0).json();
+    let (path, manifest) = (&saved["snapshots"][0]["path"], &saved["snapshots"][0]["manifest"]);
+    let path = PathBuf::from(path.as_str().expect("a path"));
+    assert_eq!(names(&dir).len(), 2, "{version}: the snapshot and its manifest, nothing else");
+    assert_eq!(
+        (&manifest["role"], &manifest["behind_entries"]),
+        (&"follower".into(), &0.into()),
+        "{version}"
+    );
+    assert_eq!(manifest["server_version"], version);
+    assert_eq!(manifest["others"].as_array().map(Vec::len), Some(2), "{version}");
 
-        let facts = verify(&cluster.home, &path).exits(0).json();
-        let status = status_of(version, &path);
-        let total = if version < "3.6" { "records" } else { "keys" };
-        assert_eq!(facts["status_hash"], status["hash"], "{version}");
-        assert_eq!(facts["last_row_revision"], status["revision"], "{version}");
-        assert_eq!(facts[total], status["totalKey"], "{version}");
-        assert_eq!((&facts["sha256"], &facts["manifest"]["matches"]), (&manifest["sha256"], &true.into()));
-        assert_eq!(facts["digest"]["state"], "matches");
-        assert_eq!(facts["kubernetes"]["secrets"]["encrypted"]["aescbc:v1:key1"], 2, "{version}");
-        assert_eq!(facts["kubernetes"]["secrets"]["plaintext"], 1, "{version}: an old revision");
-        assert_eq!(
-            (&facts["leftovers"]["leases"], facts["members"].as_array().map(Vec::len)),
-            (&1.into(), Some(3))
-        );
+    let facts = verify(&cluster.home, &path).exits(0).json();
+    let status = status_of(version, &path);
+    let total = if version < "3.6" { "records" } else { "keys" };
+    assert_eq!(facts["status_hash"], status["hash"], "{version}");
+    assert_eq!(facts["last_row_revision"], status["revision"], "{version}");
+    assert_eq!(facts[total], status["totalKey"], "{version}");
+    assert_eq!((&facts["sha256"], &facts["manifest"]["matches"]), (&manifest["sha256"], &true.into()));
+    assert_eq!(facts["digest"]["state"], "matches");
+    assert_eq!(facts["kubernetes"]["secrets"]["encrypted"]["aescbc:v1:key1"], 2, "{version}");
+    assert_eq!(facts["kubernetes"]["secrets"]["plaintext"], 1, "{version}: an old revision");
+    assert_eq!(
+        (&facts["leftovers"]["leases"], facts["members"].as_array().map(Vec::len)),
+        (&1.into(), Some(3))
+    );
 
-        // the running cluster still has what the file has, also after it went on
-        let compare = |file: &Path| cluster.run(&["snapshot", "diff", text(file), "-o", "json"]);
-        assert_eq!(compare(&path).exits(0).json()["members"][0]["equal"], true, "{version}");
-        block_on(async {
-            let mut client = client(&cluster).await;
-            client.put("later", "x", None).await.expect("puts");
-            let all = DeleteOptions::new().with_prefix();
-            client.delete("/registry/pods/ns2/", Some(all)).await.expect("deletes");
-        });
-        compare(&path).exits(0);
-        let later = cluster.home.path("later.db");
-        save(&cluster, &later, &["--from", "n1"]).exits(0);
-        let diff =
-            cluster.home.run(&["snapshot", "diff", text(&path), text(&later), "-o", "json"]).exits(1).json();
-        assert_eq!(
-            (&diff["keys"]["only_in_b"], &diff["keys"]["changed"]),
-            (&1.into(), &0.into()),
-            "{version}"
-        );
-        let gone = diff["keys"]["prefixes"]["/registry/pods/"]["only_in_a"].as_u64();
-        assert_eq!(gone, diff["keys"]["only_in_a"].as_u64(), "{version}");
-        cluster.home.run(&["snapshot", "diff", text(&later), text(&later)]).exits(0);
+    // the running cluster still has what the file has, also after it went on
+    let compare = |file: &Path| cluster.run(&["snapshot", "diff", text(file), "-o", "json"]);
+    assert_eq!(compare(&path).exits(0).json()["members"][0]["equal"], true, "{version}");
+    block_on(async {
+        let mut client = client(&cluster).await;
+        client.put("later", "x", None).await.expect("puts");
+        let all = DeleteOptions::new().with_prefix();
+        client.delete("/registry/pods/ns2/", Some(all)).await.expect("deletes");
+    });
+    compare(&path).exits(0);
+    let later = cluster.home.path("later.db");
+    save(&cluster, &later, &["--from", "n1"]).exits(0);
+    let diff =
+        cluster.home.run(&["snapshot", "diff", text(&path), text(&later), "-o", "json"]).exits(1).json();
+    assert_eq!((&diff["keys"]["only_in_b"], &diff["keys"]["changed"]), (&1.into(), &0.into()), "{version}");
+    let gone = diff["keys"]["prefixes"]["/registry/pods/"]["only_in_a"].as_u64();
+    assert_eq!(gone, diff["keys"]["only_in_a"].as_u64(), "{version}");
+    cluster.home.run(&["snapshot", "diff", text(&later), text(&later)]).exits(0);
 
-        // once the cluster has compacted that revision, it cannot tell any more
-        block_on(async {
-            let mut client = client(&cluster).await;
-            let now =
-                client.put("later", "y", None).await.expect("puts").header().expect("a header").revision();
-            client.compact(now, None).await.expect("compacts");
-        });
-        let told = compare(&path).exits(3);
-        assert!(
-            told.json()["members"][0]["detail"].as_str().expect("words").contains("compacted"),
-            "{version}"
-        );
-    }
+    // once the cluster has compacted that revision, it cannot tell any more
+    block_on(async {
+        let mut client = client(&cluster).await;
+        let now = client.put("later", "y", None).await.expect("puts").header().expect("a header").revision();
+        client.compact(now, None).await.expect("compacts");
+    });
+    let told = compare(&path).exits(3);
+    assert!(told.json()["members"][0]["detail"].as_str().expect("words").contains("compacted"), "{version}");
 }
 
-#[test]
-fn the_survivor_of_a_stuck_cluster_gives_it_too() {
-    for version in VERSIONS {
-        let cluster = Cluster::etcd(version, 3);
-        cluster.wait_for_quorum_state("healthy");
-        load(&cluster);
-        cluster.lab("kill", &["n2", "n3"]);
-        cluster.wait_for_quorum_state("lost");
-        let file = cluster.home.path("survivor.db");
-        let manifest = save(&cluster, &file, &[]).exits(0).json()["snapshots"][0]["manifest"].clone();
-        assert_eq!((&manifest["quorum"], &manifest["member"]), (&"lost".into(), &"n1".into()), "{version}");
-        verify(&cluster.home, &file).exits(0);
-    }
+for_each_etcd!(saved_verified_and_compared);
+
+fn the_survivor_of_a_stuck_cluster_gives_it_too(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    cluster.wait_for_quorum_state("healthy");
+    load(&cluster);
+    cluster.lab("kill", &["n2", "n3"]);
+    cluster.wait_for_quorum_state("lost");
+    let file = cluster.home.path("survivor.db");
+    let manifest = save(&cluster, &file, &[]).exits(0).json()["snapshots"][0]["manifest"].clone();
+    assert_eq!((&manifest["quorum"], &manifest["member"]), (&"lost".into(), &"n1".into()), "{version}");
+    verify(&cluster.home, &file).exits(0);
 }
+
+for_each_etcd!(the_survivor_of_a_stuck_cluster_gives_it_too);
 
 #[test]
 fn every_member_once() {
@@ -190,40 +179,39 @@ fn every_member_once() {
 }
 
 /// The lab's client certificate has CN=quorate: with a user of that name and the root role it stands for CN=root.
-#[test]
-fn without_a_quorum_a_certificate_logs_in_and_a_password_does_not() {
-    for version in VERSIONS {
-        let cluster = Cluster::etcd_with(version, 3, &["--tls"]);
-        cluster.wait_for_quorum_state("healthy");
-        block_on(async {
-            let mut client = client(&cluster).await;
-            for user in ["root", "quorate"] {
-                client.user_add(user, "secret", None).await.expect("a user");
-                client.user_grant_role(user, "root").await.expect("a role");
-            }
-            client.auth_enable().await.expect("auth is on");
-        });
-        let file = |name: &str| cluster.home.path(name);
-        save(&cluster, &file("healthy.db"), &[]).exits(0);
-        cluster.lab("kill", &["n2", "n3"]);
-        let survived = save(&cluster, &file("survivor.db"), &[]).exits(0).json();
-        assert_eq!(survived["snapshots"][0]["manifest"]["quorum"], "lost", "{version}");
-        let facts = verify(&cluster.home, &file("survivor.db")).exits(0).json();
-        assert_eq!(facts["leftovers"]["auth_enabled"], true, "{version}");
+fn without_a_quorum_a_certificate_logs_in_and_a_password_does_not(version: &str) {
+    let cluster = Cluster::etcd_with(version, 3, &["--tls"]);
+    cluster.wait_for_quorum_state("healthy");
+    block_on(async {
+        let mut client = client(&cluster).await;
+        for user in ["root", "quorate"] {
+            client.user_add(user, "secret", None).await.expect("a user");
+            client.user_grant_role(user, "root").await.expect("a role");
+        }
+        client.auth_enable().await.expect("auth is on");
+    });
+    let file = |name: &str| cluster.home.path(name);
+    save(&cluster, &file("healthy.db"), &[]).exits(0);
+    cluster.lab("kill", &["n2", "n3"]);
+    let survived = save(&cluster, &file("survivor.db"), &[]).exits(0).json();
+    assert_eq!(survived["snapshots"][0]["manifest"]["quorum"], "lost", "{version}");
+    let facts = verify(&cluster.home, &file("survivor.db")).exits(0).json();
+    assert_eq!(facts["leftovers"]["auth_enabled"], true, "{version}");
 
-        // the same certificate, but as somebody who is no user
-        let other = other_certificate(&cluster);
-        let password = cluster.home.file("password", "secret\n");
-        let login = ["--user", "root", "--password-file", text(&password), "--timeout", "2s"];
-        let as_other = ["--cert", text(&other.0), "--key", text(&other.1)];
-        save(&cluster, &file("no.db"), &[&login[..], &as_other].concat()).exits(2).says(&[
-            "without a quorum no password can log in",
-            "CN=root",
-            "member/snap/db",
-        ]);
-        assert!(!file("no.db").exists(), "{version}");
-    }
+    // the same certificate, but as somebody who is no user
+    let other = other_certificate(&cluster);
+    let password = cluster.home.file("password", "secret\n");
+    let login = ["--user", "root", "--password-file", text(&password), "--timeout", "2s"];
+    let as_other = ["--cert", text(&other.0), "--key", text(&other.1)];
+    save(&cluster, &file("no.db"), &[&login[..], &as_other].concat()).exits(2).says(&[
+        "without a quorum no password can log in",
+        "CN=root",
+        "member/snap/db",
+    ]);
+    assert!(!file("no.db").exists(), "{version}");
 }
+
+for_each_etcd!(without_a_quorum_a_certificate_logs_in_and_a_password_does_not);
 
 /// A member's own certificate: signed by the CA, but its CN is no user.
 fn other_certificate(cluster: &Cluster) -> (PathBuf, PathBuf) {

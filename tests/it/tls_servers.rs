@@ -124,7 +124,7 @@ pub(crate) struct Alone {
 
 impl Alone {
     /// `suites` as for etcd's `--cipher-suites`.
-    pub(crate) fn serves_tls(program: &str, cert: &Path, key: &Path, suites: Option<&str>) -> Alone {
+    pub(crate) fn serves_tls(program: &Path, cert: &Path, key: &Path, suites: Option<&str>) -> Alone {
         let free =
             || TcpListener::bind("127.0.0.1:0").and_then(|port| port.local_addr()).expect("a free port");
         let (client, peer) = (format!("https://{}", free()), format!("http://{}", free()));

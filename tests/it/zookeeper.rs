@@ -323,7 +323,7 @@ fn settings_that_endanger_the_data_and_tell_secrets() {
 }
 
 #[test]
-fn a_version_that_loses_data_and_sizes_that_waste_a_server() {
+fn a_version_that_loses_data_and_a_size_that_wastes_a_server() {
     let provider =
         "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
     let arguments = [
@@ -343,12 +343,16 @@ fn a_version_that_loses_data_and_sizes_that_waste_a_server() {
     assert!(says(&report, "version-known-bug").contains("ZOOKEEPER-4925"), "{report:#}");
     two.lab("kill", &["n1"]);
     two.wait_for_quorum_state("lost").exits(2);
-    drop(two);
-    let six = Cluster::zookeeper("3.8.0", 6, &[]);
+}
+
+fn six_servers_waste_one(version: &str) {
+    let six = Cluster::zookeeper(version, 6, &[]);
     let report = six.wait_until_warm().json();
     assert_eq!(quorum(&report)["failures_until_stuck"], 2, "{report:#}");
     assert!(failing(&report, "warning").contains(&"even-voters".to_owned()));
 }
+
+cases!(six_servers_waste_one {} matrix { zookeeper_3_8("3.8.0") });
 
 /// Answers every connection with the same bytes.
 fn fake(answer: &'static [u8]) -> String {

@@ -142,18 +142,14 @@ fn agrees(version: &str, options: &[&str], suffix: &str) {
     drop(session);
 }
 
-#[test]
-fn what_3_9_5_writes() {
-    agrees("3.9.5", &[], "");
-    agrees("3.9.5", &["--server-arg=-Dzookeeper.snapshot.compression.method=snappy"], ".snappy");
-}
-
-#[test]
-fn what_3_9_3_and_3_8_write() {
-    agrees("3.9.3", &["--server-arg=-Dzookeeper.snapshot.compression.method=gz"], ".gz");
-    agrees("3.8.3", &[], "");
-    agrees("3.8.0", &["--server-arg=-Dzookeeper.digest.enabled=false"], "");
-}
+cases!(agrees {
+    plain("3.9.5", &[], ""),
+    snappy("3.9.5", &["--server-arg=-Dzookeeper.snapshot.compression.method=snappy"], ".snappy"),
+} matrix {
+    gz_of_3_9_3("3.9.3", &["--server-arg=-Dzookeeper.snapshot.compression.method=gz"], ".gz"),
+    plain_of_3_8_3("3.8.3", &[], ""),
+    no_digest_of_3_8_0("3.8.0", &["--server-arg=-Dzookeeper.digest.enabled=false"], ""),
+});
 
 /// Starts a server of these jars alone on a directory: how many nodes it serves, or `None` when it ends.
 fn starts(cluster: &Cluster, data: &Path) -> Option<u64> {

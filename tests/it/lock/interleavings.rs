@@ -12,7 +12,7 @@ use quorate::lock::{LockRequest, LockService, POSTGRES_FENCE};
 use quorate::transport::Deadline;
 use std::cell::Cell;
 use std::future::pending;
-use std::thread;
+
 use std::time::Duration;
 
 const INTERLEAVINGS: u64 = 200;
@@ -26,7 +26,7 @@ const TABLES: &str = "create table numbers (name text primary key, value int);
     create table history (at serial, name text, token numeric, value int);
     create index on history (name);";
 
-pub(super) fn start_database(runtime: &tokio::runtime::Runtime) -> PostgresServer {
+fn start_database(runtime: &tokio::runtime::Runtime) -> PostgresServer {
     let postgres = runtime.block_on(PostgresServer::start(None)).expect("it starts");
     for script in [POSTGRES_FENCE, TABLES] {
         runtime.block_on(postgres.apply(script)).expect("applied");
@@ -34,24 +34,21 @@ pub(super) fn start_database(runtime: &tokio::runtime::Runtime) -> PostgresServe
     postgres
 }
 
-#[test]
-fn no_update_is_lost_in_any_order() {
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let postgres = &start_database(&runtime);
-    let systems =
-        [(BackendKind::Etcd, ETCD), (BackendKind::Consul, CONSUL), (BackendKind::Zookeeper, ZOOKEEPER)];
-    thread::scope(|scope| {
-        for (backend, version) in systems {
-            scope.spawn(move || {
-                let cluster = Cluster::of(backend.name(), version, 1, &[]);
-                interleave(&*open_first_member(&cluster, backend), backend.name(), postgres);
-            });
-        }
-    });
+fn no_update_is_lost_in_any_order(backend: BackendKind, version: &str) {
+    let cluster = Cluster::of(backend.name(), version, 1, &[]);
+    interleave(&*open_first_member(&cluster, backend), backend.name());
 }
 
+cases!(no_update_is_lost_in_any_order {} matrix {
+    etcd(BackendKind::Etcd, ETCD),
+    consul(BackendKind::Consul, CONSUL),
+    zookeeper(BackendKind::Zookeeper, ZOOKEEPER),
+});
+
 #[expect(clippy::print_stdout, reason = "how often a late write was refused is worth knowing")]
-pub(super) fn interleave(locks: &dyn LockService, system: &str, postgres: &PostgresServer) {
+pub(super) fn interleave(locks: &dyn LockService, system: &str) {
+    let of_database = tokio::runtime::Runtime::new().expect("a runtime");
+    let postgres = start_database(&of_database);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let began = Deadline::after(Duration::ZERO);
     let refused = runtime.block_on(async {

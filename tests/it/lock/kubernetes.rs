@@ -1,13 +1,13 @@
 //! A Lease of a real API server, whose store is a real etcd.
 
 use super::faults::lose_in_every_way;
-use super::interleavings::{interleave, start_database};
+use super::interleavings::interleave;
 use super::{ETCD, exclude_each_other, lock_exec};
 use crate::cluster::{Cluster, CommandResult, wait};
 use quorate::drill::proxy::Proxy;
 use quorate::lock::kubernetes::{KubernetesAccess, KubernetesLocks};
 use std::io::{BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 fn run_locked(cluster: &Cluster, lock: &[&str], command: &[&str]) -> CommandResult {
     CommandResult::new("lock exec".into(), &lock_exec(cluster, lock, command).output().expect("quorate runs"))
@@ -61,10 +61,16 @@ fn end_wait_without_rights(cluster: &Cluster, kubeconfig: &Path, target: &[&str]
     assert!(holder.wait().expect("it ends").success());
 }
 
-#[test]
-fn a_lease_is_a_lock() {
+/// Also returns its kubeconfig.
+fn start_api_server() -> (Cluster, PathBuf) {
     let cluster = Cluster::etcd_with(ETCD, 1, &["--with-apiserver"]);
     let path = Path::new(cluster.config()).with_file_name("apiserver").join("kubeconfig");
+    (cluster, path)
+}
+
+#[test]
+fn a_lease_is_a_lock() {
+    let (cluster, path) = start_api_server();
     let kubeconfig = path.to_str().expect("UTF-8");
     let target = ["--kubeconfig", kubeconfig, "k8s://default"];
     exclude_each_other(&cluster, &target);
@@ -80,13 +86,13 @@ fn a_lease_is_a_lock() {
     let cut = cluster.home.file("cut", &text.replace(address, &format!("127.0.0.1:{}", proxy.port)));
     let cut = cut.to_str().expect("UTF-8");
     lose_in_every_way(&cluster, "Kubernetes", "5s", &target, &["--kubeconfig", cut, "k8s://default"], &proxy);
+}
 
+fn no_update_is_lost_in_any_order() {
+    let (_cluster, path) = start_api_server();
     quorate::transport::tls::install_provider();
     let access = KubernetesAccess::from_kubeconfig(&[path], "default").expect("the lab's kubeconfig");
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    interleave(
-        &KubernetesLocks::new(access, jiff::Timestamp::now()),
-        "kubernetes",
-        &start_database(&runtime),
-    );
+    interleave(&KubernetesLocks::new(access, jiff::Timestamp::now()), "kubernetes");
 }
+
+cases!(no_update_is_lost_in_any_order {} matrix { lease() });

@@ -2,7 +2,7 @@
 //! loopback only.
 
 use super::{Machines, NAMES};
-use crate::cluster::{wait, wait_for_turn};
+use crate::cluster::wait;
 use std::process::Command;
 
 const CONSUL_CONFIG: &str = "/etc/consul.d/consul.hcl";
@@ -106,9 +106,7 @@ fn zookeeper_is_found_and_recovered() {
             ["/etc/zookeeper/java.env", "s/=/=-Djute.maxbuffer=4096/", "jute.maxbuffer=4096"],
         ],
     };
-    let machines = Machines::new();
-    let _turn = wait_for_turn();
-    recover_twice(&machines, &system);
+    recover_twice(&Machines::new(), &system);
 }
 
 #[test]

@@ -104,6 +104,8 @@ fn agrees(version: &str) {
     compare_directory(version, &server, index);
 }
 
+for_each_etcd!(agrees);
+
 /// `snapshot status`: hash, revision, size, and keys as the version counts them.
 fn compare_status(
     version: &str,
@@ -201,26 +203,6 @@ fn compare_directory(version: &str, server: &Server, index: u64) {
     assert!(found.iter().all(harmless), "{version}: {found:?}");
 }
 
-#[test]
-fn etcd_3_4_agrees() {
-    agrees("3.4.23");
-}
-
-#[test]
-fn etcd_3_5_agrees() {
-    agrees("3.5.35");
-}
-
-#[test]
-fn etcd_3_6_agrees() {
-    agrees("3.6.16");
-}
-
-#[test]
-fn etcd_3_7_agrees() {
-    agrees("3.7.3");
-}
-
 /// Before the first compaction servers say -1.
 #[test]
 fn a_store_that_was_never_compacted_agrees() {
@@ -238,31 +220,33 @@ fn a_store_that_was_never_compacted_agrees() {
 
 /// A restored database with its revision raised and its old revisions marked compacted: what a server says of it once it
 /// runs is what was computed from the file.
-#[test]
-fn a_restored_database_with_a_raised_revision_agrees() {
-    for version in ["3.5.35", "3.6.16"] {
-        let server = Server::start(version, &[]);
-        load(&server);
-        let file = server.path("saved.db");
-        server.ctl(&["snapshot", "save", file.to_str().expect("a path")]);
-        let folder = tempfile::tempdir().expect("a folder");
-        let data = folder.path().join("data");
-        let (file, into) = (file.to_str().expect("a path"), data.to_str().expect("a path"));
-        let raise = ["--bump-revision", "100000", "--mark-compacted"];
-        server.tool("etcdutl", &[&["snapshot", "restore", file, "--data-dir", into][..], &raise].concat());
-        let (survey, source) = survey_of(&data.join("member/snap/db"));
-        assert!(survey.is_sound(), "{version}: {:?} {:?}", survey.structure.damages, survey.damages);
-        assert_eq!(survey.keys.bumps, 1, "{version}");
-        let found = find_discrepancies(Some(&survey.records), None, None);
-        assert_eq!(found, [Discrepancy::FreshlyRestored], "{version}");
-        let compacted = survey.records.meta.scheduled_compaction.expect("marked compacted");
-        assert_eq!(compacted, survey.current_revision(), "{version}");
-        let ours =
-            compute_hash_kv(&Database::open(&source).expect("a database"), 0, compacted).expect("sound");
+fn a_restored_database_with_a_raised_revision_agrees(version: &str) {
+    let server = Server::start(version, &[]);
+    load(&server);
+    let file = server.path("saved.db");
+    server.ctl(&["snapshot", "save", file.to_str().expect("a path")]);
+    let folder = tempfile::tempdir().expect("a folder");
+    let data = folder.path().join("data");
+    let (file, into) = (file.to_str().expect("a path"), data.to_str().expect("a path"));
+    let raise = ["--bump-revision", "100000", "--mark-compacted"];
+    server.tool("etcdutl", &[&["snapshot", "restore", file, "--data-dir", into][..], &raise].concat());
+    let (survey, source) = survey_of(&data.join("member/snap/db"));
+    assert!(survey.is_sound(), "{version}: {:?} {:?}", survey.structure.damages, survey.damages);
+    assert_eq!(survey.keys.bumps, 1, "{version}");
+    let found = find_discrepancies(Some(&survey.records), None, None);
+    assert_eq!(found, [Discrepancy::FreshlyRestored], "{version}");
+    let compacted = survey.records.meta.scheduled_compaction.expect("marked compacted");
+    assert_eq!(compacted, survey.current_revision(), "{version}");
+    let ours = compute_hash_kv(&Database::open(&source).expect("a database"), 0, compacted).expect("sound");
 
-        let restarted = Server::start_in(version, folder, &["--force-new-cluster"]);
-        let served = &restarted.ctl_json(&["endpoint", "hashkv"])[0]["HashKV"];
-        assert_eq!(served["compact_revision"].as_i64(), Some(compacted), "{version}");
-        assert_eq!(u64::from(ours.hash), served["hash"].as_u64().expect("a hash"), "{version}");
-    }
+    let restarted = Server::start_in(version, folder, &["--force-new-cluster"]);
+    let served = &restarted.ctl_json(&["endpoint", "hashkv"])[0]["HashKV"];
+    assert_eq!(served["compact_revision"].as_i64(), Some(compacted), "{version}");
+    assert_eq!(u64::from(ours.hash), served["hash"].as_u64().expect("a hash"), "{version}");
 }
+
+cases!(a_restored_database_with_a_raised_revision_agrees {
+    etcd_3_6("3.6.16"),
+} matrix {
+    etcd_3_5("3.5.35"),
+});

@@ -47,6 +47,8 @@ fn nothing_acknowledged_is_missed(version: &str) {
     assert!(only_in_log > 0, "{version}: some acknowledged writes are in the log only");
 }
 
+for_each_etcd!(nothing_acknowledged_is_missed);
+
 /// Eight writers; the server is killed in the middle. Returns the keys whose put was acknowledged.
 pub(crate) fn load_and_kill(server: &mut Server) -> BTreeSet<Vec<u8>> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -81,24 +83,4 @@ pub(crate) fn load_and_kill(server: &mut Server) -> BTreeSet<Vec<u8>> {
         }
         all
     })
-}
-
-#[test]
-fn etcd_3_4_killed_under_load() {
-    nothing_acknowledged_is_missed("3.4.23");
-}
-
-#[test]
-fn etcd_3_5_killed_under_load() {
-    nothing_acknowledged_is_missed("3.5.35");
-}
-
-#[test]
-fn etcd_3_6_killed_under_load() {
-    nothing_acknowledged_is_missed("3.6.16");
-}
-
-#[test]
-fn etcd_3_7_killed_under_load() {
-    nothing_acknowledged_is_missed("3.7.3");
 }

@@ -4,16 +4,7 @@ use super::oracle::{Ctl, cluster_id, data_dir, files, roles, signal, take_disks}
 use crate::cluster::{Cluster, CommandResult};
 use std::path::Path;
 
-#[test]
-fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be() {
-    std::thread::scope(|scope| {
-        for version in ["3.4.23", "3.6.16"] {
-            scope.spawn(move || from_a_snapshot(version));
-        }
-    });
-}
-
-fn from_a_snapshot(version: &str) {
+fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     let (leader, others) = roles(&cluster);
     let ctl = Ctl::new(&cluster, leader);
@@ -69,3 +60,9 @@ fn from_a_snapshot(version: &str) {
         assert!(found.is_disjoint(&lost));
     }
 }
+
+cases!(a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be {
+    etcd_3_6("3.6.16"),
+} matrix {
+    etcd_3_4("3.4.23"),
+});

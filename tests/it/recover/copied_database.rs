@@ -1,20 +1,11 @@
 //! A database copied out of a data directory: what is said of it, and a recovery from it.
 
 use super::oracle::{Ctl, data_dir, signal, take_disks};
-use crate::cluster::{Cluster, VERSIONS, wait};
+use crate::cluster::{Cluster, wait};
 use std::path::Path;
 use std::process::Command;
 
-#[test]
-fn a_copied_database_is_named_and_recovered_from() {
-    std::thread::scope(|scope| {
-        for version in VERSIONS {
-            scope.spawn(move || recovers_from_copy(version));
-        }
-    });
-}
-
-fn recovers_from_copy(version: &str) {
+fn a_copied_database_is_named_and_recovered_from(version: &str) {
     let cluster = Cluster::etcd(version, 1);
     let wrote = Ctl::new(&cluster, 0).puts("w/", 30);
     let database = data_dir(&cluster, 0).join("member/snap/db");
@@ -54,6 +45,8 @@ fn recovers_from_copy(version: &str) {
     cluster.wait_for_quorum_state("healthy");
     assert_eq!(Ctl::new(&cluster, 0).keys("w/"), wrote, "{version}");
 }
+
+for_each_etcd!(a_copied_database_is_named_and_recovered_from);
 
 #[test]
 fn a_database_that_was_cut_short_is_refused() {

@@ -117,19 +117,10 @@ fn with_only_a_damaged_survivor_what_else_there_is_is_said_and_a_backup_will_do(
     }
 }
 
-#[test]
-fn a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes() {
-    std::thread::scope(|scope| {
-        for version in ["3.4.23", "3.5.35", "3.6.16"] {
-            scope.spawn(move || is_full(version));
-        }
-    });
-}
-
 /// Writes of this size over a few keys.
 const VALUE: usize = 100 << 10;
 
-fn is_full(version: &str) {
+fn a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes(version: &str) {
     let quota = "--server-arg=--quota-backend-bytes=16777216";
     let cluster = Cluster::etcd_with(version, 3, &[quota]);
     cluster.wait_for_quorum_state("healthy");
@@ -167,3 +158,10 @@ fn is_full(version: &str) {
         assert_eq!(found, 20, "{version}: member {member}");
     }
 }
+
+cases!(a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes {
+    etcd_3_6("3.6.16"),
+} matrix {
+    etcd_3_4("3.4.23"),
+    etcd_3_5("3.5.35"),
+});

@@ -140,7 +140,10 @@ fn a_proxy_before_a_server_whose_host_shows_it_stopped_is_no_member() {
     let (code, text) = run.ends();
     assert_eq!(code, 0, "{text}");
     cluster.wait_for_quorum_state("healthy");
+}
 
+#[test]
+fn a_proxy_before_a_server_that_is_only_said_to_be_dead_stops_the_run() {
     // Of a member of which only a person says that it is dead, it may stand before one that runs.
     let cluster = stuck("3.6.16", &[]);
     let text = std::fs::read_to_string(cluster.config()).expect("a config file");

@@ -5,8 +5,8 @@
 //! the first. Each call is a kill in the middle of what all the kills before it left, and one recovery is enough for one
 //! kind of call. strace counts the calls of each thread, and each process begins to count again.
 //!
-//! By default only some calls are taken, always the same. `QUORATE_SWEEP=all` takes every one; `QUORATE_SWEEP_SEED=N`
-//! takes others.
+//! By default only some calls are taken, always the same. `make test-sweep` takes every one (`QUORATE_SWEEP=all`);
+//! `QUORATE_SWEEP_SEED=N` takes others.
 
 use super::kill_helpers::{KilledRuns, Which, is_all, tell};
 use super::mounts::{Disks, SEPARATE_LOGS, data_dirs, declare_logs, empty_dir, wal_dirs};
@@ -20,14 +20,8 @@ use std::process::Command;
 use std::time::Duration;
 
 pub(super) const KEYS: usize = 40;
-/// Calls by which something on the disk changes, and those that carry requests to servers. Files are made by `openat`,
-/// of which nearly all only read: each that makes one is between two calls of these.
-const CALLS: [&str; 10] =
-    ["renameat2", "fsync", "mkdirat", "fchmod", "mkdir", "flock", "renameat", "unlink", "write", "writev"];
 /// Members that start together wait up to 7 s for each other's hashes without it.
 const QUICK: &str = "--server-arg=--feature-gates=InitialCorruptCheck=false";
-/// Clusters at once.
-const AT_ONCE: usize = 4;
 
 /// A cluster that can be made stuck again and again.
 pub(super) struct Stuck {
@@ -217,49 +211,59 @@ fn find_pid(status: &Value, member: &str) -> Option<u64> {
     members.filter(|m| m["name"] == member).find_map(|m| m["pid"].as_u64())
 }
 
-/// Each kind of call on a cluster of its own, some at once.
-fn each(calls: &[(&str, usize)], sweep: impl Fn(&str, Which) -> usize + Sync) {
-    for some in calls.chunks(AT_ONCE) {
-        std::thread::scope(|scope| {
-            for (call, step) in some {
-                let sweep = &sweep;
-                scope.spawn(move || {
-                    let kills = sweep(call, Which::of(*step));
-                    tell(&format!("{call}: {kills} kills"));
-                    assert!(kills > 0 || is_all(), "{call} is never called");
-                });
-            }
-        });
-    }
+fn count_kills(call: &str, kills: usize) {
+    tell(&format!("{call}: {kills} kills"));
+    assert!(kills > 0 || is_all(), "{call} is never called");
 }
 
-#[test]
-fn killed_at_any_call_it_resumes_to_the_same_end() {
-    let all = CALLS.map(|call| (call, 1));
-    each(if is_all() { &all } else { &[("renameat2", 1), ("fsync", 4)] }, |call, which| {
-        let stuck = Stuck::new();
-        let kills = stuck.chain("run", call, which, usize::MAX);
-        stuck.is_recovered(call);
-        kills
-    });
+fn killed_at_any_call_it_resumes_to_the_same_end(call: &str, step: usize) {
+    let stuck = Stuck::new();
+    count_kills(call, stuck.chain("run", call, Which::of(step), usize::MAX));
+    stuck.is_recovered(call);
 }
 
-#[test]
-fn killed_before_the_new_cluster_starts_it_goes_back_to_the_same_bytes() {
-    let all = ["renameat2", "mkdirat", "fchmod", "fsync"].map(|call| (call, 1));
-    each(if is_all() { &all } else { &[("renameat2", 2), ("fsync", 7)] }, goes_back);
+// Calls by which something on the disk changes, and those that carry requests to servers. Files are made by `openat`, of
+// which nearly all only read: each that makes one is between two calls of these.
+cases!(killed_at_any_call_it_resumes_to_the_same_end {
+    renameat2("renameat2", 1),
+} matrix {
+    fsync("fsync", 4),
+} sweep {
+    mkdirat("mkdirat", 1),
+    fchmod("fchmod", 1),
+    mkdir("mkdir", 1),
+    flock("flock", 1),
+    renameat("renameat", 1),
+    unlink("unlink", 1),
+    write("write", 1),
+    writev("writev", 1),
+});
+
+fn killed_before_the_new_cluster_starts_it_goes_back_to_the_same_bytes(call: &str, step: usize) {
+    count_kills(call, goes_back(Stuck::new(), call, Which::of(step)));
 }
 
-#[test]
-fn on_mount_points_it_resumes_and_goes_back_after_kills_at_any_call() {
-    let Some(stuck) = Stuck::in_mounts() else { return };
-    let which = Which::of(if is_all() { 1 } else { 2 });
-    assert!(stuck.chain("run", "renameat2", which, usize::MAX) > 0);
+cases!(killed_before_the_new_cluster_starts_it_goes_back_to_the_same_bytes {} matrix {
+    renameat2("renameat2", 2),
+    fsync("fsync", 7),
+} sweep {
+    mkdirat("mkdirat", 1),
+    fchmod("fchmod", 1),
+});
+
+fn on_mount_points_it_resumes_after_kills(call: &str) {
+    let stuck = Stuck::in_mounts();
+    assert!(stuck.chain("run", call, Which::of(2), usize::MAX) > 0);
     stuck.is_recovered("in mounts");
-    drop(stuck);
-    let Some(stuck) = Stuck::in_mounts() else { return };
-    assert!(goes_back_from(stuck, "renameat2", Which::of(if is_all() { 1 } else { 5 })) > 0);
 }
+
+cases!(on_mount_points_it_resumes_after_kills {} matrix { renameat2("renameat2") });
+
+fn on_mount_points_it_goes_back_after_kills(call: &str) {
+    assert!(goes_back(Stuck::in_mounts(), call, Which::of(5)) > 0);
+}
+
+cases!(on_mount_points_it_goes_back_after_kills {} matrix { renameat2("renameat2") });
 
 /// The new log has its name and the new data has not: the old data beside it must not count as restored.
 #[test]
@@ -278,11 +282,7 @@ fn killed_between_the_restored_log_and_its_data_it_restores_again() {
 
 /// Goes back after one kill, after two, and so on, until the kills get so far that the new cluster is started. The way
 /// back is killed at each such call as well.
-fn goes_back(call: &str, which: Which) -> usize {
-    goes_back_from(Stuck::new(), call, which)
-}
-
-fn goes_back_from(mut stuck: Stuck, call: &str, which: Which) -> usize {
+fn goes_back(mut stuck: Stuck, call: &str, which: Which) -> usize {
     let mut kills = 0;
     for killed in (which.first..2000).step_by(which.step) {
         let reached =

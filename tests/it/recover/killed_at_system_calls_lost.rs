@@ -54,14 +54,13 @@ fn lose_at(stuck: &Stuck, call: &str, nth: usize) -> bool {
     true
 }
 
-#[test]
-fn killed_and_its_journal_lost_no_acknowledged_key_is_lost() {
+fn killed_and_its_journal_lost_no_acknowledged_key_is_lost(call: &str) {
     let mut stuck = Stuck::new();
     // By default: before anything of it shows, and in the middle of it.
     let some: Vec<usize> = if is_all() { (1..400).collect() } else { vec![2, 8] };
     let mut kills = 0;
     for nth in some {
-        if !lose_at(&stuck, "renameat2", nth) {
+        if !lose_at(&stuck, call, nth) {
             break;
         }
         kills += 1;
@@ -70,6 +69,8 @@ fn killed_and_its_journal_lost_no_acknowledged_key_is_lost() {
     tell(&format!("journal lost: {kills} kills"));
     assert!(kills > 0);
 }
+
+cases!(killed_and_its_journal_lost_no_acknowledged_key_is_lost {} matrix { renameat2("renameat2") });
 
 #[test]
 fn a_survivor_that_does_not_answer_stops_the_run_and_it_ends_the_same_later() {

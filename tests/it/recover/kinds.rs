@@ -7,18 +7,8 @@ use std::process::Command;
 
 const ROOT: &str = "root:pw";
 
-#[test]
-fn with_users_it_takes_the_files_and_asks_for_credentials_before_anything_is_done() {
-    std::thread::scope(|scope| {
-        for version in ["3.5.35", "3.7.3"] {
-            scope.spawn(move || with_a_password(version));
-        }
-        scope.spawn(|| with_a_certificate("3.6.16"));
-    });
-}
-
 /// A login needs a quorum, so no snapshot can be asked for: the files are taken.
-fn with_a_password(version: &str) {
+fn with_users_it_takes_the_files_and_asks_for_credentials_before_anything_is_done(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     let (leader, others) = roles(&cluster);
     let ctl = Ctl::new(&cluster, leader);
@@ -46,9 +36,16 @@ fn with_a_password(version: &str) {
     assert!(!anonymous.status.success(), "{version}: users are still asked for");
 }
 
+cases!(with_users_it_takes_the_files_and_asks_for_credentials_before_anything_is_done {
+    etcd_3_7("3.7.3"),
+} matrix {
+    etcd_3_5("3.5.35"),
+});
+
 /// A certificate's user logs in without a quorum, and adds members afterwards.
-fn with_a_certificate(version: &str) {
-    let cluster = Cluster::etcd_with(version, 3, &["--tls"]);
+#[test]
+fn with_users_a_certificate_is_enough() {
+    let cluster = Cluster::etcd_with("3.6.16", 3, &["--tls"]);
     let (leader, others) = roles(&cluster);
     let ctl = Ctl::new(&cluster, leader);
     ctl.does(&["user", "add", "quorate", "--no-password"]);

@@ -1,22 +1,13 @@
 //! With users, on a cluster without a quorum: no login can succeed, and no question may wait for one.
 
 use super::oracle::{Ctl, runtime, signal, take_disks};
-use crate::cluster::{Cluster, VERSIONS, wait};
+use crate::cluster::{Cluster, wait};
 use etcd_client::{Client, ConnectOptions};
-
-#[test]
-fn with_a_password_a_live_survivor_that_is_behind_is_stopped_and_the_recovery_goes_on() {
-    std::thread::scope(|scope| {
-        for version in VERSIONS {
-            scope.spawn(move || recovers_from_the_stopped_member(version));
-        }
-    });
-}
 
 /// More than the buffers between two members hold, so that what a member misses while it is paused stays missing.
 const VALUES: usize = 24;
 
-fn recovers_from_the_stopped_member(version: &str) {
+fn with_a_password_a_live_survivor_that_is_behind_is_stopped_and_the_recovery_goes_on(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     cluster.wait_for_quorum_state("healthy");
     let ctl = Ctl::new(&cluster, 1);
@@ -56,3 +47,5 @@ fn recovers_from_the_stopped_member(version: &str) {
         assert_eq!(found, wrote, "{version}: member {member}");
     }
 }
+
+for_each_etcd!(with_a_password_a_live_survivor_that_is_behind_is_stopped_and_the_recovery_goes_on);

@@ -102,130 +102,121 @@ fn is_old_data(name: &&String) -> bool {
         || name.split_once(".quorate-").is_some_and(|(_, run)| !run.trim_end_matches(".wal").contains('.'))
 }
 
-#[test]
-fn a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again() {
-    std::thread::scope(|scope| {
-        for version in ["3.4.23", "3.5.35", "3.6.16", "3.7.3"] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd(version, 3);
-                let dirs = data_dirs(&cluster);
-                let Some(disks) = Disks::mount(&cluster, &dirs) else { return };
-                let mut wrote = Ctl::new(&cluster, 0).puts("w/a", 10);
-                lose_two(&cluster, &[&dirs[1], &dirs[2]]);
-                cluster.run(&["recover", "run", "--dry-run"]).exits(0);
-                cluster.run(&["recover", "run", "--yes"]).exits(0);
-                cluster.wait_for_quorum_state("healthy");
-                assert_eq!(kept(&dirs[0]).iter().filter(is_old_data).count(), 1, "{:?}", kept(&dirs[0]));
-                // Another operator sees that this one is over.
-                wrote.extend(Ctl::new(&cluster, 0).puts("w/b", 10));
-                lose_two(&cluster, &[&dirs[2]]);
-                elsewhere(&cluster, &["recover", "run", "--yes", "--assume-dead", "n2"]).exits(0);
-                cluster.wait_for_quorum_state("healthy");
-                for member in 0..3 {
-                    assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
-                }
-                disks.are_mounted();
-            });
-        }
-    });
+fn a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    let dirs = data_dirs(&cluster);
+    let Some(disks) = Disks::mount(&cluster, &dirs) else { return };
+    let mut wrote = Ctl::new(&cluster, 0).puts("w/a", 10);
+    lose_two(&cluster, &[&dirs[1], &dirs[2]]);
+    cluster.run(&["recover", "run", "--dry-run"]).exits(0);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    assert_eq!(kept(&dirs[0]).iter().filter(is_old_data).count(), 1, "{:?}", kept(&dirs[0]));
+    // Another operator sees that this one is over.
+    wrote.extend(Ctl::new(&cluster, 0).puts("w/b", 10));
+    lose_two(&cluster, &[&dirs[2]]);
+    elsewhere(&cluster, &["recover", "run", "--yes", "--assume-dead", "n2"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    for member in 0..3 {
+        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
+    }
+    disks.are_mounted();
 }
 
-#[test]
-fn logs_on_mounted_disks_are_exchanged_file_by_file() {
-    std::thread::scope(|scope| {
-        for (version, data_too) in [("3.4.23", true), ("3.5.35", false), ("3.6.16", true), ("3.7.3", true)] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd_with(version, 3, &SEPARATE_LOGS);
-                let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
-                let mounts = if data_too { [data.clone(), logs.clone()].concat() } else { logs.clone() };
-                let Some(disks) = Disks::mount(&cluster, &mounts) else { return };
-                declare_logs(&cluster);
-                let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
-                cluster.lab("kill", &["n2", "n3"]);
-                // One lost both disks, the other only that of its data.
-                replace_disk(&data[1]);
-                replace_disk(&logs[1]);
-                replace_disk(&data[2]);
-                cluster.wait_for_quorum_state("lost");
-                cluster.run(&["recover", "run", "--yes"]).exits(0);
-                cluster.wait_for_quorum_state("healthy");
-                for member in 0..3 {
-                    assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
-                }
-                for (member, dir) in logs.iter().enumerate() {
-                    let old = kept(dir);
-                    assert_eq!(old.len(), usize::from(member != 1), "{version}: member {member}: {old:?}");
-                }
-                disks.are_mounted();
-            });
-        }
-    });
+for_each_etcd!(a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again);
+
+fn logs_on_mounted_disks_are_exchanged_file_by_file(version: &str, data_too: bool) {
+    let cluster = Cluster::etcd_with(version, 3, &SEPARATE_LOGS);
+    let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
+    let mounts = if data_too { [data.clone(), logs.clone()].concat() } else { logs.clone() };
+    let Some(disks) = Disks::mount(&cluster, &mounts) else { return };
+    declare_logs(&cluster);
+    let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
+    cluster.lab("kill", &["n2", "n3"]);
+    // One lost both disks, the other only that of its data.
+    replace_disk(&data[1]);
+    replace_disk(&logs[1]);
+    replace_disk(&data[2]);
+    cluster.wait_for_quorum_state("lost");
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    for member in 0..3 {
+        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
+    }
+    for (member, dir) in logs.iter().enumerate() {
+        let old = kept(dir);
+        assert_eq!(old.len(), usize::from(member != 1), "{version}: member {member}: {old:?}");
+    }
+    disks.are_mounted();
 }
+
+cases!(logs_on_mounted_disks_are_exchanged_file_by_file {
+    etcd_3_6("3.6.16", true),
+} matrix {
+    etcd_3_4("3.4.23", true),
+    etcd_3_5("3.5.35", false),
+    etcd_3_7("3.7.3", true),
+});
 
 /// Killed in the middle, then back: the old data, and the old log with all its files.
-#[test]
-fn the_way_back_leads_over_mount_points_too() {
-    std::thread::scope(|scope| {
-        for words in ["aside-log-n1: done", "swap-in-log-n1: done", "swap-in-n1: done", "start-n2: done"] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
-                let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
-                let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
-                    return;
-                };
-                declare_logs(&cluster);
-                Ctl::new(&cluster, 0).puts("w/", 10);
-                lose_two(&cluster, &[&data[1], &data[2], &logs[2]]);
-                let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
-                runs_until(&cluster, words, &[]);
-                cluster.run(&["recover", "rollback", "--yes"]).exits(0);
-                for dir in &logs[..2] {
-                    let found =
-                        cluster.home.run(&["inspect", &dir.display().to_string(), "-o", "json"]).stdout;
-                    assert!(found.contains(&old), "{words}: the old log is in {}: {found}", dir.display());
-                    assert!(!kept(dir).iter().any(|name| name.ends_with(".wal")), "{words}: {:?}", kept(dir));
-                }
-                cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
-                // Nothing of the run is in the way of the next one.
-                cluster.run(&["recover", "run", "--yes"]).exits(0);
-                cluster.wait_for_quorum_state("healthy");
-                disks.are_mounted();
-            });
-        }
-    });
+fn the_way_back_leads_over_mount_points_too(words: &str) {
+    let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
+    let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
+    let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
+        return;
+    };
+    declare_logs(&cluster);
+    Ctl::new(&cluster, 0).puts("w/", 10);
+    lose_two(&cluster, &[&data[1], &data[2], &logs[2]]);
+    let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
+    runs_until(&cluster, words, &[]);
+    cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+    for dir in &logs[..2] {
+        let found = cluster.home.run(&["inspect", &dir.display().to_string(), "-o", "json"]).stdout;
+        assert!(found.contains(&old), "{words}: the old log is in {}: {found}", dir.display());
+        assert!(!kept(dir).iter().any(|name| name.ends_with(".wal")), "{words}: {:?}", kept(dir));
+    }
+    cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
+    // Nothing of the run is in the way of the next one.
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    disks.are_mounted();
 }
 
-#[test]
-fn scripts_exchange_data_on_mount_points_and_put_it_back() {
-    std::thread::scope(|scope| {
-        for goes_back in [false, true] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
-                let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
-                let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
-                    return;
-                };
-                declare_logs(&cluster);
-                let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
-                lose_two(&cluster, &[&data[1], &data[2]]);
-                let stuck = Stuck::planned(cluster, |cluster, args| cluster.run(args));
-                // In the middle of the swap, and of the joining of n2.
-                stuck.kill_at("11: ");
-                stuck.kill_at("18: ");
-                if goes_back {
-                    stuck.run("rollback", true).exits(0).says(&["as it was before"]);
-                    let log = logs[0].display().to_string();
-                    let found = stuck.cluster.home.run(&["inspect", &log, "-o", "json"]).stdout;
-                    assert!(found.contains(&stuck.old), "the old log is in place: {found}");
-                    stuck.cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
-                } else {
-                    stuck.run("run", true).exits(0).says(&["is recovered"]);
-                    for member in 0..3 {
-                        assert_eq!(Ctl::new(&stuck.cluster, member).keys("w/"), wrote, "member {member}");
-                    }
-                }
-                disks.are_mounted();
-            });
+cases!(the_way_back_leads_over_mount_points_too {
+    new_log_in_place("swap-in-log-n1: done"),
+} matrix {
+    old_log_aside("aside-log-n1: done"),
+    new_data_in_place("swap-in-n1: done"),
+    second_member_started("start-n2: done"),
+});
+
+fn scripts_exchange_data_on_mount_points_and_put_it_back(goes_back: bool) {
+    let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
+    let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
+    let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
+        return;
+    };
+    declare_logs(&cluster);
+    let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
+    lose_two(&cluster, &[&data[1], &data[2]]);
+    let stuck = Stuck::planned(cluster, |cluster, args| cluster.run(args));
+    // In the middle of the swap, and of the joining of n2.
+    stuck.kill_at("11: ");
+    stuck.kill_at("18: ");
+    if goes_back {
+        stuck.run("rollback", true).exits(0).says(&["as it was before"]);
+        let log = logs[0].display().to_string();
+        let found = stuck.cluster.home.run(&["inspect", &log, "-o", "json"]).stdout;
+        assert!(found.contains(&stuck.old), "the old log is in place: {found}");
+        stuck.cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
+    } else {
+        stuck.run("run", true).exits(0).says(&["is recovered"]);
+        for member in 0..3 {
+            assert_eq!(Ctl::new(&stuck.cluster, member).keys("w/"), wrote, "member {member}");
         }
-    });
+    }
+    disks.are_mounted();
 }
+
+cases!(scripts_exchange_data_on_mount_points_and_put_it_back { resumed(false), rolled_back(true) });

@@ -2,7 +2,7 @@
 //! written what it said: no server starts on them, and nothing is lost.
 
 use super::oracle::{Ctl, cluster_id, data_dir, roles, runs_until, signal, take_disks};
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::Cluster;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -41,16 +41,7 @@ fn snap_files(dir: &Path) -> Vec<PathBuf> {
     found
 }
 
-#[test]
-fn a_single_server_starts_again_with_every_key() {
-    std::thread::scope(|scope| {
-        for version in VERSIONS {
-            scope.spawn(move || single(version));
-        }
-    });
-}
-
-fn single(version: &str) {
+fn a_single_server_starts_again_with_every_key(version: &str) {
     let cluster = Cluster::etcd_with(version, 1, &[OFTEN]);
     let old = cluster_id(&cluster.wait_for_quorum_state("healthy").json());
     let wrote = power_cut(&cluster, &[0]);
@@ -78,45 +69,51 @@ fn single(version: &str) {
     cluster.run(&["recover", "status", run]).exits(0);
 }
 
-#[test]
-fn a_majority_of_such_members_stays_the_cluster_it_was() {
-    std::thread::scope(|scope| {
-        for version in ["3.5.35", "3.7.3"] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd_with(version, 3, &[OFTEN]);
-                let old = cluster_id(&cluster.wait_for_quorum_state("healthy").json());
-                let wrote = power_cut(&cluster, &[0, 1]);
-                take_disks(&cluster, &[2]);
-                cluster.run(&["recover", "run", "--yes"]).exits(0);
-                let report = cluster.wait_for_quorum_state("at-risk").json();
-                assert_eq!(cluster_id(&report), old, "{version}");
-                for member in [0, 1] {
-                    assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
-                }
-            });
-        }
-    });
+cases!(a_single_server_starts_again_with_every_key {
+    etcd_3_6("3.6.16"),
+    etcd_3_5("3.5.35"),
+} matrix {
+    etcd_3_4("3.4.23"),
+    etcd_3_7("3.7.3"),
+});
+
+fn a_majority_of_such_members_stays_the_cluster_it_was(version: &str) {
+    let cluster = Cluster::etcd_with(version, 3, &[OFTEN]);
+    let old = cluster_id(&cluster.wait_for_quorum_state("healthy").json());
+    let wrote = power_cut(&cluster, &[0, 1]);
+    take_disks(&cluster, &[2]);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    let report = cluster.wait_for_quorum_state("at-risk").json();
+    assert_eq!(cluster_id(&report), old, "{version}");
+    for member in [0, 1] {
+        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
+    }
 }
 
-#[test]
-fn the_only_disk_left_of_a_cluster_begins_a_new_one_with_every_key() {
-    std::thread::scope(|scope| {
-        for version in ["3.6.16", "3.7.3"] {
-            scope.spawn(move || {
-                let cluster = Cluster::etcd_with(version, 3, &[OFTEN]);
-                let (_, others) = roles(&cluster);
-                let wrote = power_cut(&cluster, &[others[0]]);
-                let lost: Vec<usize> = (0..3).filter(|member| *member != others[0]).collect();
-                take_disks(&cluster, &lost);
-                cluster.run(&["recover", "run", "--yes"]).exits(0);
-                cluster.wait_for_quorum_state("healthy");
-                for member in 0..3 {
-                    assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
-                }
-            });
-        }
-    });
+cases!(a_majority_of_such_members_stays_the_cluster_it_was {
+    etcd_3_7("3.7.3"),
+} matrix {
+    etcd_3_5("3.5.35"),
+});
+
+fn the_only_disk_left_of_a_cluster_begins_a_new_one_with_every_key(version: &str) {
+    let cluster = Cluster::etcd_with(version, 3, &[OFTEN]);
+    let (_, others) = roles(&cluster);
+    let wrote = power_cut(&cluster, &[others[0]]);
+    let lost: Vec<usize> = (0..3).filter(|member| *member != others[0]).collect();
+    take_disks(&cluster, &lost);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    for member in 0..3 {
+        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "{version}: member {member}");
+    }
 }
+
+cases!(the_only_disk_left_of_a_cluster_begins_a_new_one_with_every_key {
+    etcd_3_6("3.6.16"),
+} matrix {
+    etcd_3_7("3.7.3"),
+});
 
 #[test]
 fn entries_that_the_log_released_are_named_and_the_database_can_still_be_used() {

@@ -61,12 +61,16 @@ fn a_new_machine_takes_the_place_of_a_lost_one() {
     assert!(std::process::Command::new(stop).arg("stop").status().expect("it runs").success());
 }
 
+fn config_without_lost_members(cluster: &Cluster) -> String {
+    let edits = ["n2", "n3"].map(|name| (format!("members.{name}]"), format!("members.not-{name}]")));
+    let edits = edits.each_ref().map(|(from, to)| (from.as_str(), to.as_str()));
+    config_with(cluster, "blind.toml", &edits)
+}
+
 #[test]
 fn the_operator_is_asked_about_members_that_cannot_be_seen() {
     let cluster = stuck(VERSION, &[]);
-    let edits = ["n2", "n3"].map(|name| (format!("members.{name}]"), format!("members.not-{name}]")));
-    let edits = edits.each_ref().map(|(from, to)| (from.as_str(), to.as_str()));
-    let config = config_with(&cluster, "blind.toml", &edits);
+    let config = config_without_lost_members(&cluster);
     let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("Type `n2 n3` if these members are dead");
     run.types("n2 n3");
@@ -88,10 +92,13 @@ fn the_operator_is_asked_about_members_that_cannot_be_seen() {
     cluster.home.run(&[&words[..], &["--yes"]].concat()).exits(0);
     let list = cluster.home.run(&["member", "list", "-o", "json", "--config", &config]).exits(0).json();
     assert_eq!(list["members"].as_array().map(Vec::len), Some(2), "{list:#}");
-    // Without it, the recovery is refused.
-    let other = stuck(VERSION, &[]);
-    let config = config_with(&other, "blind.toml", &edits);
-    let mut run = Running::at_a_terminal(&other, &["recover", "run", "--config", &config]);
+}
+
+#[test]
+fn without_an_answer_about_unseen_members_the_recovery_is_refused() {
+    let cluster = stuck(VERSION, &[]);
+    let config = config_without_lost_members(&cluster);
+    let mut run = Running::at_a_terminal(&cluster, &["recover", "run", "--config", &config]);
     run.says("if these members are dead");
     run.types("");
     let (code, text) = run.ends();

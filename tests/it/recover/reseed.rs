@@ -1,6 +1,6 @@
 //! ZooKeeper and Consul: two of three killed for good, with a client that stays connected.
 
-use super::kill_helpers::{KilledRuns, Which, is_all, tell};
+use super::kill_helpers::{KilledRuns, Which, tell};
 use super::oracle::{data_dir, runtime, take_disks};
 use super::reseed_rollback::name_last_run;
 use super::ssh::Ssh;
@@ -187,20 +187,12 @@ fn two_lost_disks(backend: &str, version: &str) {
     has_keys(&cluster, &["after"]);
 }
 
-#[test]
-fn two_lost_disks_of_zookeeper_3_8() {
-    two_lost_disks("zookeeper", "3.8.0");
-}
-
-#[test]
-fn two_lost_disks_of_consul_1_14() {
-    two_lost_disks("consul", "1.14.11");
-}
-
-#[test]
-fn two_lost_disks_of_consul_1_13() {
-    two_lost_disks("consul", "1.13.9");
-}
+cases!(two_lost_disks {
+    zookeeper_3_8("zookeeper", "3.8.0"),
+    consul_1_14("consul", "1.14.11"),
+} matrix {
+    consul_1_13("consul", "1.13.9"),
+});
 
 /// Before there is a quorum again, the way back gives the old files.
 fn rolled_back(backend: &str, part: &str) {
@@ -399,44 +391,48 @@ fn a_consul_server_that_was_restarted_without_a_leader() {
     cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
 }
 
-/// Killed at every rename, and with `QUORATE_SWEEP=all` at every call that writes, it comes to the same end.
-fn killed_again_and_again(backend: &str, version: &str, has_locks: bool) {
-    let calls = [
-        "renameat2",
-        "fsync",
-        "fchmod",
-        "mkdir,mkdirat,renameat,ftruncate,copy_file_range",
-        "writev,sendto",
-        "write",
-    ];
-    for call in calls.into_iter().take(if is_all() { calls.len() } else { 1 }) {
-        let (cluster, client) = filled(backend, version);
-        if has_locks {
-            take_token(&cluster, cluster.endpoints()[0]);
-        }
-        lose_two(&cluster);
-        let config = cluster.config().to_owned();
-        let runs = KilledRuns { cluster, config };
-        let kills = runs.chain("run", call, Which::of(1), usize::MAX);
-        assert!(kills > 0, "{call} is never called");
-        tell(&format!("{backend}: killed {kills} times at {call}"));
-        runs.cluster.wait_for_quorum_state("healthy");
-        wait("the client that stayed writes again", || client.put("after"));
-        has_keys(&runs.cluster, &["after"]);
+/// Killed at every call of a kind, it comes to the same end.
+fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &str) {
+    let (cluster, client) = filled(backend, version);
+    if has_locks {
+        take_token(&cluster, cluster.endpoints()[0]);
     }
+    lose_two(&cluster);
+    let config = cluster.config().to_owned();
+    let runs = KilledRuns { cluster, config };
+    let kills = runs.chain("run", call, Which::of(1), usize::MAX);
+    assert!(kills > 0, "{call} is never called");
+    tell(&format!("{backend}: killed {kills} times at {call}"));
+    runs.cluster.wait_for_quorum_state("healthy");
+    wait("the client that stayed writes again", || client.put("after"));
+    has_keys(&runs.cluster, &["after"]);
 }
 
-#[test]
-fn killed_at_any_call_zookeeper_is_recovered() {
-    killed_again_and_again("zookeeper", "3.9.5", false);
+fn zookeeper_is_recovered_after_kills(call: &str) {
+    killed_again_and_again("zookeeper", "3.9.5", false, call);
 }
 
-#[test]
-fn killed_at_any_call_consul_is_recovered() {
-    killed_again_and_again("consul", "1.14.11", false);
+fn consul_is_recovered_after_kills(call: &str) {
+    killed_again_and_again("consul", "1.14.11", false, call);
 }
 
-#[test]
-fn killed_at_any_call_consul_is_recovered_with_a_restart() {
-    killed_again_and_again("consul", "1.14.11", true);
+fn consul_is_recovered_with_a_restart_after_kills(call: &str) {
+    killed_again_and_again("consul", "1.14.11", true, call);
 }
+
+/// The renames, in the group that is given, and in a sweep every other call that writes.
+macro_rules! for_each_call {
+    ($function:ident $($renames:tt)*) => {
+        cases!($function $($renames)* sweep {
+            fsync("fsync"),
+            fchmod("fchmod"),
+            other_changes("mkdir,mkdirat,renameat,ftruncate,copy_file_range"),
+            requests("writev,sendto"),
+            write("write"),
+        });
+    };
+}
+
+for_each_call!(zookeeper_is_recovered_after_kills { renameat2("renameat2") });
+for_each_call!(consul_is_recovered_after_kills { renameat2("renameat2") });
+for_each_call!(consul_is_recovered_with_a_restart_after_kills {} matrix { renameat2("renameat2") });

@@ -93,18 +93,22 @@ fn a_write_during_the_rollback_ends_it_and_is_kept() {
     has_keys(&cluster, &["late"]);
 }
 
+fn forbids_the_rollback(path: &str, body: &str, named: &str) {
+    let (cluster, client) = filled("consul", "1.14.11");
+    lose_two(&cluster);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    client.ask_consul(path, Some(body.as_bytes()));
+    cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(4).says(&[named]);
+}
+
 #[test]
-fn services_and_settings_of_consul_are_writes_too() {
+fn a_service_of_consul_is_a_write_too() {
     let service = r#"{"Node": "n1", "SkipNodeUpdate": true, "Service": {"Service": "db"}}"#;
+    forbids_the_rollback("catalog/register", service, "a service or check of n1");
+}
+
+#[test]
+fn a_setting_of_consul_is_a_write_too() {
     let authority = r#"{"Provider": "consul", "Config": {"LeafCertTTL": "99h"}}"#;
-    for (path, body, named) in [
-        ("catalog/register", service, "a service or check of n1"),
-        ("connect/ca/configuration", authority, "ConnectCA"),
-    ] {
-        let (cluster, client) = filled("consul", "1.14.11");
-        lose_two(&cluster);
-        cluster.run(&["recover", "run", "--yes"]).exits(0);
-        client.ask_consul(path, Some(body.as_bytes()));
-        cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(4).says(&[named]);
-    }
+    forbids_the_rollback("connect/ca/configuration", authority, "ConnectCA");
 }

@@ -53,16 +53,7 @@ fn a_new_cluster_that_never_answered_has_acknowledged_nothing() {
     is_back(&cluster, &old);
 }
 
-#[test]
-fn writes_that_clients_made_are_counted_whether_the_server_runs_or_not() {
-    std::thread::scope(|scope| {
-        for version in ["3.4.23", "3.7.3"] {
-            scope.spawn(move || counts(version));
-        }
-    });
-}
-
-fn counts(version: &str) {
+fn writes_that_clients_made_are_counted_whether_the_server_runs_or_not(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     cluster.wait_for_quorum_state("healthy");
     // The last rows are compacted away: what raises the revision counts from what is left.
@@ -94,6 +85,12 @@ fn counts(version: &str) {
     cluster.run(&[&back[..], &["--run", &id]].concat()).exits(4).says(&lost[..2]);
     cluster.wait_for_quorum_state("healthy");
 }
+
+cases!(writes_that_clients_made_are_counted_whether_the_server_runs_or_not {
+    etcd_3_7("3.7.3"),
+} matrix {
+    etcd_3_4("3.4.23"),
+});
 
 /// A client writes after it was looked, and before the server stops.
 #[test]

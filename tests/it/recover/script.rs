@@ -301,47 +301,48 @@ fn names(dir: &Path) -> Vec<(PathBuf, u64)> {
     found
 }
 
+fn a_stuck_cluster_is_recovered_by_sh(version: &str) {
+    let stuck = Stuck::make(version);
+    stuck.run("run", true).exits(0).says(&["is recovered", "Old data"]);
+    stuck.is_recovered();
+}
+
+cases!(a_stuck_cluster_is_recovered_by_sh {} matrix { etcd_3_4("3.4.23") });
+
 #[test]
-fn a_stuck_cluster_is_recovered_by_sh() {
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            let stuck = Stuck::make("3.4.23");
-            stuck.run("run", true).exits(0).says(&["is recovered", "Old data"]);
-            stuck.is_recovered();
-        });
-        scope.spawn(|| {
-            let stuck = Stuck::make("3.6.16");
-            let before = names(&data_dir(&stuck.cluster, 0));
-            stuck.run("run", false).exits(4).says(&["not confirmed", "CONFIRM="]);
-            assert!(names(&data_dir(&stuck.cluster, 0)) == before, "nothing is changed without consent");
-            // In the middle of the swap, of the start and of a member's joining.
-            for words in ["08: ", "10: ", "16: "] {
-                stuck.kill_at(words);
-            }
-            // As a tool that was killed with it leaves it.
-            let data = data_dir(&stuck.cluster, 1);
-            let part = format!("{}.part", data.display());
-            std::fs::create_dir(&part).expect("a directory");
-            let named = format!("Incomplete and not needed, can be deleted: rm -r {part}");
-            stuck.run("run", true).exits(0).says(&["done before", "is recovered", &named]);
-            stuck.is_recovered();
-            stuck.run("run", true).exits(0).says(&["23: done before"]);
-            etcdctl(&stuck.cluster, 0, &["put", "of-a-client", "1"]);
-            stuck.run("rollback", true).exits(4).says(&["cannot be rolled back", "writes of clients"]);
-            stuck.is_recovered();
-        });
-        scope.spawn(|| {
-            let stuck = Stuck::make("3.6.16");
-            // The locks are ended, which is no write of a client.
-            stuck.kill_at("15: ");
-            stuck.run("rollback", true).exits(0).says(&["as it was before"]);
-            let dir = data_dir(&stuck.cluster, 0).display().to_string();
-            let found = stuck.cluster.home.run(&["inspect", &dir, "-o", "json"]).stdout;
-            assert!(found.contains(&stuck.old), "the old data is in place: {found}");
-            stuck.cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
-            stuck.run("run", true).exits(4).says(&["was rolled back"]);
-        });
-    });
+fn a_script_that_is_killed_goes_on() {
+    let stuck = Stuck::make("3.6.16");
+    let before = names(&data_dir(&stuck.cluster, 0));
+    stuck.run("run", false).exits(4).says(&["not confirmed", "CONFIRM="]);
+    assert!(names(&data_dir(&stuck.cluster, 0)) == before, "nothing is changed without consent");
+    // In the middle of the swap, of the start and of a member's joining.
+    for words in ["08: ", "10: ", "16: "] {
+        stuck.kill_at(words);
+    }
+    // As a tool that was killed with it leaves it.
+    let data = data_dir(&stuck.cluster, 1);
+    let part = format!("{}.part", data.display());
+    std::fs::create_dir(&part).expect("a directory");
+    let named = format!("Incomplete and not needed, can be deleted: rm -r {part}");
+    stuck.run("run", true).exits(0).says(&["done before", "is recovered", &named]);
+    stuck.is_recovered();
+    stuck.run("run", true).exits(0).says(&["23: done before"]);
+    etcdctl(&stuck.cluster, 0, &["put", "of-a-client", "1"]);
+    stuck.run("rollback", true).exits(4).says(&["cannot be rolled back", "writes of clients"]);
+    stuck.is_recovered();
+}
+
+#[test]
+fn a_script_that_is_killed_is_rolled_back() {
+    let stuck = Stuck::make("3.6.16");
+    // The locks are ended, which is no write of a client.
+    stuck.kill_at("15: ");
+    stuck.run("rollback", true).exits(0).says(&["as it was before"]);
+    let dir = data_dir(&stuck.cluster, 0).display().to_string();
+    let found = stuck.cluster.home.run(&["inspect", &dir, "-o", "json"]).stdout;
+    assert!(found.contains(&stuck.old), "the old data is in place: {found}");
+    stuck.cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
+    stuck.run("run", true).exits(4).says(&["was rolled back"]);
 }
 
 /// The plan of one machine, as if each member had one of its own.

@@ -1,7 +1,7 @@
 //! Two of three killed for good while a writer runs: what is refused, what is recovered, what is put back.
 
 use super::oracle::{cluster_id, data_dir, files, runs_until, runtime, take_disks};
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::Cluster;
 use std::time::Duration;
 
 /// Writes until the cluster is stuck; how many writes were acknowledged. `fault` happens after some.
@@ -42,16 +42,7 @@ pub(super) fn written(endpoint: &str) -> usize {
     })
 }
 
-#[test]
-fn two_of_three_lost_for_good_are_recovered_on_every_version() {
-    std::thread::scope(|scope| {
-        for version in VERSIONS {
-            scope.spawn(move || recovers(version));
-        }
-    });
-}
-
-fn recovers(version: &str) {
+fn two_of_three_lost_for_good_are_recovered(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     let acknowledged = write_until_stuck(&cluster, || lose_two(&cluster));
     let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
@@ -79,6 +70,8 @@ fn recovers(version: &str) {
     assert_eq!(aside, 1, "{version}: the old data is kept");
 }
 
+for_each_etcd!(two_of_three_lost_for_good_are_recovered);
+
 #[test]
 fn a_cluster_that_can_be_saved_otherwise_is_refused_and_nothing_is_changed() {
     let cluster = Cluster::etcd("3.6.16", 3);
@@ -98,26 +91,25 @@ fn a_cluster_that_can_be_saved_otherwise_is_refused_and_nothing_is_changed() {
     assert_eq!(runs["runs"], serde_json::json!([]), "no run was begun");
 }
 
-#[test]
-fn a_run_that_is_killed_is_resumed_or_rolled_back() {
-    for back in [false, true] {
-        let cluster = Cluster::etcd("3.6.16", 3);
-        let acknowledged = write_until_stuck(&cluster, || lose_two(&cluster));
-        let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
-        runs_until(&cluster, "start-n1: done", &[]);
-        cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["is not finished", "recover resume"]);
-        if back {
-            cluster.run(&["recover", "rollback", "--yes"]).exits(0);
-            // A member that starts without a quorum serves no client: its directory says whose it is.
-            let dir = data_dir(&cluster, 0).display().to_string();
-            let found = cluster.home.run(&["inspect", &dir, "-o", "json"]).stdout;
-            assert!(found.contains(&old), "the old data is in place: {found}");
-            cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
-            continue;
-        }
-        cluster.run(&["recover", "resume", "--yes"]).exits(0);
-        cluster.wait_for_quorum_state("healthy");
-        let found = written(cluster.endpoints()[2]);
-        assert!((acknowledged..=acknowledged + 1).contains(&found));
+fn a_run_that_is_killed(back: bool) {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    let acknowledged = write_until_stuck(&cluster, || lose_two(&cluster));
+    let old = cluster_id(&cluster.wait_for_quorum_state("lost").json());
+    runs_until(&cluster, "start-n1: done", &[]);
+    cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["is not finished", "recover resume"]);
+    if back {
+        cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+        // A member that starts without a quorum serves no client: its directory says whose it is.
+        let dir = data_dir(&cluster, 0).display().to_string();
+        let found = cluster.home.run(&["inspect", &dir, "-o", "json"]).stdout;
+        assert!(found.contains(&old), "the old data is in place: {found}");
+        cluster.home.run(&["lab", "status", "--member", "n1"]).exits(0);
+        return;
     }
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    let found = written(cluster.endpoints()[2]);
+    assert!((acknowledged..=acknowledged + 1).contains(&found));
 }
+
+cases!(a_run_that_is_killed { resumed(false), rolled_back(true) });

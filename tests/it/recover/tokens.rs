@@ -38,7 +38,7 @@ fn run_jobs(cluster: &Cluster, count: usize) {
     (0..count).for_each(|_| wait("a job runs", || run_job(cluster)));
 }
 
-fn restore_twice(backend: &str, version: &str, members: &[&str]) {
+fn one_backup_is_restored_twice(backend: &str, version: &str, members: &[&str]) {
     let cluster = Cluster::of(backend, version, members.len(), &[]);
     cluster.wait_for_quorum_state("healthy");
     run_jobs(&cluster, 10);
@@ -55,21 +55,12 @@ fn restore_twice(backend: &str, version: &str, members: &[&str]) {
     assert!(tokens.is_sorted_by(|a, b| a.0 <= b.0 && a.1 < b.1), "{tokens:?}");
 }
 
-#[test]
-fn one_backup_of_etcd_is_restored_twice() {
-    restore_twice("etcd", "3.6.16", &["n1"]);
-    restore_twice("etcd", "3.4.23", &["n1"]);
-}
-
-#[test]
-fn one_backup_of_zookeeper_is_restored_twice() {
-    restore_twice("zookeeper", "3.9.5", &["n1", "n2", "n3"]);
-}
-
-#[test]
-fn one_backup_of_consul_is_restored_twice() {
-    restore_twice("consul", "1.14.11", &["n1"]);
-}
+cases!(one_backup_is_restored_twice {
+    etcd_3_6("etcd", "3.6.16", &["n1"]),
+    etcd_3_4("etcd", "3.4.23", &["n1"]),
+    zookeeper("zookeeper", "3.9.5", &["n1", "n2", "n3"]),
+    consul("consul", "1.14.11", &["n1"]),
+});
 
 /// As after a restore on a machine whose clock was decades ahead.
 #[test]

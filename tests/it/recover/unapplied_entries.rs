@@ -5,27 +5,23 @@ use super::helpers::Running;
 use super::oracle::{
     Ctl, Oracle, Writers, cluster_id, data_dir, roles, runs_until, sees_leader, signal, take_disks,
 };
-use crate::cluster::{Cluster, VERSIONS, wait};
+use crate::cluster::{Cluster, wait};
 use serde_json::Value;
 use std::time::Duration;
 
-#[test]
-fn nothing_acknowledged_is_lost_with_the_leader_or_in_a_crash() {
-    std::thread::scope(|scope| {
-        for version in VERSIONS {
-            scope.spawn(move || {
-                let (cluster, oracle) = running_with_a_tail(version);
-                recovers(&cluster, &oracle, true);
-                // On a busy machine, the writes may pause until the database has all of them.
-                let has_replayed = (0..3).any(|_| {
-                    let (cluster, oracle, _) = crashed_under_load(version);
-                    recovers(&cluster, &oracle, false)
-                });
-                assert!(has_replayed, "a disk that was left by a crash has something to replay");
-            });
-        }
-    });
+fn nothing_acknowledged_is_lost_with_the_leader(version: &str) {
+    let (cluster, oracle) = running_with_a_tail(version);
+    recovers(&cluster, &oracle, true);
 }
+
+for_each_etcd!(nothing_acknowledged_is_lost_with_the_leader);
+
+fn nothing_acknowledged_is_lost_in_a_crash(version: &str) {
+    let (cluster, oracle, _) = crashed_under_load(version);
+    assert!(recovers(&cluster, &oracle, false), "a disk that was left by a crash has something to replay");
+}
+
+for_each_etcd!(nothing_acknowledged_is_lost_in_a_crash);
 
 /// A leader that has lost its followers writes to its log until it steps down, also after the plan was made.
 #[test]

@@ -96,7 +96,7 @@ impl Overheard {
     }
 }
 
-fn members_keep_no_password(version: &str) {
+fn an_address_that_etcd_advertises_gets_no_password(version: &str) {
     let mut cluster = Overheard::start(version);
     let home = Home::new();
     let file = home.file("password", CANARY);
@@ -144,15 +144,7 @@ fn members_keep_no_password(version: &str) {
     assert_ne!(left["clusters"][0]["quorum"]["state"], "healthy", "{left:#}");
 }
 
-#[test]
-fn an_address_that_etcd_3_4_advertises_gets_no_password() {
-    members_keep_no_password("3.4.23");
-}
-
-#[test]
-fn an_address_that_etcd_3_6_advertises_gets_no_password() {
-    members_keep_no_password("3.6.16");
-}
+cases!(an_address_that_etcd_advertises_gets_no_password { etcd_3_6("3.6.16") } matrix { etcd_3_4("3.4.23") });
 
 /// An address of this machine that is not loopback: Consul's servers on loopback are never looked for.
 fn own_address() -> std::net::IpAddr {

@@ -15,66 +15,69 @@ fn check_without_config(cluster: &Cluster, home: &Home, options: &[&str]) -> cra
     home.run(&args)
 }
 
-#[test]
-fn srvr_alone_decides_what_it_tells_and_names_the_rest() {
-    for version in ["3.9.5", "3.8.3"] {
-        let cluster = Cluster::zookeeper(version, 3, &[NO_PAGE]);
-        cluster.wait_until_warm();
-        let refused = word(cluster.endpoints()[0], "mntr");
-        assert!(refused.contains("not in the whitelist"), "{refused}");
-        let home = Home::new();
+fn srvr_alone_decides_what_it_tells_and_names_the_rest(version: &str) {
+    let cluster = Cluster::zookeeper(version, 3, &[NO_PAGE]);
+    cluster.wait_until_warm();
+    let refused = word(cluster.endpoints()[0], "mntr");
+    assert!(refused.contains("not in the whitelist"), "{refused}");
+    let home = Home::new();
 
-        let report = check_without_config(&cluster, &home, &[]).exits(0).json();
-        let whole = &report["clusters"][0];
-        assert_eq!(
-            (&quorum(&report)["state"], &quorum(&report)["failures_until_stuck"]),
-            (&"healthy".into(), &1.into())
-        );
-        let members = whole["members"].as_array().expect("members");
-        assert!(members.iter().all(|m| m["version"] == version && m["reachable"] == true), "{report:#}");
-        assert_eq!(members.iter().filter(|m| m["role"] == "leader").count(), 1, "{report:#}");
-        // Not one thing that was not seen is called well, and what would show it is said in one line.
-        for (check, shown_by) in [
-            ("unsafe-flags", "admin.enableServer=true"),
-            ("settings-without-effect", "admin.enableServer=true"),
-            ("autopurge", "admin.enableServer=true"),
-            ("wal-fsync", "4lw.commands.whitelist=srvr,mntr"),
-            ("server-errors", "4lw.commands.whitelist=srvr,mntr"),
-            ("data-placement", "4lw.commands.whitelist=srvr,mntr,conf"),
-        ] {
-            let of_it = whole["findings"].as_array().expect("findings");
-            let of_it: Vec<&Value> = of_it.iter().filter(|f| f["check"] == check).collect();
-            assert!(of_it.len() == 1 && of_it[0]["status"] == "unknown", "{check}: {of_it:#?}");
-            assert!(says(&report, check).contains(shown_by), "{check}: {}", says(&report, check));
-        }
-        assert_eq!(found(&report, "unknown", "critical"), [""; 0], "{report:#}");
-        // A gate that fails on warnings is not told that all is well.
-        check_without_config(&cluster, &home, &["--fail-on", "warning", "--only", "unsafe-flags"]).exits(3);
-
-        // On their own machine the same servers hide nothing of their settings: command line and file are read.
-        let here = cluster.check(&[]).exits(0).json();
-        assert!(
-            says(&here, "unsafe-flags").contains("Do all members run without unsafe flags"),
-            "{}",
-            says(&here, "unsafe-flags")
-        );
-        assert!(says(&here, "data-placement").contains("/data"), "{here:#}");
-
-        // One of two members of an ensemble of three: no more can be known, and none of it is called well.
-        let one = cluster.endpoints()[0].to_owned();
-        let leader = cluster.with_role("leader").remove(0);
-        let followers = cluster.with_role("follower");
-        cluster.lab("kill", &[&followers[0], &leader]);
-        cluster.wait_for_quorum_state("lost").exits(2);
-        let lost = check_without_config(&cluster, &home, &[]).exits(2).json();
-        assert_eq!(quorum(&lost)["state"], "lost", "{lost:#}");
-        let survivor = cluster.endpoint_of(&followers[1]);
-        let gone = if survivor == one { cluster.endpoint_of(&leader) } else { one };
-        let undecided = Home::new().run(&["check", &gone, "-o", "json"]).exits(3).json();
-        assert_eq!(quorum(&undecided)["state"], "unknown", "{undecided:#}");
-        assert!(found(&undecided, "unknown", "critical").contains(&"quorum-lost".to_owned()));
+    let report = check_without_config(&cluster, &home, &[]).exits(0).json();
+    let whole = &report["clusters"][0];
+    assert_eq!(
+        (&quorum(&report)["state"], &quorum(&report)["failures_until_stuck"]),
+        (&"healthy".into(), &1.into())
+    );
+    let members = whole["members"].as_array().expect("members");
+    assert!(members.iter().all(|m| m["version"] == version && m["reachable"] == true), "{report:#}");
+    assert_eq!(members.iter().filter(|m| m["role"] == "leader").count(), 1, "{report:#}");
+    // Not one thing that was not seen is called well, and what would show it is said in one line.
+    for (check, shown_by) in [
+        ("unsafe-flags", "admin.enableServer=true"),
+        ("settings-without-effect", "admin.enableServer=true"),
+        ("autopurge", "admin.enableServer=true"),
+        ("wal-fsync", "4lw.commands.whitelist=srvr,mntr"),
+        ("server-errors", "4lw.commands.whitelist=srvr,mntr"),
+        ("data-placement", "4lw.commands.whitelist=srvr,mntr,conf"),
+    ] {
+        let of_it = whole["findings"].as_array().expect("findings");
+        let of_it: Vec<&Value> = of_it.iter().filter(|f| f["check"] == check).collect();
+        assert!(of_it.len() == 1 && of_it[0]["status"] == "unknown", "{check}: {of_it:#?}");
+        assert!(says(&report, check).contains(shown_by), "{check}: {}", says(&report, check));
     }
+    assert_eq!(found(&report, "unknown", "critical"), [""; 0], "{report:#}");
+    // A gate that fails on warnings is not told that all is well.
+    check_without_config(&cluster, &home, &["--fail-on", "warning", "--only", "unsafe-flags"]).exits(3);
+
+    // On their own machine the same servers hide nothing of their settings: command line and file are read.
+    let here = cluster.check(&[]).exits(0).json();
+    assert!(
+        says(&here, "unsafe-flags").contains("Do all members run without unsafe flags"),
+        "{}",
+        says(&here, "unsafe-flags")
+    );
+    assert!(says(&here, "data-placement").contains("/data"), "{here:#}");
+
+    // One of two members of an ensemble of three: no more can be known, and none of it is called well.
+    let one = cluster.endpoints()[0].to_owned();
+    let leader = cluster.with_role("leader").remove(0);
+    let followers = cluster.with_role("follower");
+    cluster.lab("kill", &[&followers[0], &leader]);
+    cluster.wait_for_quorum_state("lost").exits(2);
+    let lost = check_without_config(&cluster, &home, &[]).exits(2).json();
+    assert_eq!(quorum(&lost)["state"], "lost", "{lost:#}");
+    let survivor = cluster.endpoint_of(&followers[1]);
+    let gone = if survivor == one { cluster.endpoint_of(&leader) } else { one };
+    let undecided = Home::new().run(&["check", &gone, "-o", "json"]).exits(3).json();
+    assert_eq!(quorum(&undecided)["state"], "unknown", "{undecided:#}");
+    assert!(found(&undecided, "unknown", "critical").contains(&"quorum-lost".to_owned()));
 }
+
+cases!(srvr_alone_decides_what_it_tells_and_names_the_rest {
+    zookeeper_3_9("3.9.5"),
+} matrix {
+    zookeeper_3_8("3.8.3"),
+});
 
 #[test]
 fn a_danger_that_is_seen_counts_and_a_page_that_was_promised_and_is_silent_is_a_fault() {

@@ -21,34 +21,36 @@ fn complaints(cluster: &Cluster) -> usize {
     logs.into_iter().map(|log| text(log).matches("Exception reading or writing challenge").count()).sum()
 }
 
-#[test]
-fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads() {
-    for version in ["3.9.5", "3.8.3"] {
-        let cluster = Cluster::zookeeper(version, 3, &[]);
-        cluster.wait_until_warm();
-        // Their own elections, and looks before all answered, may have left some.
-        let before = complaints(&cluster);
-        (0..3).for_each(|_| drop(cluster.check(&["--timeout", "20s"]).exits(0)));
-        assert_eq!(complaints(&cluster), before, "{version}: servers that answer are left alone");
-        let (leader, follower) =
-            (cluster.with_role("leader").remove(0), cluster.with_role("follower").remove(0));
-        let (of_leader, of_follower) = (cluster.endpoint_of(&leader), cluster.endpoint_of(&follower));
+fn a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads(version: &str) {
+    let cluster = Cluster::zookeeper(version, 3, &[]);
+    cluster.wait_until_warm();
+    // Their own elections, and looks before all answered, may have left some.
+    let before = complaints(&cluster);
+    (0..3).for_each(|_| drop(cluster.check(&["--timeout", "20s"]).exits(0)));
+    assert_eq!(complaints(&cluster), before, "{version}: servers that answer are left alone");
+    let (leader, follower) = (cluster.with_role("leader").remove(0), cluster.with_role("follower").remove(0));
+    let (of_leader, of_follower) = (cluster.endpoint_of(&leader), cluster.endpoint_of(&follower));
 
-        cluster.lab("kill", &[&follower]);
-        let report = cluster.wait_for_quorum_state("at-risk").json();
-        let dead = trouble(&report, &of_follower);
-        assert!(dead.contains("connection-refused") && dead.contains("closed: "), "{dead}");
-        assert!(dead.contains("(votes)") && dead.contains("(leader only)"), "{dead}");
-        cluster.lab("start", &[&follower]);
-        cluster.wait_for_quorum_state("healthy");
+    cluster.lab("kill", &[&follower]);
+    let report = cluster.wait_for_quorum_state("at-risk").json();
+    let dead = trouble(&report, &of_follower);
+    assert!(dead.contains("connection-refused") && dead.contains("closed: "), "{dead}");
+    assert!(dead.contains("(votes)") && dead.contains("(leader only)"), "{dead}");
+    cluster.lab("start", &[&follower]);
+    cluster.wait_for_quorum_state("healthy");
 
-        cluster.lab("pause", &[&leader]);
-        let hangs = trouble(&cluster.check(&[]).json(), &of_leader);
-        cluster.lab("resume", &[&leader]);
-        assert!(hangs.contains("no-answer") && hangs.contains("open: "), "{hangs}");
-        assert!(hangs.contains("(votes)") && hangs.contains("(leader only)"), "{hangs}");
-    }
+    cluster.lab("pause", &[&leader]);
+    let hangs = trouble(&cluster.check(&[]).json(), &of_leader);
+    cluster.lab("resume", &[&leader]);
+    assert!(hangs.contains("no-answer") && hangs.contains("open: "), "{hangs}");
+    assert!(hangs.contains("(votes)") && hangs.contains("(leader only)"), "{hangs}");
 }
+
+cases!(a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads {
+    zookeeper_3_9("3.9.5"),
+} matrix {
+    zookeeper_3_8("3.8.3"),
+});
 
 /// The client port is mistyped, and no server answers that could correct it: three refusals, and a sound quorum.
 #[test]

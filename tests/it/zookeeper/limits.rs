@@ -129,39 +129,44 @@ fn a_machine_shows_its_disks_its_files_and_its_heap() {
 }
 
 /// A server counts our own connections, too, and a closed one until it notices, which takes longer on a busy machine.
-#[test]
-fn a_check_needs_one_connection_for_each_client() {
-    for (limit, page) in [(1, true), (1, false), (2, false), (3, false)] {
-        let limit = format!("--server-arg=maxClientCnxns={limit}");
-        // Without a page every datum takes a word.
-        let page = format!("--server-arg=admin.enableServer={page}");
-        let words = "--server-arg=4lw.commands.whitelist=srvr,mntr,conf";
-        let cluster = Cluster::zookeeper("3.9.5", 3, &[&limit, &page, words]);
-        cluster.wait_until_warm();
-        // While the servers started, questions ran into their short deadlines and left connections that were still counted.
-        let before = count_refused_connections(&cluster);
-        let busy = BusyMachine::new();
-        // The servers' own lists name the same ports otherwise.
-        let named = cluster.endpoints().join(",").replace("127.0.0.1", "localhost");
-        for round in 0..6 {
-            let report = if round % 3 == 2 {
-                cluster.home.run(&["check", &named, "-o", "json", "--timeout", "20s"]).json()
-            } else {
-                cluster.check(&["--window", "1s", "--timeout", "20s"]).json()
-            };
-            assert_eq!(quorum(&report)["state"], "healthy", "{limit} {report:#}");
-            assert_eq!(report["clusters"][0]["unreachable"], serde_json::json!([]), "{limit} {report:#}");
-            for check in ["client-connections", "server-errors"] {
-                let warns = failing(&report, "warning").contains(&check.to_owned());
-                assert!(!warns || before > 0, "{limit}: {}", says(&report, check));
-            }
-            assert_eq!(found(&report, "unknown", "critical"), [""; 0], "{limit} {report:#}");
-            assert!(!report.to_string().contains("maxClientCnxns)"), "{limit} {report:#}");
+fn a_check_needs_one_connection_for_each_client(limit: usize, page: bool) {
+    let limit = format!("--server-arg=maxClientCnxns={limit}");
+    // Without a page every datum takes a word.
+    let page = format!("--server-arg=admin.enableServer={page}");
+    let words = "--server-arg=4lw.commands.whitelist=srvr,mntr,conf";
+    let cluster = Cluster::zookeeper("3.9.5", 3, &[&limit, &page, words]);
+    cluster.wait_until_warm();
+    // While the servers started, questions ran into their short deadlines and left connections that were still counted.
+    let before = count_refused_connections(&cluster);
+    let busy = BusyMachine::new();
+    // The servers' own lists name the same ports otherwise.
+    let named = cluster.endpoints().join(",").replace("127.0.0.1", "localhost");
+    for round in 0..6 {
+        let report = if round % 3 == 2 {
+            cluster.home.run(&["check", &named, "-o", "json", "--timeout", "20s"]).json()
+        } else {
+            cluster.check(&["--window", "1s", "--timeout", "20s"]).json()
+        };
+        assert_eq!(quorum(&report)["state"], "healthy", "{limit} {report:#}");
+        assert_eq!(report["clusters"][0]["unreachable"], serde_json::json!([]), "{limit} {report:#}");
+        for check in ["client-connections", "server-errors"] {
+            let warns = failing(&report, "warning").contains(&check.to_owned());
+            assert!(!warns || before > 0, "{limit}: {}", says(&report, check));
         }
-        drop(busy);
-        assert_eq!(count_refused_connections(&cluster), before, "{limit}: refused because of us");
+        assert_eq!(found(&report, "unknown", "critical"), [""; 0], "{limit} {report:#}");
+        assert!(!report.to_string().contains("maxClientCnxns)"), "{limit} {report:#}");
     }
+    drop(busy);
+    assert_eq!(count_refused_connections(&cluster), before, "{limit}: refused because of us");
 }
+
+cases!(a_check_needs_one_connection_for_each_client {
+    one(1, false),
+} matrix {
+    one_with_a_page(1, true),
+    two(2, false),
+    three(3, false),
+});
 
 fn count_refused_connections(cluster: &Cluster) -> u64 {
     let count = |endpoint| {

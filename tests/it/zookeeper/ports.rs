@@ -18,35 +18,29 @@ fn member(cluster: &Cluster, name: &str) -> Value {
     members.iter().find(|m| m["name"] == name).expect("a member of that name").clone()
 }
 
-#[test]
-fn ports_without_tls_are_said_to_be_so() {
-    for version in ["3.9.5", "3.8.3"] {
-        let cluster = Cluster::zookeeper(version, 3, &["--server-arg=admin.enableServer=false"]);
-        let leader = member(&cluster, &cluster.with_role("leader")[0]);
-        let follower = member(&cluster, &cluster.with_role("follower")[0]);
+fn ports_without_tls_are_said_to_be_so(version: &str) {
+    let cluster = Cluster::zookeeper(version, 3, &["--server-arg=admin.enableServer=false"]);
+    let leader = member(&cluster, &cluster.with_role("leader")[0]);
+    let follower = member(&cluster, &cluster.with_role("follower")[0]);
 
-        let client = probed(&cluster.home, &port(&leader, "client")).exits(0).json();
-        assert_eq!(
-            (&client["plaintext"], client["versions"].as_array().map(Vec::len)),
-            (&true.into(), Some(0))
-        );
-        let table = cluster.home.run(&["probe", "tls", &port(&leader, "client")]).exits(0);
-        assert!(
-            table.stdout.contains("accepted: anyone") && table.stdout.contains("not supported"),
-            "{}",
-            table.stdout
-        );
-        for of in [(&leader, "quorum"), (&leader, "election"), (&follower, "election")] {
-            probed(&cluster.home, &port(of.0, of.1))
-                .exits(2)
-                .says(&["tls-on-plaintext", "plaintext protocol"]);
-        }
-        // Only the leader listens for followers.
-        probed(&cluster.home, &port(&follower, "quorum")).exits(2).says(&["connection-refused"]);
-        // And they go on serving one quorum, whatever was said to their ports.
-        cluster.wait_for_quorum_state("healthy");
+    let client = probed(&cluster.home, &port(&leader, "client")).exits(0).json();
+    assert_eq!((&client["plaintext"], client["versions"].as_array().map(Vec::len)), (&true.into(), Some(0)));
+    let table = cluster.home.run(&["probe", "tls", &port(&leader, "client")]).exits(0);
+    assert!(
+        table.stdout.contains("accepted: anyone") && table.stdout.contains("not supported"),
+        "{}",
+        table.stdout
+    );
+    for of in [(&leader, "quorum"), (&leader, "election"), (&follower, "election")] {
+        probed(&cluster.home, &port(of.0, of.1)).exits(2).says(&["tls-on-plaintext", "plaintext protocol"]);
     }
+    // Only the leader listens for followers.
+    probed(&cluster.home, &port(&follower, "quorum")).exits(2).says(&["connection-refused"]);
+    // And they go on serving one quorum, whatever was said to their ports.
+    cluster.wait_for_quorum_state("healthy");
 }
+
+cases!(ports_without_tls_are_said_to_be_so { zookeeper_3_9("3.9.5") } matrix { zookeeper_3_8("3.8.3") });
 
 #[test]
 fn secure_ports_of_each_kind_show_their_certificates() {

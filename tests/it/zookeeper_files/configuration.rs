@@ -196,12 +196,8 @@ fn a_server_starts_with_its_configuration_when_inspect_says_so() {
     let cluster = Cluster::zookeeper("3.9.5", 1, &[]);
     let data = directory(&cluster, 0);
     cluster.lab("kill", &["n1"]);
-    for some in CHANGES.chunks(4) {
-        std::thread::scope(|scope| {
-            for change in some {
-                scope.spawn(|| change.try_out(&cluster, &data));
-            }
-        });
+    for change in &CHANGES {
+        change.try_out(&cluster, &data);
     }
     let config = cluster.home.path("no-myid/zoo.cfg");
     let config = config.to_str().expect("a path");
