@@ -224,14 +224,15 @@ fn a_damaged_copy_does_not_become_the_new_cluster() {
 }
 
 #[test]
-fn a_minority_refuses_writes() {
-    let home = Home::new();
-    if !rustix::process::geteuid().is_root() {
-        drill(&home, "minority-partition", VERSION, &[]).exits(4).says(&["need root"]);
-        return;
-    }
+fn a_minority_of_consul_refuses_writes_as_root() {
+    crate::needs::root();
     passes(&Home::new(), "minority-partition", "1.14.11", &["--backend", "consul"]);
-    let record = passes(&home, "minority-partition", VERSION, &[]);
+}
+
+#[test]
+fn a_minority_of_etcd_refuses_writes_as_root() {
+    crate::needs::root();
+    let record = passes(&Home::new(), "minority-partition", VERSION, &[]);
     expects(&record, "the disconnected leader acknowledges no write");
     let measured = |what: &str| list(&record, "measures").iter().any(|measure| measure["what"] == what);
     assert!(measured("slowest refusal"), "{record:#}");

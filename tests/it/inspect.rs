@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::{FileExt, PermissionsExt};
-use std::os::unix::process::CommandExt;
+
 use std::path::{Path, PathBuf};
 
 fn text(path: &Path) -> &str {
@@ -354,10 +354,7 @@ fn without_permission_nothing_is_decided() {
     let program = open.path().join("quorate");
     crate::cluster::copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
     let as_nobody = || {
-        let mut command = std::process::Command::new(&program);
-        if rustix::process::geteuid().is_root() {
-            command.uid(65534).gid(65534);
-        }
+        let mut command = crate::other_user::as_plain_user(&program);
         let output = command.arg("inspect").arg(&copied).current_dir("/").output().expect("it runs");
         CommandResult::new("inspect as nobody".to_owned(), &output)
     };

@@ -1,6 +1,8 @@
 //! The life of a lab: nothing is orphaned unnoticed, nothing is left behind, nothing of others is removed.
 
-use crate::cluster::{Cluster, CommandResult, Home, PATIENCE, alive, pids};
+use crate::cluster::{Cluster, CommandResult, Home, PATIENCE, alive, copy_program, pids};
+use crate::other_user::as_plain_user;
+use crate::readers::server::programs;
 use quorate::transport::Deadline;
 use serde_json::Value;
 use std::os::unix::fs::PermissionsExt;
@@ -261,12 +263,8 @@ fn two_machines_that_are_off_are_a_lost_quorum(cluster: &Cluster) {
 }
 
 #[test]
-fn links_of_an_isolated_lab_are_cut_and_healed() {
-    if !rustix::process::geteuid().is_root() {
-        let refused = Home::new().run(&["lab", "up", "etcd", "--isolated"]).exits(4);
-        refused.says(&["need root"]);
-        return;
-    }
+fn links_of_an_isolated_lab_are_cut_and_healed_as_root() {
+    crate::needs::root();
     let cluster = Cluster::etcd_with(VERSION, 3, &["--isolated"]);
     let bridge = format!("/sys/class/net/qlab{}", cluster.lab["network"]["index"]);
     assert!(std::path::Path::new(&bridge).exists());
@@ -291,4 +289,23 @@ fn links_of_an_isolated_lab_are_cut_and_healed() {
     let namespaces = std::fs::read_dir("/run/netns").into_iter().flatten().flatten();
     let ours = cluster.lab["members"][0]["namespace"].as_str().expect("a namespace");
     assert!(!namespaces.into_iter().any(|n| n.file_name() == ours));
+}
+
+#[test]
+fn a_network_of_its_own_is_refused_to_a_plain_user() {
+    let home = Home::new();
+    let program = home.path("quorate");
+    copy_program(env!("CARGO_BIN_EXE_quorate"), &program);
+    let etcd = home.path("etcd");
+    copy_program(programs(VERSION).join("etcd"), &etcd);
+    std::fs::set_permissions(home.path(""), PermissionsExt::from_mode(0o1777)).expect("a mode");
+    for line in ["lab up etcd --isolated", "lab up zookeeper --isolated", "drill run minority-partition"] {
+        let mut command = as_plain_user(&program);
+        command.args(line.split(' ')).current_dir(home.path(""));
+        command.env("XDG_STATE_HOME", home.path("state")).env("QUORATE_ETCD", &etcd);
+        CommandResult::new(line.into(), &command.output().expect("quorate starts"))
+            .exits(4)
+            .says(&["need root"]);
+    }
+    assert!(home.has_no_lab());
 }

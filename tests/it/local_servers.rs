@@ -6,10 +6,8 @@ use std::process::Command;
 
 /// Runs a script in which `quorate` is this program, and no other process exists.
 fn run_alone(home: &Home, script: &str) -> CommandResult {
+    crate::needs::root();
     let mut command = Command::new("unshare");
-    if !rustix::process::geteuid().is_root() {
-        command.arg("--map-root-user");
-    }
     let quorate = home.quorate();
     let program = format!("quorate() {{ {} \"$@\"; }}\n", quorate.get_program().display());
     command.args(["--pid", "--fork", "--mount-proc", "sh", "-ec", &(program + script)]);
@@ -24,13 +22,13 @@ fn run_alone(home: &Home, script: &str) -> CommandResult {
 }
 
 #[test]
-fn a_machine_without_servers_says_what_to_do() {
+fn a_machine_without_servers_says_what_to_do_as_root() {
     run_alone(&Home::new(), "quorate check")
         .exits(64)
         .says(&["no server of etcd, ZooKeeper or Consul was found here", "etcd://HOST:2379"]);
 }
 
-fn the_servers_of_this_machine_are_the_target(system: &str) {
+fn the_servers_of_this_machine_are_the_target_as_root(system: &str) {
     let home = Home::new();
     let ran = run_alone(
         &home,
@@ -43,10 +41,10 @@ fn the_servers_of_this_machine_are_the_target(system: &str) {
     assert_eq!(cluster["quorum"]["state"], "healthy", "{system}: {cluster}");
 }
 
-cases!(the_servers_of_this_machine_are_the_target { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+cases!(the_servers_of_this_machine_are_the_target_as_root { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
 
 #[test]
-fn of_two_clusters_none_is_chosen_and_each_command_can_be_typed() {
+fn of_two_clusters_none_is_chosen_and_each_command_can_be_typed_as_root() {
     let home = Home::new();
     let script = "quorate lab up etcd --nodes 1 --name a >&2\nquorate lab up etcd --nodes 1 --name b >&2\n\
                   code=0; quorate status 2>told || code=$?\ncat told >&2\n\
@@ -58,7 +56,7 @@ fn of_two_clusters_none_is_chosen_and_each_command_can_be_typed() {
 }
 
 #[test]
-fn a_config_file_is_written_from_what_is_found_and_checked_later() {
+fn a_config_file_is_written_from_what_is_found_and_checked_later_as_root() {
     let home = Home::new();
     let script = "quorate lab up etcd >&2\nquorate config show >&2\n\
                   code=0; quorate config check 2>told || code=$?; test $code = 64\n\

@@ -116,10 +116,8 @@ fn address(name: &str) -> String {
 
 /// Two machines are lost, the third is rebooted, and nothing is known there but what quorate finds.
 #[test]
-fn a_rebooted_survivor_with_systemd_is_recovered() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
+fn a_rebooted_survivor_with_systemd_is_recovered_as_root() {
+    crate::needs::root();
     let machines = Machines::start_etcd();
     machines.run("m1", "etcdctl --endpoints=10.78.0.21:2379 put kept 1").exits(0);
     for (verb, name) in [("wipe", "m2"), ("wipe", "m3"), ("cut", "m1")] {

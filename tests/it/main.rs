@@ -39,6 +39,7 @@ mod readers;
 mod recover;
 mod render;
 mod runbook;
+mod small_disk;
 mod snapshot;
 mod other_user;
 mod tls_servers;

@@ -1,13 +1,22 @@
-//! Another user of the machine who imitates a server. It fails where this user cannot be borrowed: the
-//! tests run as root.
+//! Another user of the machine who imitates a server.
 
 use std::os::unix::fs::{PermissionsExt, chown};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 
 /// The user `nobody`.
 pub(crate) const OTHER_USER: u32 = 65534;
+
+/// A command of a user who is not root: the other user if the tests run as root, else their own.
+pub(crate) fn as_plain_user(program: &Path) -> Command {
+    let mut command = Command::new(program);
+    if rustix::process::geteuid().is_root() {
+        command.uid(OTHER_USER).gid(OTHER_USER);
+    }
+    command
+}
 
 /// A program that waits for ever, and notes which user asks it for its version.
 const PROGRAM: &str = r#"
@@ -36,6 +45,7 @@ pub(crate) struct OtherUser {
 impl OtherUser {
     /// With these programs.
     pub(crate) fn with(programs: &[&str]) -> OtherUser {
+        crate::needs::root();
         let dir = tempfile::Builder::new().prefix("quorate-other-user-").tempdir().expect("a directory");
         let source = dir.path().join("program.c");
         std::fs::write(&source, PROGRAM).expect("written");

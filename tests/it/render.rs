@@ -161,12 +161,9 @@ fn junit_is_xml_that_counts_right() {
         std::fs::write(file.path(), &text).expect("written");
         let legal = |c: char| matches!(c, '\t' | '\n' | '\r' | '\u{20}'..='\u{d7ff}' | '\u{e000}'..='\u{fffd}' | '\u{10000}'..);
         assert!(text.chars().all(legal), "{name}: a character that XML has not");
-        let Ok(output) =
-            std::process::Command::new("xmlstarlet").arg("val").arg("-w").arg(file.path()).output()
-        else {
-            continue; // Not on this machine; the characters and counts are checked all the same.
-        };
-        assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stdout));
+        let output = std::process::Command::new("xmllint").arg("--noout").arg(file.path()).output();
+        let output = output.expect("xmllint is there: scripts/setup all brings it");
+        assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stderr));
     }
     assert!(output("lost", false, "junit").contains("<failure message="));
     assert!(output("silent", false, "junit").contains("<error message="));

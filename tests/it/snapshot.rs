@@ -1,6 +1,7 @@
 //! `quorate snapshot` and `check --snapshot` on real clusters of every version.
 
 use crate::cluster::{Cluster, CommandResult, Home, pids};
+use crate::small_disk::SmallDisk;
 use etcd_client::{Certificate, Client, ConnectOptions, DeleteOptions, Identity, TlsOptions};
 use serde_json::Value;
 use std::future::Future;
@@ -319,19 +320,11 @@ fn what_is_there_stays() {
 }
 
 #[test]
-fn a_full_disk_leaves_nothing() {
+fn a_full_disk_leaves_nothing_as_root() {
     let cluster = Cluster::etcd("3.6.16", 1);
-    let small = folder(&cluster.home, "small");
-    let mounted = Command::new("mount").args(["-t", "tmpfs", "-o", "size=8k", "tmpfs"]).arg(&small).status();
-    if !mounted.is_ok_and(|status| status.success()) {
-        // only root can make a small disk
-        return;
-    }
-    let ran = save(&cluster, &small.join("a.db"), &[]);
-    let left = names(&small);
-    let unmounted = Command::new("umount").arg(&small).status().expect("it runs");
-    ran.exits(2).says(&["no space left"]);
-    assert!(unmounted.success() && left.is_empty(), "{left:?}");
+    let small = SmallDisk::mount(&cluster.home.path("small"), "8k");
+    save(&cluster, &small.path.join("a.db"), &[]).exits(2).says(&["no space left"]);
+    assert_eq!(names(&small.path), [""; 0]);
 }
 
 /// kill -9 at each call that could leave something: the name is there whole, or not at all, and the next run sweeps.

@@ -23,7 +23,7 @@ fn trap(address: &str, secret: &Path, mark: &Path) -> String {
 }
 
 #[test]
-fn a_config_file_that_another_user_can_write_is_not_obeyed() {
+fn a_config_file_that_another_user_can_write_is_not_obeyed_as_root() {
     let home = Home::new();
     let secret = home.file("secret", "root-only");
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -66,7 +66,7 @@ fn a_config_file_that_another_user_can_write_is_not_obeyed() {
 }
 
 #[test]
-fn the_files_of_the_user_who_called_sudo_are_obeyed() {
+fn the_files_of_the_user_who_called_sudo_are_obeyed_as_root() {
     let home = Home::new();
     let other_user = OtherUser::with(&[]);
     other_user

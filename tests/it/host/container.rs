@@ -1,7 +1,8 @@
 //! Programs of a server that runs in a container, on this machine and over SSH.
 
 use super::{Hosts, soon};
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::VERSIONS;
+use crate::readers::server::programs;
 use quorate::host::container::ProgramFiles;
 use quorate::host::{Host, Process};
 use std::fs;
@@ -18,6 +19,7 @@ struct Container {
 impl Container {
     /// The layers hold the programs of etcd; the process changes one of them.
     fn start(server: &Path) -> Container {
+        crate::needs::root();
         let dir = tempfile::tempdir().expect("a directory");
         let bin = |layer: &str| dir.path().join(layer).join("usr/local/bin");
         for layer in ["base", "top", "own"] {
@@ -64,9 +66,8 @@ async fn find_process(host: &dyn Host, pid: u32) -> Process {
 }
 
 #[tokio::test]
-async fn programs_are_taken_from_the_image_and_not_from_the_container() {
-    let cluster = tokio::task::spawn_blocking(|| Cluster::etcd(VERSIONS[2], 1)).await.expect("starts");
-    let container = Container::start(Path::new(cluster.program()));
+async fn programs_are_taken_from_the_image_and_not_from_the_container_as_root() {
+    let container = Container::start(&programs(VERSIONS[2]).join("etcd"));
     for (host, _) in Hosts::start().each() {
         let process = find_process(host, container.process.id()).await;
         let program = process.exe.clone().expect("root may read it");

@@ -205,22 +205,25 @@ async fn what_cannot_be_renamed_is_not_copied() {
         assert!(matches!(result, Err(HostError::CrossDevice(_))), "{result:?}");
         assert!(from.exists() && !to.exists());
         assert!(!host.same_filesystem(dir.path(), elsewhere.path(), soon()).await.expect("compared"));
+    }
+}
 
-        if is_root() {
-            // One device under two mounts: only the mount table tells.
-            let (point, _mounted) = Mount::new(&["--bind", &dir.path().display().to_string()]);
-            let result = host.rename(&consent(), &from, &point.join("to"), soon()).await;
-            assert!(matches!(result, Err(HostError::CrossDevice(_))), "{}: {result:?}", host.name());
-            assert!(from.exists() && !dir.path().join("to").exists());
-        }
+/// One device under two mounts: only the mount table tells.
+#[tokio::test]
+async fn a_bind_mount_is_another_file_system_as_root() {
+    for (host, dir) in Hosts::start().each() {
+        let from = dir.path().join("from");
+        fs::write(&from, "mine").expect("written");
+        let (point, _mounted) = Mount::new(&["--bind", &dir.path().display().to_string()]);
+        let result = host.rename(&consent(), &from, &point.join("to"), soon()).await;
+        assert!(matches!(result, Err(HostError::CrossDevice(_))), "{}: {result:?}", host.name());
+        assert!(from.exists() && !dir.path().join("to").exists());
     }
 }
 
 #[tokio::test]
-async fn a_full_disk_is_named_and_nothing_half_written_gets_a_name() {
-    if !is_root() {
-        return;
-    }
+async fn a_full_disk_is_named_and_nothing_half_written_gets_a_name_as_root() {
+    crate::needs::root();
     for (host, dir) in Hosts::start().each() {
         let (point, _mounted) = Mount::new(&["-t", "tmpfs", "-o", "size=1m", "tmpfs"]);
         let result = write(host, &point.join("new"), &vec![1; 3 << 20]).await;
@@ -255,18 +258,30 @@ async fn a_copy_is_the_same_in_all_that_counts() {
         assert!(Command::new("mkfifo").arg(from.join("member/pipe")).status().expect("runs").success());
         let error = refused(&from, &dir.path().join("n2")).await.expect_err("a pipe");
         assert!(error.to_string().contains("neither a file"), "{error}");
+    }
+}
 
-        if is_root() {
-            let outside = dir.path().join("outside");
-            fs::write(&outside, "").expect("written");
-            symlink(&outside, to.join("way-out")).expect("a link");
-            let owner = Owner { uid: 4321, gid: 8765 };
-            host.chown_tree(&consent(), &to, owner, soon()).await.expect("given away");
-            for (path, meta) in walk(&to) {
-                assert_eq!((meta.uid(), meta.gid()), (4321, 8765), "{}", path.display());
-            }
-            assert_eq!(fs::metadata(&outside).expect("is there").uid(), 0, "a link was followed");
+#[tokio::test]
+async fn owners_are_copied_and_changed_as_root() {
+    crate::needs::root();
+    for (host, dir) in Hosts::start().each() {
+        let (from, to) = (dir.path().join("from"), dir.path().join("to"));
+        make_tree(&from);
+        for name in ["member/empty", "member/out"] {
+            std::os::unix::fs::lchown(from.join(name), Some(1234), Some(5678)).expect("given away");
         }
+        host.copy_tree(&consent(), &from, &to, soon()).await.expect("copied");
+        assert_eq!(described(&from), described(&to), "{}", host.name());
+
+        let outside = dir.path().join("outside");
+        fs::write(&outside, "").expect("written");
+        symlink(&outside, to.join("way-out")).expect("a link");
+        let owner = Owner { uid: 4321, gid: 8765 };
+        host.chown_tree(&consent(), &to, owner, soon()).await.expect("given away");
+        for (path, meta) in walk(&to) {
+            assert_eq!((meta.uid(), meta.gid()), (4321, 8765), "{}", path.display());
+        }
+        assert_eq!(fs::metadata(&outside).expect("is there").uid(), 0, "a link was followed");
     }
 }
 
@@ -289,10 +304,6 @@ fn make_tree(from: &Path) {
     let made =
         Command::new("touch").args(["-d", "2001-02-03 04:05:06.789"]).arg(from.join("member/db")).status();
     assert!(made.expect("touch runs").success());
-    if is_root() {
-        std::os::unix::fs::chown(from.join("member/empty"), Some(1234), Some(5678)).expect("given away");
-        std::os::unix::fs::lchown(from.join("member/out"), Some(1234), Some(5678)).expect("given away");
-    }
 }
 
 fn walk(top: &Path) -> Vec<(PathBuf, fs::Metadata)> {
@@ -330,17 +341,22 @@ fn described(top: &Path) -> Vec<String> {
     walk(top).into_iter().map(describe).collect()
 }
 
-/// What root may is no test of permissions: over ssh a forced command gives them up, and for this machine the test binary
-/// calls itself as somebody else.
+/// What root may is no test of permissions: a forced command gives them up.
+#[tokio::test]
+async fn a_plain_user_over_ssh_is_told_what_it_may_not_as_root() {
+    crate::needs::root();
+    let server = Sshd::start(&[
+        "ForceCommand setpriv --reuid=65534 --regid=65534 --clear-groups sh -c \"$SSH_ORIGINAL_COMMAND\"",
+    ]);
+    as_a_plain_user(&server.host()).await;
+}
+
+/// Under root, the test binary calls itself as somebody else.
 #[tokio::test]
 async fn a_plain_user_is_told_what_it_may_not() {
     if !is_root() {
         return as_a_plain_user(&LocalHost).await;
     }
-    let server = Sshd::start(&[
-        "ForceCommand setpriv --reuid=65534 --regid=65534 --clear-groups sh -c \"$SSH_ORIGINAL_COMMAND\"",
-    ]);
-    as_a_plain_user(&server.host()).await;
 
     let dir = tempfile::tempdir().expect("a directory");
     fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).expect("changed");
@@ -389,6 +405,7 @@ struct Mount(tempfile::TempDir);
 
 impl Mount {
     fn new(arguments: &[&str]) -> (PathBuf, Mount) {
+        crate::needs::root();
         let point = tempfile::tempdir().expect("a directory");
         let mounted = Command::new("mount").args(arguments).arg(point.path()).status().expect("mount runs");
         assert!(mounted.success(), "cannot mount {arguments:?}");

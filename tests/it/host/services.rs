@@ -81,7 +81,9 @@ async fn what_does_not_stop_is_named() {
 #[tokio::test]
 async fn a_living_process_outweighs_what_a_command_says() {
     for (host, dir) in Hosts::start().each() {
-        let DeclaredService::Commands { start, .. } = declared(dir.path(), false) else { return };
+        let DeclaredService::Commands { start, .. } = declared(dir.path(), false) else {
+            unreachable!("commands")
+        };
         let lying = DeclaredService::Commands { start, stop: "true".into(), status: "false".into() };
         let trace = trace(dir.path());
         let service = Service::new(host, &lying, Some(&trace));
@@ -200,7 +202,7 @@ async fn a_start_of_etcd_ends_the_api_server_that_waits_for_it() {
 
 /// The kubelet that does not stop a pod is none at all here.
 #[tokio::test]
-async fn a_pod_that_no_kubelet_stops_is_ended_once_no_kubelet_starts_it_again() {
+async fn a_pod_that_no_kubelet_stops_is_ended_once_no_kubelet_starts_it_again_as_root() {
     let hosts = Hosts::start();
     let stops = hosts.each().map(|(host, dir)| async move {
         let data = ServerData::for_etcd(&dir.path().join("data"));
@@ -237,6 +239,7 @@ struct FakeSystemd {
 
 impl FakeSystemd {
     fn start() -> FakeSystemd {
+        crate::needs::root();
         let dir = tempfile::tempdir().expect("a directory");
         let at = dir.path().display();
         let script = format!(
@@ -299,7 +302,7 @@ const RESTS: &str =
     "LoadState=loaded\nActiveState=inactive\nSubState=dead\nMainPID=0\nJob=\nResult=success\n";
 
 #[tokio::test]
-async fn a_unit_is_driven_through_systemctl() {
+async fn a_unit_is_driven_through_systemctl_as_root() {
     let fake = FakeSystemd::start();
     let host = fake.server.host();
     let declared = DeclaredService::Systemd("x.service".into());
@@ -337,7 +340,7 @@ async fn a_unit_is_driven_through_systemctl() {
 }
 
 #[tokio::test]
-async fn a_unit_is_held_by_a_file_and_what_enables_it_is_left_alone() {
+async fn a_unit_is_held_by_a_file_and_what_enables_it_is_left_alone_as_root() {
     let fake = FakeSystemd::start();
     let host = fake.server.host();
     let declared = DeclaredService::Systemd("x.service".into());

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Child, Command};
 
 #[tokio::test]
-async fn a_program_is_run_only_if_no_other_user_can_change_it() {
+async fn a_program_is_run_only_if_no_other_user_can_change_it_as_root() {
     let other_user = OtherUser::with(&["etcd"]);
     for (host, dir) in Hosts::start().each() {
         let mode = |path: &Path, mode| {
@@ -46,6 +46,7 @@ pub(super) struct Locker(Child);
 
 impl Locker {
     pub(super) fn start(file: &Path, user: u32) -> Locker {
+        crate::needs::root();
         let id = format!("--re{{}}id={user}");
         let child = Command::new("setpriv")
             .args([&id.replace("{}", "u"), &id.replace("{}", "g"), "--clear-groups", "flock"])
@@ -86,7 +87,7 @@ async fn sort_out(host: &dyn Host, pid: u32, place: &ServerData) -> ServerProces
 }
 
 #[tokio::test]
-async fn a_server_owns_its_data_and_locks_them() {
+async fn a_server_owns_its_data_and_locks_them_as_root() {
     let mut other_user = OtherUser::with(&["etcd"]);
     let pretender = other_user.runs(&other_user.path("etcd"), &[]);
     for (host, dir) in Hosts::start().each() {

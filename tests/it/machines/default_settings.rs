@@ -90,10 +90,8 @@ fn recover_twice(machines: &Machines, system: &System) {
 }
 
 #[test]
-fn zookeeper_is_found_and_recovered() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
+fn zookeeper_is_found_and_recovered_as_root() {
+    crate::needs::root();
     let system = System {
         unit: "zookeeper",
         version: "3.9.5",
@@ -110,10 +108,8 @@ fn zookeeper_is_found_and_recovered() {
 }
 
 #[test]
-fn consul_is_found_and_recovered() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
+fn consul_is_found_and_recovered_as_root() {
+    crate::needs::root();
     let system = System {
         unit: "consul",
         version: "1.14.11",

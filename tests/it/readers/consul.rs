@@ -7,7 +7,7 @@ use quorate::format::consul::{Crc64, SnapshotContents, parse_meta, read_archive,
 use std::fs;
 use std::io::{Read, Write};
 use std::os::unix::fs::PermissionsExt;
-use std::os::unix::process::CommandExt;
+
 use std::path::Path;
 use std::process::Command;
 
@@ -217,10 +217,7 @@ fn without_permission_nothing_is_decided() {
     fs::write(snapshot.join("meta.json"), &about).expect("is written");
     fs::write(open.path().join("saved.snap"), SAVED).expect("is written");
     let as_nobody = |arguments: &[&str]| {
-        let mut command = Command::new(&program);
-        if rustix::process::geteuid().is_root() {
-            command.uid(65534).gid(65534);
-        }
+        let mut command = crate::other_user::as_plain_user(&program);
         let output = command.args(arguments).current_dir(open.path()).output().expect("it runs");
         CommandResult::new(format!("{arguments:?} as nobody"), &output)
     };

@@ -5,7 +5,7 @@ use crate::cluster::{Cluster, CommandResult, PATIENCE};
 use quorate::transport::Deadline;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -236,39 +236,4 @@ fn pass(mut from: TcpStream, mut to: TcpStream, before: impl Fn(usize)) {
         }
     }
     let _ = to.shutdown(std::net::Shutdown::Both);
-}
-
-/// A file system in memory of so many megabytes; none where this user may not mount one.
-pub(super) struct SmallDisk {
-    pub(super) path: PathBuf,
-}
-
-impl SmallDisk {
-    pub(super) fn mount(path: &Path, size: &str) -> Option<SmallDisk> {
-        std::fs::create_dir_all(path).expect("a directory");
-        let mut mount = Command::new("mount");
-        mount.args(["-t", "tmpfs", "-o", &format!("size={size}"), "tmpfs"]).arg(path);
-        let mounted = mount.output().is_ok_and(|output| output.status.success());
-        mounted.then(|| SmallDisk { path: path.to_owned() })
-    }
-
-    /// Leaves no byte free.
-    pub(super) fn fill(&self) {
-        let mut options = std::fs::File::options();
-        let file = options.create(true).append(true).open(self.path.join("filler"));
-        let mut file = file.expect("a file");
-        let piece = vec![1; 64 << 10];
-        while file.write_all(&piece).is_ok() {}
-        while file.write_all(&[1]).is_ok() {}
-    }
-
-    pub(super) fn make_room(&self) {
-        std::fs::remove_file(self.path.join("filler")).expect("there");
-    }
-}
-
-impl Drop for SmallDisk {
-    fn drop(&mut self) {
-        let _ = Command::new("umount").arg("-l").arg(&self.path).output();
-    }
 }

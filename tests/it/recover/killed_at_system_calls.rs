@@ -49,13 +49,13 @@ impl Stuck {
         Stuck::of(cluster, None)
     }
 
-    /// With data directories and logs on mount points; `None` where this user may not mount.
-    fn in_mounts() -> Option<Stuck> {
+    /// With data directories and logs on mount points.
+    fn in_mounts() -> Stuck {
         let cluster = Cluster::etcd_with("3.6.16", 3, &[QUICK, SEPARATE_LOGS[0]]);
         declare_logs(&cluster);
         let dirs = [data_dirs(&cluster), wal_dirs(&cluster)].concat();
-        let disks = Disks::mount(&cluster, &dirs)?;
-        Some(Stuck::of(cluster, Some(disks)))
+        let disks = Disks::mount(&cluster, &dirs);
+        Stuck::of(cluster, Some(disks))
     }
 
     fn of(cluster: Cluster, disks: Option<Disks>) -> Stuck {
@@ -251,24 +251,24 @@ cases!(killed_before_the_new_cluster_starts_it_goes_back_to_the_same_bytes {} ma
     fchmod("fchmod", 1),
 });
 
-fn on_mount_points_it_resumes_after_kills(call: &str) {
+fn on_mount_points_it_resumes_after_kills_as_root(call: &str) {
     let stuck = Stuck::in_mounts();
     assert!(stuck.chain("run", call, Which::of(2), usize::MAX) > 0);
     stuck.is_recovered("in mounts");
 }
 
-cases!(on_mount_points_it_resumes_after_kills {} matrix { renameat2("renameat2") });
+cases!(on_mount_points_it_resumes_after_kills_as_root {} matrix { renameat2("renameat2") });
 
-fn on_mount_points_it_goes_back_after_kills(call: &str) {
+fn on_mount_points_it_goes_back_after_kills_as_root(call: &str) {
     assert!(goes_back(Stuck::in_mounts(), call, Which::of(5)) > 0);
 }
 
-cases!(on_mount_points_it_goes_back_after_kills {} matrix { renameat2("renameat2") });
+cases!(on_mount_points_it_goes_back_after_kills_as_root {} matrix { renameat2("renameat2") });
 
 /// The new log has its name and the new data has not: the old data beside it must not count as restored.
 #[test]
-fn killed_between_the_restored_log_and_its_data_it_restores_again() {
-    let Some(stuck) = Stuck::in_mounts() else { return };
+fn killed_between_the_restored_log_and_its_data_it_restores_again_as_root() {
+    let stuck = Stuck::in_mounts();
     stuck.recover("run", Some(("renameat2", 1)));
     let run = stuck.journal()[0]["plan"]["run_id"].as_str().expect("a run id").to_owned();
     let restored = format!("--trace-path={}/member.quorate-{run}.new", stuck.data().display());

@@ -76,6 +76,7 @@ cases!(killed_and_its_journal_lost_no_acknowledged_key_is_lost {} matrix { renam
 fn a_survivor_that_does_not_answer_stops_the_run_and_it_ends_the_same_later() {
     let mut stuck = Stuck::new();
     let some: Vec<usize> = if is_all() { (14..400).step_by(7).collect() } else { vec![14] };
+    let mut pauses = 0;
     for nth in some {
         let (status, _) = stuck.recover("run", Some(("fsync", nth)));
         if status.code() == Some(0) {
@@ -89,6 +90,7 @@ fn a_survivor_that_does_not_answer_stops_the_run_and_it_ends_the_same_later() {
         // been replaced, and the resumed run ends.
         let mut finished = stuck.has("finished");
         if !finished && signal("-STOP") {
+            pauses += 1;
             let paused = run_from(&stuck, "state", "resume");
             assert!(matches!(paused.code, 0 | 75), "fsync {nth}: {}", paused.stderr);
             finished = paused.code == 0;
@@ -98,6 +100,9 @@ fn a_survivor_that_does_not_answer_stops_the_run_and_it_ends_the_same_later() {
             run_from(&stuck, "state", "resume").exits(0);
         }
         stuck.is_recovered(&format!("fsync {nth}"));
-        stuck.reset();
+        if is_all() {
+            stuck.reset();
+        }
     }
+    assert!(pauses > 0, "no run was killed while the survivor ran");
 }

@@ -1,8 +1,9 @@
 //! A stream that goes silent, and disks that are full: at the snapshot, at the restore, at the journal.
 
-use super::helpers::{Line, Running, SmallDisk, config_with, lose_two, stuck, with};
+use super::helpers::{Line, Running, config_with, lose_two, stuck, with};
 use super::oracle::{data_dir, runtime, signal};
 use crate::cluster::{Cluster, CommandResult, alive, pids, wait};
+use crate::small_disk::SmallDisk;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -47,9 +48,9 @@ fn a_snapshot_that_goes_silent_is_given_up() {
 }
 
 #[test]
-fn a_disk_that_is_full_at_the_snapshot_or_for_the_journal_stops_the_run_and_no_more() {
+fn a_disk_that_is_full_at_the_snapshot_or_for_the_journal_stops_the_run_and_no_more_as_root() {
     let (cluster, line, config) = over_a_line();
-    let Some(small) = SmallDisk::mount(&cluster.home.path("small"), "80m") else { return };
+    let small = SmallDisk::mount(&cluster.home.path("small"), "80m");
     let quorate = |args: &[&str]| {
         let mut command = cluster.home.quorate();
         command.env("XDG_STATE_HOME", &small.path).args(args).args(["--config", &config]);
@@ -79,7 +80,7 @@ fn a_disk_that_is_full_at_the_snapshot_or_for_the_journal_stops_the_run_and_no_m
 
 /// The disk is full only once the tool writes: what is free was enough before.
 #[test]
-fn a_disk_that_is_full_at_the_restore_stops_the_run_and_what_is_left_is_named_at_the_end() {
+fn a_disk_that_is_full_at_the_restore_stops_the_run_and_what_is_left_is_named_at_the_end_as_root() {
     let cluster = stuck("3.6.16", &[]);
     signal(&cluster, "-KILL", &[0]);
     wait("it is dead", || !alive(pids(&cluster.lab)[0]));
@@ -87,7 +88,7 @@ fn a_disk_that_is_full_at_the_restore_stops_the_run_and_what_is_left_is_named_at
     let place = data.parent().expect("a parent");
     let kept = cluster.home.path("kept");
     std::fs::rename(place, &kept).expect("moved");
-    let Some(small) = SmallDisk::mount(place, "400m") else { return };
+    let small = SmallDisk::mount(place, "400m");
     assert!(Command::new("cp").args(["-a", "-T"]).args([&kept, place]).status().expect("cp runs").success());
 
     // The tool beside the program fills the disk, once.

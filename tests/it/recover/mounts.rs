@@ -16,8 +16,9 @@ pub(super) struct Disks {
 }
 
 impl Disks {
-    /// Puts the content of each directory on a disk of its own, mounted in its place; `None` where this user may not mount.
-    pub(super) fn mount(cluster: &Cluster, dirs: &[PathBuf]) -> Option<Disks> {
+    /// Puts the content of each directory on a disk of its own, mounted in its place.
+    pub(super) fn mount(cluster: &Cluster, dirs: &[PathBuf]) -> Disks {
+        crate::needs::root();
         cluster.wait_for_quorum_state("healthy");
         cluster.home.run(&["lab", "kill", "--signal", "TERM", "n1", "n2", "n3"]).exits(0);
         let mut disks = Disks { mounted: Vec::new() };
@@ -25,15 +26,13 @@ impl Disks {
             let disk = cluster.home.path(&format!("disk-{at}"));
             std::fs::rename(dir, &disk).expect("moved");
             std::fs::create_dir(dir).expect("a mount point");
-            let mounted = Command::new("mount").arg("--bind").args([&disk, dir]).output();
-            if !mounted.is_ok_and(|output| output.status.success()) {
-                return None;
-            }
+            let mounted = Command::new("mount").arg("--bind").args([&disk, dir]).status();
+            assert!(mounted.expect("mount runs").success(), "cannot mount {}", dir.display());
             disks.mounted.push(dir.clone());
         }
         cluster.lab("start", &["n1", "n2", "n3"]);
         cluster.wait_for_quorum_state("healthy");
-        Some(disks)
+        disks
     }
 
     fn are_mounted(&self) {
@@ -102,10 +101,10 @@ fn is_old_data(name: &&String) -> bool {
         || name.split_once(".quorate-").is_some_and(|(_, run)| !run.trim_end_matches(".wal").contains('.'))
 }
 
-fn a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again(version: &str) {
+fn a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again_as_root(version: &str) {
     let cluster = Cluster::etcd(version, 3);
     let dirs = data_dirs(&cluster);
-    let Some(disks) = Disks::mount(&cluster, &dirs) else { return };
+    let disks = Disks::mount(&cluster, &dirs);
     let mut wrote = Ctl::new(&cluster, 0).puts("w/a", 10);
     lose_two(&cluster, &[&dirs[1], &dirs[2]]);
     cluster.run(&["recover", "run", "--dry-run"]).exits(0);
@@ -123,13 +122,13 @@ fn a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_agai
     disks.are_mounted();
 }
 
-for_each_etcd!(a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again);
+for_each_etcd!(a_cluster_whose_data_directories_are_mount_points_is_recovered_again_and_again_as_root);
 
-fn logs_on_mounted_disks_are_exchanged_file_by_file(version: &str, data_too: bool) {
+fn logs_on_mounted_disks_are_exchanged_file_by_file_as_root(version: &str, data_too: bool) {
     let cluster = Cluster::etcd_with(version, 3, &SEPARATE_LOGS);
     let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
     let mounts = if data_too { [data.clone(), logs.clone()].concat() } else { logs.clone() };
-    let Some(disks) = Disks::mount(&cluster, &mounts) else { return };
+    let disks = Disks::mount(&cluster, &mounts);
     declare_logs(&cluster);
     let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
     cluster.lab("kill", &["n2", "n3"]);
@@ -150,7 +149,7 @@ fn logs_on_mounted_disks_are_exchanged_file_by_file(version: &str, data_too: boo
     disks.are_mounted();
 }
 
-cases!(logs_on_mounted_disks_are_exchanged_file_by_file {
+cases!(logs_on_mounted_disks_are_exchanged_file_by_file_as_root {
     etcd_3_6("3.6.16", true),
 } matrix {
     etcd_3_4("3.4.23", true),
@@ -159,12 +158,10 @@ cases!(logs_on_mounted_disks_are_exchanged_file_by_file {
 });
 
 /// Killed in the middle, then back: the old data, and the old log with all its files.
-fn the_way_back_leads_over_mount_points_too(words: &str) {
+fn the_way_back_leads_over_mount_points_too_as_root(words: &str) {
     let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
     let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
-    let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
-        return;
-    };
+    let disks = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat());
     declare_logs(&cluster);
     Ctl::new(&cluster, 0).puts("w/", 10);
     lose_two(&cluster, &[&data[1], &data[2], &logs[2]]);
@@ -183,7 +180,7 @@ fn the_way_back_leads_over_mount_points_too(words: &str) {
     disks.are_mounted();
 }
 
-cases!(the_way_back_leads_over_mount_points_too {
+cases!(the_way_back_leads_over_mount_points_too_as_root {
     new_log_in_place("swap-in-log-n1: done"),
 } matrix {
     old_log_aside("aside-log-n1: done"),
@@ -191,12 +188,10 @@ cases!(the_way_back_leads_over_mount_points_too {
     second_member_started("start-n2: done"),
 });
 
-fn scripts_exchange_data_on_mount_points_and_put_it_back(goes_back: bool) {
+fn scripts_exchange_data_on_mount_points_and_put_it_back_as_root(goes_back: bool) {
     let cluster = Cluster::etcd_with("3.6.16", 3, &SEPARATE_LOGS);
     let (data, logs) = (data_dirs(&cluster), wal_dirs(&cluster));
-    let Some(disks) = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat()) else {
-        return;
-    };
+    let disks = Disks::mount(&cluster, &[data.clone(), logs.clone()].concat());
     declare_logs(&cluster);
     let wrote = Ctl::new(&cluster, 0).puts("w/", 10);
     lose_two(&cluster, &[&data[1], &data[2]]);
@@ -219,4 +214,4 @@ fn scripts_exchange_data_on_mount_points_and_put_it_back(goes_back: bool) {
     disks.are_mounted();
 }
 
-cases!(scripts_exchange_data_on_mount_points_and_put_it_back { resumed(false), rolled_back(true) });
+cases!(scripts_exchange_data_on_mount_points_and_put_it_back_as_root { resumed(false), rolled_back(true) });

@@ -23,7 +23,7 @@ fn pretend(cluster: &Cluster, other_user: &mut OtherUser, member: usize) -> u32 
 }
 
 #[test]
-fn a_process_of_another_user_is_neither_run_nor_taken_for_the_server() {
+fn a_process_of_another_user_is_neither_run_nor_taken_for_the_server_as_root() {
     let cluster = stopped();
     let before = cluster.run(&["recover", "plan"]);
     let mut other_user = OtherUser::with(&["etcd", "etcdutl"]);
@@ -35,7 +35,7 @@ fn a_process_of_another_user_is_neither_run_nor_taken_for_the_server() {
 }
 
 #[test]
-fn the_same_holds_over_ssh() {
+fn the_same_holds_over_ssh_as_root() {
     let cluster = stopped();
     let ssh = Ssh::to(&cluster, |member| format!("box-{member}"));
     let mut other_user = OtherUser::with(&["etcd", "etcdutl"]);
@@ -46,7 +46,7 @@ fn the_same_holds_over_ssh() {
 }
 
 #[test]
-fn a_program_on_the_path_that_another_user_can_change_is_not_run() {
+fn a_program_on_the_path_that_another_user_can_change_is_not_run_as_root() {
     let cluster = stuck("3.6.16", &[]);
     let other_user = OtherUser::with(&["etcd", "etcdutl"]);
     let path = format!("{}:/usr/bin:/bin", other_user.path("").display());

@@ -1,8 +1,9 @@
 //! What a recovery refuses, with nothing changed on disk.
 
-use super::helpers::Running;
+use super::helpers::{Running, stuck};
 use super::oracle::{data_dir, files, runs_until, signal, take_disks};
 use crate::cluster::{Cluster, CommandResult};
+use crate::small_disk::SmallDisk;
 use std::path::{Path, PathBuf};
 
 type Disk = Vec<(PathBuf, Vec<u8>)>;
@@ -15,6 +16,14 @@ fn disk(cluster: &Cluster, but: usize) -> Disk {
         .collect()
 }
 
+#[track_caller]
+fn assert_refused(cluster: &Cluster, before: &Disk, ran: CommandResult, words: &[&str]) {
+    ran.exits(4).says(words);
+    assert!(disk(cluster, 0) == *before, "{words:?}: nothing is changed on disk");
+    let runs = cluster.run(&["recover", "status", "-o", "json"]).json();
+    assert_eq!(runs["runs"], serde_json::json!([]), "{words:?}: no run was begun");
+}
+
 #[test]
 fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
     let cluster = Cluster::etcd("3.6.16", 3);
@@ -23,12 +32,7 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
     cluster.wait_for_quorum_state("lost");
     take_disks(&cluster, &[1, 2]);
     let before = disk(&cluster, 0);
-    let refused = |ran: CommandResult, words: &[&str]| {
-        ran.exits(4).says(words);
-        assert!(disk(&cluster, 0) == before, "{words:?}: nothing is changed on disk");
-        let runs = cluster.run(&["recover", "status", "-o", "json"]).json();
-        assert_eq!(runs["runs"], serde_json::json!([]), "{words:?}: no run was begun");
-    };
+    let refused = |ran: CommandResult, words: &[&str]| assert_refused(&cluster, &before, ran, words);
     let with = |config: &Path, args: &[&str]| {
         let mut all = args.to_vec();
         let config = config.display().to_string();
@@ -56,20 +60,18 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
         with(&wrong, &["recover", "run", "--yes"]),
         &["the config file has /nowhere/at/all", "data_dir = "],
     );
+}
 
-    // A disk without room: everything of quorate's own is on it.
-    if let Some(small) = SmallDisk::mount(&cluster.home.path("small")) {
-        let mut run = cluster.home.quorate();
-        run.env("XDG_STATE_HOME", &small.path).args([
-            "recover",
-            "run",
-            "--yes",
-            "--config",
-            cluster.config(),
-        ]);
-        let output = run.output().expect("quorate starts");
-        refused(CommandResult::new("recover run".into(), &output), &["are free for", "Free disk space"]);
-    }
+/// Everything of quorate's own is on it.
+#[test]
+fn a_disk_without_room_is_refused_as_root() {
+    let cluster = stuck("3.6.16", &[]);
+    let before = disk(&cluster, 0);
+    let small = SmallDisk::mount(&cluster.home.path("small"), "16k");
+    let mut run = cluster.home.quorate();
+    run.env("XDG_STATE_HOME", &small.path).args(["recover", "run", "--yes", "--config", cluster.config()]);
+    let ran = CommandResult::new("recover run".into(), &run.output().expect("quorate starts"));
+    assert_refused(&cluster, &before, ran, &["are free for", "Free disk space"]);
 }
 
 #[test]
@@ -141,25 +143,4 @@ fn a_cluster_of_k3s_is_left_to_k3s() {
     let file = home.file("k3s.toml", config);
     let plan = home.run(&["recover", "plan", "--config", file.to_str().expect("a path")]).exits(4);
     plan.says(&["belongs to k3s", "k3s server --cluster-reset", "/var/lib/rancher/k3s/server/db/reset-flag"]);
-}
-
-/// A file system of a few megabytes; none where this user may not mount one.
-struct SmallDisk {
-    path: PathBuf,
-}
-
-impl SmallDisk {
-    fn mount(path: &Path) -> Option<SmallDisk> {
-        std::fs::create_dir(path).expect("a directory");
-        let mut mount = std::process::Command::new("mount");
-        mount.args(["-t", "tmpfs", "-o", "size=16k", "tmpfs"]).arg(path);
-        let mounted = mount.output().is_ok_and(|output| output.status.success());
-        mounted.then(|| SmallDisk { path: path.to_owned() })
-    }
-}
-
-impl Drop for SmallDisk {
-    fn drop(&mut self) {
-        let _ = std::process::Command::new("umount").arg(&self.path).output();
-    }
 }

@@ -39,7 +39,7 @@ fn a_script_ends_the_server_of_a_pod_that_no_kubelet_stops() {
 
 /// An API server that waits for etcd holds up the kubelet.
 #[test]
-fn a_script_ends_the_api_server_that_waits_for_etcd() {
+fn a_script_ends_the_api_server_that_waits_for_etcd_as_root() {
     let dir = tempfile::tempdir().expect("a directory");
     let manifest = dir.path().join("kube-apiserver.yaml");
     let text = "- kube-apiserver\n- --etcd-servers=https://127.0.0.1:2379\n- -c\n- read _\n";
@@ -56,10 +56,8 @@ fn a_script_ends_the_api_server_that_waits_for_etcd() {
         wait \"$killed_pid\" && code=0 || code=$?
         kill -0 \"$!\" && kill \"$!\"
         echo \"$code\"";
+    crate::needs::root();
     let mut unshare = Command::new("unshare");
-    if !rustix::process::geteuid().is_root() {
-        unshare.arg("--map-root-user");
-    }
     unshare.args(["--pid", "--fork", "--mount-proc", "bash", "-c", script, "bash"]);
     let output =
         unshare.arg(library).arg(&manifest).arg(dir.path().join("input")).output().expect("unshare runs");

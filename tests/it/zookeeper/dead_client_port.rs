@@ -54,11 +54,8 @@ cases!(a_dead_server_has_no_port_and_a_paused_one_takes_votes_or_leads {
 
 /// The client port is mistyped, and no server answers that could correct it: three refusals, and a sound quorum.
 #[test]
-fn three_refusals_are_no_lost_quorum_when_servers_run_there() {
-    if !rustix::process::geteuid().is_root() {
-        Home::new().run(&["lab", "up", "zookeeper", "--isolated"]).exits(4).says(&["need root"]);
-        return;
-    }
+fn three_refusals_are_no_lost_quorum_when_servers_run_there_as_root() {
+    crate::needs::root();
     let cluster = Cluster::zookeeper("3.9.5", 3, &["--isolated"]);
     cluster.wait_until_warm();
     let wrong: Vec<String> =

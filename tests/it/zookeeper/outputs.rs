@@ -71,14 +71,8 @@ fn every_output_tells_the_same_of_an_ensemble() {
 
 /// Cut off from the others a leader goes on for as long as it waits for them, and reaches us all the while.
 #[test]
-fn a_leader_that_is_cut_off_gives_up_and_comes_back() {
-    if !rustix::process::geteuid().is_root() {
-        crate::cluster::Home::new()
-            .run(&["lab", "up", "zookeeper", "--isolated"])
-            .exits(4)
-            .says(&["need root"]);
-        return;
-    }
+fn a_leader_that_is_cut_off_gives_up_and_comes_back_as_root() {
+    crate::needs::root();
     let arguments = ["--isolated", "--server-arg=tickTime=500", "--server-arg=reconfigEnabled=true"];
     let cluster = Cluster::zookeeper("3.9.5", 3, &arguments);
     let calm = cluster.wait_until_warm().json();
