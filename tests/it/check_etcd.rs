@@ -1,6 +1,6 @@
 //! What `check` says of real etcd clusters of every supported version, healthy and broken.
 
-use crate::cluster::{Cluster, Home};
+use crate::cluster::{Cluster, CommandResult, Home};
 use crate::readers::server::Server;
 use serde_json::Value;
 use std::process::{Command, Stdio};
@@ -91,6 +91,22 @@ fn a_deadline_too_short_for_a_read_is_no_lost_quorum() {
         assert_ne!(quorum(&report)["state"], "lost", "--timeout {timeout}: {report:#}");
         assert_eq!(failing(&report, "critical"), [""; 0]);
     }
+}
+
+/// No other test depends on the default of `--timeout`.
+#[test]
+fn the_default_limit_is_enough_for_a_verdict() {
+    crate::needs::whole_machine();
+    let cluster = Cluster::etcd("3.6.16", 3);
+    let followers = cluster.with_role("follower");
+    let state = || {
+        let output =
+            cluster.home.quorate().args(["check", "-o", "json", "--config", cluster.config()]).output();
+        quorum(&CommandResult::new("check".into(), &output.expect("quorate starts")).json())["state"].clone()
+    };
+    assert_eq!(state(), "healthy");
+    cluster.lab("pause", &[&followers[0], &followers[1]]);
+    assert_eq!(state(), "lost");
 }
 
 #[test]

@@ -25,6 +25,12 @@ pub(crate) const VERSIONS: [&str; 4] = ["3.4.23", "3.5.35", "3.6.16", "3.7.3"];
 /// How long anything that must come may take, on a slow machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
 
+/// The default of 2 s is too short on a busy machine. A check of a silent member takes all of it.
+const CHECK_TIMEOUT: &str = "--timeout=8s";
+
+/// Options of etcdctl for a request that must succeed. Its defaults are 2 s and 5 s.
+pub(crate) const PATIENT_ETCDCTL: [&str; 2] = ["--dial-timeout=60s", "--command-timeout=60s"];
+
 /// Ports that no other home or process uses: the port of a killed member must stay free until it starts
 /// again.
 struct Ports {
@@ -100,9 +106,13 @@ impl Home {
         command
     }
 
-    /// Runs quorate to its end.
+    /// Runs quorate to its end. `check` and `status` get [`CHECK_TIMEOUT`] unless the test gives a limit.
     pub(crate) fn run<A: AsRef<str>>(&self, args: &[A]) -> CommandResult {
-        let args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
+        let mut args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
+        let has_limit = args.iter().any(|word| word.starts_with("--timeout"));
+        if matches!(args[..], ["check" | "status", ..]) && !has_limit {
+            args.push(CHECK_TIMEOUT);
+        }
         let output = self.quorate().args(&args).output().expect("quorate starts");
         CommandResult::new(args.join(" "), &output)
     }
@@ -358,6 +368,17 @@ impl Cluster {
 pub(crate) fn copy_program(from: impl AsRef<Path>, to: impl AsRef<Path>) {
     let copied = Command::new("install").arg(from.as_ref()).arg(to.as_ref()).status();
     assert!(copied.expect("install runs").success());
+}
+
+/// The directory with the programs or jars of a server.
+pub(crate) fn server_dir(server: &str, version: &str) -> PathBuf {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/servers");
+    let output =
+        Command::new(script).args(["--list", &format!("{server}@{version}")]).output().expect("it runs");
+    let line = String::from_utf8_lossy(&output.stdout).into_owned();
+    let directory = line.split('\t').nth(2).unwrap_or("-").trim();
+    assert_ne!(directory, "-", "{server} {version} is missing: scripts/servers --all");
+    PathBuf::from(directory)
 }
 
 /// A variable of the user who runs the tests.

@@ -33,6 +33,7 @@ fn json(output: &Output) -> Value {
 /// Checks one endpoint; its diagnosis and detail.
 #[expect(clippy::disallowed_methods, reason = "measures that the check ends in time")]
 fn diagnosis(url: &str, more: &[&str]) -> (String, String) {
+    crate::needs::whole_machine();
     let began = Instant::now();
     let mut arguments = vec!["check", "--endpoints", url, "-o", "json", "--timeout", "1500ms"];
     arguments.extend(more);
@@ -63,10 +64,7 @@ fn path(path: &Path) -> &str {
 
 #[test]
 fn nothing_listens() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let address = listener.local_addr().expect("an address");
-    drop(listener);
-    expect(&format!("http://{address}"), &[], "connection-refused", "nothing listens");
+    expect(&crate::cluster::url(), &[], "connection-refused", "nothing listens");
 }
 
 #[test]
@@ -242,7 +240,8 @@ fn a_real_server_that_takes_a_broken_cipher_is_told_and_stops_when_told() {
     for (suites, weak) in [(None, true), (Some("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), false)] {
         let server = Alone::serves_tls(&program, &cert, &key, suites);
         let own = ca.file();
-        let words = ["--cacert", path(&own), "--deep", "--only", "tls-version", "-o", "json"];
+        let words =
+            ["--timeout=20s", "--cacert", path(&own), "--deep", "--only", "tls-version", "-o", "json"];
         let seen = json(&quorate(&[&["check", "--endpoints", &server.url], &words[..]].concat()));
         let told = seen["clusters"][0]["findings"].as_array().expect("findings");
         let told: Vec<_> = told

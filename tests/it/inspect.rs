@@ -1,7 +1,7 @@
 //! `quorate inspect` on the files of real servers: running, stopped, killed, damaged, and several at once.
 
 use crate::cluster::{Cluster, CommandResult, Home};
-use crate::readers::crash::load_and_kill;
+use crate::readers::crash::{NO_COMMITS, load_and_kill};
 use crate::readers::server::Server;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,11 +27,11 @@ fn number(value: &Value) -> u64 {
     value.as_u64().expect("a number")
 }
 
-/// A server with its log elsewhere, that commits by count and not by time: what is in the database stays known.
+/// A server with its log elsewhere, that does not commit by itself: what is in the database stays known.
 fn server(version: &str) -> Server {
     let folder = tempfile::tempdir().expect("a folder");
     let wal = format!("--wal-dir={}", folder.path().join("log-disk").display());
-    Server::start_in(version, folder, &[&wal, "--backend-batch-interval=1m", "--backend-batch-limit=300"])
+    Server::start_in(version, folder, &[&[wal.as_str()][..], &NO_COMMITS].concat())
 }
 
 fn every_kind_of_copy(version: &str) {

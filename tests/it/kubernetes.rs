@@ -1,23 +1,15 @@
 //! Encryption at rest, on real etcd servers that hold what Kubernetes writes.
 
-use crate::cluster::{Cluster, VERSIONS};
+use crate::cluster::{Cluster, CommandResult, Home, VERSIONS};
 use etcd_client::{Client, Txn, TxnOp};
 use serde_json::Value;
-use std::process::Output;
 
 const PROTOBUF: &[u8] = b"k8s\0\n\x0c\n\x02v1\x12\x06Secret\x12\x18CANARY-hunter2";
 const JSON: &[u8] = br#"{"kind":"Secret","data":{"password":"CANARY-hunter2"}}"#;
 const CBOR: &[u8] = &[0xd9, 0xd9, 0xf7, 0xa1, 0x61, 0x61, 0x01];
 
-fn quorate(arguments: &[&str]) -> Output {
-    let state = tempfile::tempdir().expect("a directory");
-    assert_cmd::Command::cargo_bin("quorate")
-        .expect("the binary is built")
-        .args(arguments)
-        .env("XDG_STATE_HOME", state.path())
-        .env_remove("QUORATE_CONFIG")
-        .output()
-        .expect("it runs")
+fn quorate(arguments: &[&str]) -> CommandResult {
+    Home::new().run(arguments)
 }
 
 const NO_OBJECTS: &str = "the cluster stores no Kubernetes objects";
@@ -27,10 +19,10 @@ fn check(server: &Cluster, more: &[&str]) -> (Vec<Value>, Option<i32>) {
     let target = server.target();
     let arguments = [&["check", &target, "--only", "encryption-at-rest", "-o", "json"], more].concat();
     let output = quorate(&arguments);
-    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
-    let text = String::from_utf8_lossy(&output.stdout);
+    let report: Value = output.json();
+    let text = &output.stdout;
     assert!(!text.contains("CANARY"), "a value or an object's name got out: {text}");
-    (report["clusters"][0]["findings"].as_array().expect("findings").clone(), output.status.code())
+    (report["clusters"][0]["findings"].as_array().expect("findings").clone(), Some(output.code))
 }
 
 /// The facts as they are saved.
@@ -119,7 +111,7 @@ async fn an_api_server_with_a_prefix_of_its_own_is_declared() {
         std::fs::write(&config, text).expect("is written");
         let path = config.to_str().expect("a path");
         let output = quorate(&["check", "--config", path, "--only", "encryption-at-rest", "-o", "json"]);
-        let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        let report: Value = output.json();
         assert_eq!(
             report["clusters"][0]["findings"][0]["evidence"]["plaintext"].as_u64(),
             plaintext,
@@ -208,7 +200,7 @@ async fn openshift_and_hostile_key_names() {
             "-o",
             format,
         ]);
-        let text = String::from_utf8(output.stdout).expect("text");
+        let text = output.stdout;
         assert!(text.contains("[31mred"), "{text}");
         assert!(!text.contains(['\u{1b}', '\u{202e}']), "{format} is escaped: {text:?}");
     }

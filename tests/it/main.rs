@@ -23,6 +23,7 @@ mod etcd_trouble;
 mod file_verdicts;
 mod cluster;
 mod lab;
+mod line;
 mod lock;
 mod inspect;
 mod local_servers;

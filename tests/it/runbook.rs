@@ -1,7 +1,7 @@
 //! The pages: every finding's is there, every command in them is one, and the one for a stuck quorum is followed on a
 //! real cluster.
 
-use crate::cluster::{Cluster, Home};
+use crate::cluster::{Cluster, Home, server_dir};
 use quorate::runbook::{BlockKind, PAGES, find_runbook};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -32,8 +32,7 @@ fn no_page_is_left_out_and_each_has_its_parts() {
 /// Commands of etcd's tools, with `--help` behind them: unknown verbs and flags are refused, and nothing is done.
 #[test]
 fn every_command_of_etcd_in_a_page_is_one() {
-    let home = std::env::vars().find(|(name, _)| name == "HOME").expect("HOME").1;
-    let tools = PathBuf::from(home).join(".cache/quorate/servers/etcd/3.6.16");
+    let tools = server_dir("etcd", "3.6.16");
     let mut parsed = 0;
     for page in PAGES {
         for block in page.blocks().into_iter().filter(|block| block.kind == BlockKind::ByHand) {
@@ -55,7 +54,7 @@ fn every_command_of_etcd_in_a_page_is_one() {
 /// Commands of consul: the verb has to be there, and its help has to name every flag.
 #[test]
 fn every_command_of_consul_in_a_page_is_one() {
-    let consul = server_dir("consul/1.14.11").join("consul");
+    let consul = server_dir("consul", "1.14.11").join("consul");
     let mut parsed = 0;
     for (page, command) in by_hand("consul ") {
         let words: Vec<&str> = command.split_whitespace().skip(1).collect();
@@ -86,7 +85,7 @@ fn every_command_of_consul_in_a_page_is_one() {
 /// Commands of ZooKeeper's shell and its four-letter words.
 #[test]
 fn every_command_of_zookeeper_in_a_page_is_one() {
-    let jars = server_dir("zookeeper/3.9.5").join("lib/*");
+    let jars = server_dir("zookeeper", "3.9.5").join("*");
     let shell = Command::new("java")
         .args(["-cp", jars.to_str().expect("a path"), "org.apache.zookeeper.ZooKeeperMain"])
         .args(["-server", "127.0.0.1:1", "help"])
@@ -112,12 +111,6 @@ fn every_command_of_zookeeper_in_a_page_is_one() {
         let word = command.split_whitespace().nth(1).expect("a word");
         assert!(!command.contains("| nc ") || WORDS.contains(&word), "{page}: {command}");
     }
-}
-
-/// Where a server of the tests is.
-fn server_dir(name: &str) -> PathBuf {
-    let home = std::env::vars().find(|(name, _)| name == "HOME").expect("HOME").1;
-    PathBuf::from(home).join(".cache/quorate/servers").join(name)
 }
 
 /// Page and command, of those for people that begin so.

@@ -1,6 +1,7 @@
 //! `quorate snapshot` and `check --snapshot` on real clusters of every version.
 
-use crate::cluster::{Cluster, CommandResult, Home, pids};
+use crate::cluster::{Cluster, CommandResult, Home, wait};
+use crate::line::Line;
 use crate::small_disk::SmallDisk;
 use etcd_client::{Certificate, Client, ConnectOptions, DeleteOptions, Identity, TlsOptions};
 use serde_json::Value;
@@ -59,10 +60,7 @@ fn verify(home: &Home, file: &Path) -> CommandResult {
 
 /// `snapshot status` of the version's own tool.
 fn status_of(version: &str, file: &Path) -> Value {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/servers");
-    let listed = Command::new(script).args(["--list", &format!("etcd@{version}")]).output().expect("it runs");
-    let line = String::from_utf8_lossy(&listed.stdout).into_owned();
-    let programs = PathBuf::from(line.split('\t').nth(2).unwrap_or("-").trim());
+    let programs = crate::cluster::server_dir("etcd", version);
     let tool = ["etcdutl", "etcdctl"].map(|name| programs.join(name)).into_iter().find(|tool| tool.exists());
     let mut command = Command::new(tool.expect("a tool of that version"));
     let output = command.args(["snapshot", "status", text(file), "-w", "json"]).output().expect("it runs");
@@ -376,44 +374,34 @@ fn a_stream_that_stops_is_given_up_and_ctrl_c_leaves_nothing() {
     });
     let dir = folder(&cluster.home, "out");
     let file = dir.join("a.db");
-    let start = || {
+    let stalled_save = |idle: &str| {
+        let line = Line::to(cluster.endpoints()[0]);
         let mut command = cluster.home.quorate();
-        let args = ["snapshot", "save", "--config", cluster.config(), "--to", text(&file), "--idle", "1s"];
-        command.args(args).stderr(std::process::Stdio::piped()).spawn().expect("it starts")
+        command.args([
+            "snapshot",
+            "save",
+            "--endpoints",
+            &line.url,
+            "--timeout=60s",
+            "--to",
+            text(&file),
+            idle,
+        ]);
+        let child = command.stderr(std::process::Stdio::piped()).spawn().expect("it starts");
+        wait("the stream stalls", || line.is_stalled());
+        child
     };
-    let paused_while = |act: &dyn Fn(u32)| {
-        let child = start();
-        // as soon as something is written, the member stops
-        let begun = (0..500).any(|_| {
-            std::thread::sleep(std::time::Duration::from_millis(2));
-            !names(&dir).is_empty()
-        });
-        let pid = pids(&cluster.lab)[0].to_string();
-        Command::new("kill").args(["-STOP", &pid]).status().expect("it runs");
-        act(child.id());
+    let fails = |child: std::process::Child, words: &str| {
         let output = child.wait_with_output().expect("it ends");
-        Command::new("kill").args(["-CONT", &pid]).status().expect("it runs");
-        assert!(begun);
-        output
+        CommandResult::new("snapshot save".into(), &output).exits(2).says(&[words]);
+        assert_eq!(names(&dir), [""; 0]);
     };
-    let output = paused_while(&|_| {});
-    let told = String::from_utf8_lossy(&output.stderr).into_owned();
-    if output.status.code() != Some(0) {
-        assert!(told.contains("no data arrived for"), "{told}");
-        assert!(names(&dir).is_empty(), "{:?}", names(&dir));
-    } else {
-        std::fs::remove_file(&file).expect("it was faster than the signal");
-        std::fs::remove_file(dir.join("a.db.json")).expect("it was faster than the signal");
-    }
-    let output = paused_while(&|child| {
-        Command::new("kill").args(["-TERM", &child.to_string()]).status().expect("it runs");
-    });
-    if output.status.code() != Some(0) {
-        let told = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{told}");
-        assert!(told.contains("interrupted"), "{told}");
-        assert!(names(&dir).is_empty(), "{:?}", names(&dir));
-    }
+    fails(stalled_save("--idle=3s"), "no data arrived for");
+
+    let child = stalled_save("--idle=5m");
+    wait("a part is written", || !names(&dir).is_empty());
+    assert!(Command::new("kill").arg(child.id().to_string()).status().expect("kill runs").success());
+    fails(child, "interrupted");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Small servers that behave badly on purpose, and a CA to make certificates with.
 
-use crate::cluster::wait;
+use crate::cluster::{free_address, wait};
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
@@ -125,9 +125,7 @@ pub(crate) struct Alone {
 impl Alone {
     /// `suites` as for etcd's `--cipher-suites`.
     pub(crate) fn serves_tls(program: &Path, cert: &Path, key: &Path, suites: Option<&str>) -> Alone {
-        let free =
-            || TcpListener::bind("127.0.0.1:0").and_then(|port| port.local_addr()).expect("a free port");
-        let (client, peer) = (format!("https://{}", free()), format!("http://{}", free()));
+        let (client, peer) = (format!("https://{}", free_address()), format!("http://{}", free_address()));
         let data = tempfile::tempdir().expect("a directory");
         let mut command = Command::new(program);
         command.arg("--data-dir").arg(data.path()).arg("--cert-file").arg(cert).arg("--key-file").arg(key);

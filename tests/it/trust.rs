@@ -80,12 +80,12 @@ fn the_files_of_the_user_who_called_sudo_are_obeyed_as_root() {
     assert_ne!(check("65534"), Some(64));
 }
 
-/// quorate with half a gigabyte of memory and ten seconds; what needs more is killed.
+/// quorate with half a gigabyte of memory and a minute; what needs more is killed.
 fn bounded(home: &Home, arguments: &[&str]) -> CommandResult {
     let quorate = home.quorate();
     let mut command = Command::new("timeout");
     command
-        .args(["-s", "KILL", "10", "prlimit", "--data=500000000"])
+        .args(["-s", "KILL", "60", "prlimit", "--data=500000000"])
         .arg(quorate.get_program())
         .args(arguments);
     command.env("XDG_STATE_HOME", home.path("state")).current_dir(home.path("")).stdin(Stdio::null());

@@ -49,6 +49,7 @@ async fn a_command_gets_its_words_and_ends_with_its_code() {
 
 #[tokio::test]
 async fn a_command_that_does_not_end_is_ended() {
+    crate::needs::whole_machine();
     for (host, _dir) in Hosts::start().each() {
         let sleep = argv(&["sleep", "98.7654321"]);
         let begun = soon();
@@ -70,7 +71,8 @@ async fn a_command_that_does_not_end_is_ended() {
 
 #[tokio::test]
 async fn a_dead_host_is_named_in_time() {
-    let nobody = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("an address");
+    crate::needs::whole_machine();
+    let nobody = crate::cluster::free_address();
     // Accepts (the kernel does) and never says a word.
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let silent_at = silent.local_addr().expect("an address");

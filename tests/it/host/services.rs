@@ -61,6 +61,7 @@ async fn commands_start_and_stop_what_goes_on_without_them() {
 
 #[tokio::test]
 async fn what_does_not_stop_is_named() {
+    crate::needs::whole_machine();
     for (host, dir) in Hosts::start().each() {
         let (declared, trace) = (declared(dir.path(), true), trace(dir.path()));
         let service = Service::new(host, &declared, Some(&trace));

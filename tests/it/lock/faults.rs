@@ -114,6 +114,7 @@ fn lose_in_a_lab(cluster: &Cluster, scheme: &str, ttl: &str) -> Duration {
 
 #[test]
 fn a_holder_of_etcd_ends_before_the_next_begins() {
+    crate::needs::whole_machine();
     let takeover = lose_in_a_lab(&Cluster::etcd(ETCD, 3), "etcd", "5s");
     assert!(takeover < Duration::from_secs(8), "{takeover:?}");
 }

@@ -2,16 +2,20 @@
 
 use super::agree::{log_files, segments};
 use super::server::Server;
+use crate::recover::oracle::Writers;
 use quorate::files::FileSource;
 use quorate::format::bbolt::Database;
 use quorate::format::etcd::wal::{EntryOperation, EntryStatus, LogReplay, ReplayedEntry, scan_segments};
 use quorate::format::etcd::{RowChange, summarize_database};
 use std::collections::BTreeSet;
 
+/// With these flags a server commits puts to its database only when it is asked for a snapshot.
+pub(crate) const NO_COMMITS: [&str; 3] =
+    ["--backend-batch-interval=1h", "--backend-batch-limit=10000000", "--snapshot-count=10000000"];
+
 /// Writers until the kill; every acknowledged key must then be in the database or in the log behind it.
 fn nothing_acknowledged_is_missed(version: &str) {
-    // commits by count, not by time: a kill then hits the moment right behind a commit once in 300 runs
-    let mut server = Server::start(version, &["--backend-batch-interval=1m", "--backend-batch-limit=300"]);
+    let mut server = Server::start(version, &NO_COMMITS);
     let acknowledged = load_and_kill(&mut server);
     assert!(acknowledged.len() > 100, "{version}: only {}", acknowledged.len());
 
@@ -49,38 +53,13 @@ fn nothing_acknowledged_is_missed(version: &str) {
 
 for_each_etcd!(nothing_acknowledged_is_missed);
 
-/// Eight writers; the server is killed in the middle. Returns the keys whose put was acknowledged.
+/// Kills a server with [`NO_COMMITS`] while clients write: some of their writes are in the database, and some only in the log.
+/// Returns the keys whose put was acknowledged.
 pub(crate) fn load_and_kill(server: &mut Server) -> BTreeSet<Vec<u8>> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .expect("a runtime");
-    let endpoint = server.endpoint().to_owned();
-    let writers: Vec<_> = (0..8)
-        .map(|writer| {
-            let endpoint = endpoint.clone();
-            runtime.spawn(async move {
-                let mut client = etcd_client::Client::connect([endpoint], None).await.expect("connected");
-                let mut acknowledged = Vec::new();
-                for n in 0..100_000 {
-                    let key = format!("/w{writer}/{n}");
-                    if client.put(key.clone(), "v", None).await.is_err() {
-                        break;
-                    }
-                    acknowledged.push(key.into_bytes());
-                }
-                acknowledged
-            })
-        })
-        .collect();
-    std::thread::sleep(std::time::Duration::from_millis(1550));
+    let writers = Writers::start(server.endpoint(), 8);
+    writers.reach(100);
+    server.ctl(&["snapshot", "save", server.path("commit.db").to_str().expect("a path")]);
+    writers.reach(writers.acknowledged() + 100);
     server.kill();
-    runtime.block_on(async {
-        let mut all = BTreeSet::new();
-        for writer in writers {
-            all.extend(writer.await.expect("a writer"));
-        }
-        all
-    })
+    writers.end().acknowledged.into_iter().map(String::into_bytes).collect()
 }

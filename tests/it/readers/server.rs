@@ -1,5 +1,7 @@
 //! A plain etcd of a given version with its own programs beside it, killed when dropped.
 
+use crate::cluster::{PATIENCE, PATIENT_ETCDCTL, server_dir};
+use quorate::transport::Deadline;
 use serde_json::Value;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -8,12 +10,7 @@ use std::time::Duration;
 
 /// Where `scripts/servers` keeps the programs of a version.
 pub(crate) fn programs(version: &str) -> PathBuf {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/servers");
-    let output = Command::new(script).args(["--list", &format!("etcd@{version}")]).output().expect("it runs");
-    let line = String::from_utf8_lossy(&output.stdout).into_owned();
-    let directory = line.split('\t').nth(2).unwrap_or("-").trim().to_owned();
-    assert_ne!(directory, "-", "etcd {version} is missing: scripts/servers --all etcd");
-    PathBuf::from(directory)
+    server_dir("etcd", version)
 }
 
 /// One member.
@@ -61,10 +58,14 @@ impl Server {
         let server = Server { child, programs, folder, endpoint: client.to_owned() };
         let ready =
             || server.command("etcdctl").args(["get", "x"]).output().is_ok_and(|out| out.status.success());
-        let served = (0..100).any(|_| {
+        let deadline = Deadline::after(PATIENCE);
+        let served = loop {
             std::thread::sleep(Duration::from_millis(100));
-            ready()
-        });
+            let served = ready();
+            if served || deadline.remaining().is_zero() {
+                break served;
+            }
+        };
         let log = std::fs::read_to_string(server.folder.path().join("log")).unwrap_or_default();
         assert!(served, "etcd {version} does not serve:\n{log}");
         server
@@ -88,7 +89,7 @@ impl Server {
 
     /// etcdctl with arguments; its output.
     pub(crate) fn ctl(&self, arguments: &[&str]) -> String {
-        run(self.command("etcdctl").args(arguments), None)
+        run(self.command("etcdctl").args(PATIENT_ETCDCTL).args(arguments), None)
     }
 
     /// etcdctl with arguments and JSON as its output.
@@ -99,7 +100,7 @@ impl Server {
     /// A transaction of puts without conditions; returns its revision.
     pub(crate) fn put_all(&self, pairs: &[(String, String)]) -> i64 {
         let puts: String = pairs.iter().map(|(key, value)| format!("put {key} {value}\n")).collect();
-        run(self.command("etcdctl").arg("txn"), Some(&format!("\n{puts}\n\n")));
+        run(self.command("etcdctl").args(PATIENT_ETCDCTL).arg("txn"), Some(&format!("\n{puts}\n\n")));
         self.revision()
     }
 

@@ -1,7 +1,8 @@
 //! The dead come back: in the middle of a run, and after it.
 
 use super::helpers::{Running, stuck, with};
-use super::oracle::{Ctl, cluster_id, roles, runs_until, signal};
+use super::interrupt::runs_until;
+use super::oracle::{Ctl, cluster_id, roles, signal};
 use crate::cluster::{Cluster, wait};
 use std::net::TcpListener;
 use std::sync::Arc;

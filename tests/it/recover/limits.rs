@@ -1,8 +1,9 @@
 //! A stream that goes silent, and disks that are full: at the snapshot, at the restore, at the journal.
 
-use super::helpers::{Line, Running, config_with, lose_two, stuck, with};
+use super::helpers::{Running, config_with, lose_two, stuck, with};
 use super::oracle::{data_dir, runtime, signal};
 use crate::cluster::{Cluster, CommandResult, alive, pids, wait};
+use crate::line::Line;
 use crate::small_disk::SmallDisk;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};

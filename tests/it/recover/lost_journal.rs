@@ -1,6 +1,7 @@
 //! A run was killed and its journal is lost: the newest data may be in a directory that the run renamed.
 
-use super::oracle::{Ctl, data_dir, runs_until, take_disks};
+use super::interrupt::runs_until;
+use super::oracle::{Ctl, data_dir, take_disks};
 use super::other_operator::elsewhere;
 use crate::cluster::{Cluster, CommandResult, wait};
 use std::collections::BTreeSet;

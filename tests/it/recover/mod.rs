@@ -14,6 +14,7 @@ mod remote_survivors;
 mod fencing;
 mod guards;
 mod input;
+pub(crate) mod interrupt;
 mod journals;
 mod kill_helpers;
 mod kinds;

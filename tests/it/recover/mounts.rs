@@ -1,7 +1,8 @@
 //! Data directories and logs that are mount points, as etcd's own advice has it: a mount point cannot be renamed.
 
+use super::interrupt::runs_until;
 use super::kinds::declare;
-use super::oracle::{Ctl, cluster_id, data_dir, runs_until};
+use super::oracle::{Ctl, cluster_id, data_dir};
 use super::other_operator::elsewhere;
 use super::script::Stuck;
 use crate::cluster::Cluster;

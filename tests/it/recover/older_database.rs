@@ -1,7 +1,8 @@
 //! Databases that are older than the newest snapshots of their logs, as a power cut leaves them on a disk that had not
 //! written what it said: no server starts on them, and nothing is lost.
 
-use super::oracle::{Ctl, cluster_id, data_dir, roles, runs_until, signal, take_disks};
+use super::interrupt::runs_until;
+use super::oracle::{Ctl, cluster_id, data_dir, roles, signal, take_disks};
 use crate::cluster::Cluster;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 //! Writers that know what was acknowledged, and what a recovery is asked afterwards.
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, PATIENT_ETCDCTL};
 use etcd_client::{Client, ConnectOptions, GetOptions};
-use quorate::transport::Deadline;
+
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 /// Several clients of one member that write new keys until it does not answer.
-pub(super) struct Writers {
+pub(crate) struct Writers {
     threads: Vec<JoinHandle<()>>,
     stop: Arc<AtomicBool>,
     acknowledged: Arc<Mutex<BTreeSet<String>>>,
@@ -21,7 +21,7 @@ pub(super) struct Writers {
 
 impl Writers {
     /// Starts them.
-    pub(super) fn start(endpoint: &str, clients: usize) -> Writers {
+    pub(crate) fn start(endpoint: &str, clients: usize) -> Writers {
         let (stop, begun) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let acknowledged = Arc::new(Mutex::new(BTreeSet::new()));
         let thread = |client: usize| {
@@ -52,17 +52,17 @@ impl Writers {
     }
 
     /// Waits until so many writes are acknowledged.
-    pub(super) fn reach(&self, count: usize) {
+    pub(crate) fn reach(&self, count: usize) {
         crate::cluster::wait("writes are acknowledged", || self.acknowledged() >= count);
     }
 
     /// How many writes are acknowledged so far.
-    pub(super) fn acknowledged(&self) -> usize {
+    pub(crate) fn acknowledged(&self) -> usize {
         self.acknowledged.lock().expect("whole").len()
     }
 
     /// What was acknowledged, and how many writes were begun.
-    pub(super) fn end(self) -> Oracle {
+    pub(crate) fn end(self) -> Oracle {
         self.stop.store(true, Ordering::SeqCst);
         for thread in self.threads {
             thread.join().expect("a writer ends");
@@ -73,8 +73,8 @@ impl Writers {
 }
 
 /// What clients were told.
-pub(super) struct Oracle {
-    pub(super) acknowledged: BTreeSet<String>,
+pub(crate) struct Oracle {
+    pub(crate) acknowledged: BTreeSet<String>,
     pub(super) begun: usize,
 }
 
@@ -121,6 +121,18 @@ pub(super) fn signal(cluster: &Cluster, signal: &str, members: &[usize]) {
     if signal == "-KILL" {
         members.iter().for_each(|member| is_gone(pids[*member]));
     }
+    if signal == "-STOP" {
+        members
+            .iter()
+            .for_each(|member| crate::cluster::wait("all threads to stop", || is_stopped(pids[*member])));
+    }
+}
+
+fn is_stopped(pid: u64) -> bool {
+    let mut threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("it runs").flatten();
+    threads.all(|thread| {
+        std::fs::read_to_string(thread.path().join("stat")).is_ok_and(|stat| stat.contains(") T "))
+    })
 }
 
 /// Waits until a killed process is gone: one that waits for its disk ends when the disk has answered.
@@ -203,7 +215,7 @@ impl Ctl {
 
     #[track_caller]
     pub(super) fn does(&self, args: &[&str]) -> String {
-        let output = self.run(args);
+        let output = self.run(&[&PATIENT_ETCDCTL, args].concat());
         assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
@@ -225,32 +237,4 @@ impl Ctl {
 /// Whether this member sees a leader, be it itself.
 pub(super) fn sees_leader(member: &Ctl) -> bool {
     !member.does(&["endpoint", "status", "-w", "fields"]).contains("\"Leader\" : 0\n")
-}
-
-/// Runs a recovery and kills it with SIGKILL as soon as it says this.
-pub(super) fn runs_until(cluster: &Cluster, words: &str, options: &[&str]) {
-    let mut run = cluster.home.quorate();
-    run.args(["recover", "run", "--yes", "--config", cluster.config()]).args(options);
-    kill_when_it_says(run, &cluster.home.path("progress"), words);
-}
-
-/// Kills it with SIGKILL as soon as it says this; what it says goes to a file.
-pub(super) fn kill_when_it_says(mut run: std::process::Command, said: &Path, words: &str) {
-    let stderr = std::fs::File::create(said).expect("a file");
-    run.stderr(stderr);
-    let mut run = run.stdout(std::process::Stdio::null()).spawn().expect("quorate starts");
-    // Several steps may come before it, and some copy a whole data directory over SSH.
-    let deadline = Deadline::after(crate::cluster::PATIENCE * 4);
-    let read_output = || std::fs::read_to_string(said).expect("readable");
-    while !read_output().contains(words) {
-        let ended = run.try_wait().expect("waits");
-        assert!(
-            ended.is_none() && !deadline.remaining().is_zero(),
-            "it did not say {words}: {}",
-            read_output()
-        );
-        std::thread::sleep(Duration::from_millis(5));
-    }
-    run.kill().expect("killed");
-    run.wait().expect("ended");
 }

@@ -1,7 +1,8 @@
 //! What a recovery refuses, with nothing changed on disk.
 
 use super::helpers::{Running, stuck};
-use super::oracle::{data_dir, files, runs_until, signal, take_disks};
+use super::interrupt::runs_until;
+use super::oracle::{data_dir, files, signal, take_disks};
 use crate::cluster::{Cluster, CommandResult};
 use crate::small_disk::SmallDisk;
 use std::path::{Path, PathBuf};

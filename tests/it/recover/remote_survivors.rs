@@ -1,8 +1,9 @@
 //! Survivors on other machines whose files have to be taken: they are brought here, and nothing of them is lost. A real
 //! sshd on loopback stands for each machine.
 
+use super::interrupt::kill_when_it_says;
 use super::kinds::declare;
-use super::oracle::{Ctl, data_dir, files, kill_when_it_says, roles, signal, take_disks};
+use super::oracle::{Ctl, data_dir, files, roles, signal, take_disks};
 use super::ssh::Ssh;
 use super::unapplied_entries::{crashed_under_load, running_with_a_tail, runs_on_a_copy};
 use crate::cluster::{Cluster, wait};
@@ -43,9 +44,8 @@ fn what_a_crashed_survivor_holds_is_fetched_replayed_and_not_lost_however_often_
     let kept: Vec<_> = kept.map(|entry| entry.file_name()).collect();
     assert!(kept.iter().all(|name| !name.to_string_lossy().starts_with(".looking")), "{kept:?}");
 
-    let said = cluster.home.path("progress");
-    kill_when_it_says(ssh.quorate(&cluster, &["recover", "run", "--yes"]), &said, ": Copy ");
-    kill_when_it_says(ssh.quorate(&cluster, &["recover", "resume", "--yes"]), &said, ": Start a server on");
+    kill_when_it_says(ssh.quorate(&cluster, &["recover", "run", "--yes"]), ": Copy ");
+    kill_when_it_says(ssh.quorate(&cluster, &["recover", "resume", "--yes"]), ": Start a server on");
     wait("the server on the copy is gone", || !runs_on_a_copy(&cluster));
     ssh.run(&cluster, &["recover", "resume", "--yes"]).exits(0);
     cluster.wait_for_quorum_state("healthy");

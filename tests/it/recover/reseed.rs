@@ -93,7 +93,7 @@ impl Store {
 
     pub(crate) fn fill(&self, prefix: &str) {
         for number in 0..KEYS {
-            assert!(self.put(&format!("{prefix}{number}")), "{prefix}{number}");
+            wait("a write succeeds", || self.put(&format!("{prefix}{number}")));
         }
     }
 

@@ -1,6 +1,7 @@
 //! The way back: open as long as no client's write was acknowledged, and only then.
 
 use super::helpers::{Running, config_with_command, lose_two, stuck, with};
+use super::interrupt::{kill_when_it_says, runs_until};
 use super::oracle::{Ctl, cluster_id, data_dir, is_gone, keys};
 use crate::cluster::{Cluster, alive, wait};
 
@@ -62,9 +63,7 @@ fn writes_that_clients_made_are_counted_whether_the_server_runs_or_not(version: 
     ctl.does(&["del", "gone/", "--prefix"]);
     ctl.does(&["compact", "7", "--physical"]);
     lose_two(&cluster);
-    let mut running = Running::start(&cluster, &run(cluster.config()));
-    running.says("verify-online: done");
-    running.kill();
+    runs_until(&cluster, "verify-online: done", &[]);
     let wrote = Ctl::new(&cluster, 0).puts("w/", 3);
     let back = ["recover", "rollback", "--yes"];
     let lost = ["acknowledged 3 writes of clients", "going back would lose them", "recover resume"];
@@ -103,9 +102,9 @@ fn a_write_at_the_last_moment_is_kept_and_the_run_goes_on() {
         cluster.endpoints()[0]
     );
     let config = config_with_command(&cluster, "late.toml", "n1", "stop", &put);
-    let mut running = Running::start(&cluster, &run(&config));
-    running.says("start-n1: done");
-    running.kill();
+    let mut command = cluster.home.quorate();
+    command.args(run(&config));
+    kill_when_it_says(command, "start-n1: done");
     with(&cluster, &config, &["recover", "rollback", "--yes"])
         .exits(4)
         .says(&["acknowledged 1 writes of clients", "recover resume"]);
@@ -121,9 +120,7 @@ fn a_write_at_the_last_moment_is_kept_and_the_run_goes_on() {
 fn a_server_that_runs_and_says_nothing_is_not_taken_for_one_that_wrote_nothing() {
     let cluster = stuck("3.6.16", &[]);
     let old = old(&cluster);
-    let mut running = Running::start(&cluster, &run(cluster.config()));
-    running.says("verify-online: done");
-    running.kill();
+    runs_until(&cluster, "verify-online: done", &[]);
     kill_server(&cluster, "-STOP");
     let back = ["recover", "rollback", "--yes"];
     cluster.run(&back).exits(75).says(&["a server uses", "does not answer", "stop it", "recover rollback"]);

@@ -1,7 +1,8 @@
 //! A recovery of members that are all on other machines: a real sshd on loopback stands for each of them.
 
 use super::helpers::{Running, stuck, with_command};
-use super::oracle::{cluster_id, data_dir, kill_when_it_says};
+use super::interrupt::kill_when_it_says;
+use super::oracle::{cluster_id, data_dir};
 use super::stuck::{lose_two, write_until_stuck, written};
 use crate::cluster::{Cluster, CommandResult, variable, wait};
 use crate::host::sshd::Sshd;
@@ -92,7 +93,7 @@ fn members_on_other_hosts_are_recovered_killed_and_resumed() {
     remote.run(&["recover", "run", "--dry-run"]).exits(0);
 
     let run = remote.quorate(&["recover", "run", "--yes"]);
-    kill_when_it_says(run, &cluster.home.path("progress"), "aside-data-n1: done");
+    kill_when_it_says(run, "aside-data-n1: done");
     wait("its connections are closed", || remote.ssh.server.connections() == 0);
     remote.run(&["recover", "resume", "--yes"]).exits(0);
     let report = cluster.wait_for_quorum_state("healthy").json();
@@ -118,7 +119,7 @@ fn on_other_hosts_the_way_back_is_open_and_one_that_cannot_be_reached_is_not_tak
     std::fs::write(&remote.ssh.config, known).expect("written");
 
     let run = remote.quorate(&["recover", "run", "--yes"]);
-    kill_when_it_says(run, &cluster.home.path("progress"), "swap-in-n1: done");
+    kill_when_it_says(run, "swap-in-n1: done");
     remote.run(&["recover", "rollback", "--yes"]).exits(0);
     let dir = data_dir(cluster, 0).display().to_string();
     let found = cluster.home.run(&["inspect", &dir, "-o", "json"]).stdout;

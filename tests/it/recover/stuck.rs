@@ -1,7 +1,9 @@
 //! Two of three killed for good while a writer runs: what is refused, what is recovered, what is put back.
 
-use super::oracle::{cluster_id, data_dir, files, runs_until, runtime, take_disks};
-use crate::cluster::Cluster;
+use super::interrupt::runs_until;
+use super::oracle::{cluster_id, data_dir, files, runtime, take_disks};
+use crate::cluster::{Cluster, PATIENCE};
+use quorate::transport::Deadline;
 use std::time::Duration;
 
 /// Writes until the cluster is stuck; how many writes were acknowledged. `fault` happens after some.
@@ -10,11 +12,14 @@ pub(super) fn write_until_stuck(cluster: &Cluster, fault: impl FnOnce()) -> usiz
     let runtime = runtime();
     let mut client = runtime.block_on(etcd_client::Client::connect([first], None)).expect("connects");
     let (mut acknowledged, mut fault) = (0, Some(fault));
+    let deadline = Deadline::after(PATIENCE);
     loop {
         let put = client.put(format!("w{acknowledged}"), "v", None);
         let answer = runtime.block_on(async { tokio::time::timeout(Duration::from_secs(2), put).await });
         match answer {
             Ok(Ok(_)) => acknowledged += 1,
+            // Before the fault, it was only slow.
+            _ if fault.is_some() => assert!(!deadline.remaining().is_zero(), "{answer:?}"),
             _ => return acknowledged,
         }
         if acknowledged == 100

@@ -1,6 +1,7 @@
 //! Jobs take a lock again and again while the cluster is recovered from older data: their tokens only grow.
 
-use super::oracle::{data_dir, runs_until, take_disks};
+use super::interrupt::runs_until;
+use super::oracle::{data_dir, take_disks};
 use super::reseed::{Store, filled, has_keys, lose_two, take_token};
 use crate::cluster::{Cluster, wait};
 use crate::consul::Secured;

@@ -2,9 +2,8 @@
 //! database of a server that was killed. It is found, listed, and not lost.
 
 use super::helpers::Running;
-use super::oracle::{
-    Ctl, Oracle, Writers, cluster_id, data_dir, roles, runs_until, sees_leader, signal, take_disks,
-};
+use super::interrupt::runs_until;
+use super::oracle::{Ctl, Oracle, Writers, cluster_id, data_dir, roles, sees_leader, signal, take_disks};
 use crate::cluster::{Cluster, wait};
 use serde_json::Value;
 use std::time::Duration;
@@ -93,7 +92,21 @@ pub(super) fn crashed_under_load(version: &str) -> (Cluster, Oracle, usize) {
     let (survivor, third) = (others[0], others[1]);
     signal(&cluster, "-STOP", &[third]);
     let writers = Writers::start(cluster.endpoints()[leader], 4);
-    writers.reach(300);
+    let mut enough = 300;
+    wait("the log of the survivor has writes that its database has not", || {
+        writers.reach(enough);
+        signal(&cluster, "-STOP", &[survivor]);
+        let copy =
+            quorate::offline::read_etcd_files(&data_dir(&cluster, survivor), None).expect("a directory");
+        let applied = copy.database.and_then(|database| database.consistent_index);
+        let last = copy.log.and_then(|log| log.last);
+        let is_behind = applied.zip(last).is_some_and(|(applied, last)| last.index > applied + 4);
+        if !is_behind {
+            enough = writers.acknowledged() + 50;
+            signal(&cluster, "-CONT", &[survivor]);
+        }
+        is_behind
+    });
     signal(&cluster, "-KILL", &[survivor, leader, third]);
     let oracle = writers.end();
     take_disks(&cluster, &[leader, third]);

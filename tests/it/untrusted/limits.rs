@@ -82,6 +82,7 @@ fn endless(stream: &mut TcpStream, piece: &[u8]) {
 
 #[test]
 fn a_check_ends_whatever_a_server_sends() {
+    crate::needs::whole_machine();
     for system in ["etcd", "etcd+https", "consul", "consul+https", "zk", "zk+tls"] {
         for (what, say) in HOSTILE {
             let address = server(move |mut stream| {
