@@ -1,15 +1,25 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-kubernetes bench dist lint completions
+.PHONY: demo test test-all test-sweep test-kubernetes bench dist lint completions
 
 # three real etcd members: two are permanently lost, and the cluster is recovered with every key
 demo:
 	@scripts/setup build
 	@scripts/demo
 
-# everything: format, lints, dependencies, unit and integration tests on real servers, the benches' smoke
+# lints, unit tests, and every behaviour on one version of each system
 test:
 	@scripts/setup all
 	@scripts/test
+
+# also the other versions and chains of kills, machines with systemd, the interleavings of locks, the benches. Needs root.
+test-all:
+	@scripts/setup all
+	@scripts/test all
+
+# recoveries that are killed at every system call that writes. Needs root and hours.
+test-sweep:
+	@scripts/setup all
+	@scripts/test sweep
 
 # recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 15 minutes.
 test-kubernetes:
@@ -28,7 +38,8 @@ dist:
 	RUSTFLAGS="-C target-feature=+crt-static -C relocation-model=static" cargo build --profile dist --target $$(rustc -vV | sed -n 's/^host: //p')
 
 lint:
-	cargo fmt --check
+	@scripts/setup all
+	@scripts/lint
 	cargo clippy --workspace --all-targets -- -D warnings
 
 # regenerate what a test holds fresh

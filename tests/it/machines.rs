@@ -22,7 +22,7 @@ struct Machines {
 impl Machines {
     /// None of them runs yet.
     fn new() -> Machines {
-        let turn = File::create(std::env::temp_dir().join("quorate-machines.lock")).expect("a file");
+        let turn = File::create("/run/quorate-machines.lock").expect("a file");
         turn.lock().expect("locked");
         let dir = tempfile::Builder::new().prefix("quorate-it-").tempdir_in("/dev/shm").expect("a directory");
         let machines = Machines { dir, _turn: turn };
