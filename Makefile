@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-sweep test-kubernetes bench dist lint completions
+.PHONY: demo test test-all test-sweep test-install test-kubernetes bench dist lint completions
 
 # three real etcd members: two are permanently lost, and the cluster is recovered with every key
 demo:
@@ -20,6 +20,11 @@ test-all:
 test-sweep:
 	@scripts/setup all
 	@scripts/test sweep
+
+# `cargo install` from a git URL and from the packages
+test-install:
+	@scripts/setup all
+	@scripts/test-install
 
 # recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 15 minutes.
 test-kubernetes:

@@ -45,7 +45,7 @@ use std::time::Duration;
 
 /// Operations toolkit for consensus clusters: etcd, ZooKeeper, Consul
 #[derive(Debug, Parser)]
-#[command(name = "quorate", version, max_term_width = 100, arg_required_else_help = true)]
+#[command(name = "quorate", version = env!("QUORATE_VERSION"), max_term_width = 100, arg_required_else_help = true)]
 #[command(
     // Without headings, and with four commands on one line, the short help fits a screen.
     help_template = "{about}\n{usage-heading} {usage}\n{subcommands}\n  \
@@ -209,7 +209,7 @@ fn parse_arguments(args: &[OsString]) -> Result<App, clap::Error> {
 
 /// As clap answers it, without making the whole command tree first: scripts ask for nothing else before each run.
 fn print_version(context: &Context) -> u8 {
-    let line = concat!(env!("CARGO_PKG_NAME"), " ", env!("CARGO_PKG_VERSION"), "\n");
+    let line = concat!(env!("CARGO_PKG_NAME"), " ", env!("QUORATE_VERSION"), "\n");
     context.print(line.as_bytes()).map_or_else(|error| report_failure(&error.into(), context), |()| 0)
 }
 

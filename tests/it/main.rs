@@ -35,6 +35,7 @@ mod machines;
 mod member;
 mod member_replaced;
 mod needs;
+mod packaging;
 mod probe;
 mod readers;
 mod recover;
