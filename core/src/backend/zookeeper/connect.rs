@@ -28,6 +28,10 @@ pub(super) struct SessionResponse {
 /// How long a server keeps a session that we could not close. It raises what is shorter than two ticks.
 pub(super) const SESSION_TIMEOUT: Duration = Duration::from_secs(4);
 
+/// The library gives up on a silent server after 2/5 of the session timeout, with the error of a server that refuses us. Our
+/// deadline must come first.
+const SESSION_TIMEOUT_PER_WAIT: f64 = 2.75;
+
 /// Share of the remaining time: a session that cannot be opened must leave some for the other queries.
 const SESSION_TIME_SHARE: f64 = 0.7;
 
@@ -39,7 +43,8 @@ pub(super) async fn query_session(
     let session_deadline = deadline.limited_to(deadline.remaining().mul_f64(SESSION_TIME_SHARE));
     let _turn = zookeeper.client_ports.take_turn(address, session_deadline).await;
     let began = deadline.elapsed_ms();
-    let session = match Session::open(zookeeper, address, SESSION_TIMEOUT, session_deadline).await {
+    let timeout = SESSION_TIMEOUT.max(session_deadline.remaining().mul_f64(SESSION_TIMEOUT_PER_WAIT));
+    let session = match Session::open(zookeeper, address, timeout, session_deadline).await {
         Ok(session) => session,
         Err(trouble) if !matches!(trouble.kind, TroubleKind::NoAnswer | TroubleKind::ConnectTimeout) => {
             let why = trouble.to_string();
