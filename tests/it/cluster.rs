@@ -328,12 +328,12 @@ impl Cluster {
         member["endpoint"].as_str().expect("an endpoint").to_owned()
     }
 
-    /// Checks until the cluster is healthy and answers in time: a Java server's first answers are slow. On a busy
-    /// machine, a warning about a slow read can stay.
+    /// Checks until the cluster is healthy and answers in time: a Java server's first answers are slow. A warning about a
+    /// slow read can stay.
     #[track_caller]
     pub(crate) fn wait_until_warm(&self) -> CommandResult {
         let deadline = Deadline::after(PATIENCE * 2);
-        let warming = Deadline::after(Duration::from_secs(10));
+
         loop {
             let asked = Instant::now();
             let ran = self.wait_for_quorum_state("healthy");
@@ -342,9 +342,7 @@ impl Cluster {
             let slow = |f: &Value| {
                 f["status"] != "pass"
                     && f["check"] == "linearizable-read"
-                    && (!warming.remaining().is_zero()
-                        || f["severity"] == "critical"
-                        || f["status"] == "unknown")
+                    && (f["severity"] == "critical" || f["status"] == "unknown")
                     || f["status"] == "unknown" && f["severity"] == "critical"
             };
             if !findings.iter().any(slow) || deadline.remaining().is_zero() {
