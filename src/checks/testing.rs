@@ -375,6 +375,12 @@ pub(crate) fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Sev
     assert_eq!(severities, expected, "{}: {problems:#?}", check.slug);
 }
 
+/// The value with this name in the evidence of the first problem.
+pub(crate) fn find_evidence(check: &Check, sample: &TestFacts, name: &str) -> Option<crate::value::Value> {
+    let Outcome::Judged { problems, .. } = sample.run_check(check) else { return None };
+    problems.first()?.values.iter().find(|(key, _)| *key == name).map(|(_, value)| value.clone())
+}
+
 /// One row that must be undecided: expects no problems, and a gap of this severity.
 #[track_caller]
 pub(crate) fn assert_unknown(check: &Check, sample: &TestFacts, at_worst: Severity) {

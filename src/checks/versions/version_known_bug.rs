@@ -43,20 +43,25 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_etcd_members(etcd, common, Severity::Critical);
-    report_known_bugs(&known_releases().etcd, false, releases, &mut tally);
+    report_known_bugs(&known_releases().etcd, false, releases, &["bugs"], &mut tally);
     tally.into_outcome()
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_consul_servers(facts, Severity::Warning);
-    report_known_bugs(&known_releases().consul, runs_enterprise(consul, facts), releases, &mut tally);
+    // `problems` is a released key of `quorate.check/v1`.
+    let list_keys = ["bugs", "problems"];
+    let enterprise = runs_enterprise(consul, facts);
+    report_known_bugs(&known_releases().consul, enterprise, releases, &list_keys, &mut tally);
     tally.into_outcome()
 }
 
+/// `list_keys`: the names under which the evidence has the list of bugs.
 fn report_known_bugs(
     system: &'static SystemReleases,
     enterprise: bool,
     releases: MembersByRelease,
+    list_keys: &[&'static str],
     tally: &mut Tally,
 ) {
     let mut clean = Vec::new();
@@ -79,7 +84,9 @@ fn report_known_bugs(
         let bugs = system.bugs.iter().filter_map(|bug| Some((bug, bug.find_fix(release, enterprise)?)));
         let bugs: Vec<(&Bug, Release)> = bugs.collect();
         match bugs.iter().map(|(bug, _)| bug.severity).max() {
-            Some(severity) => tally.add_problem(release_problem(release, members, &bugs, severity)),
+            Some(severity) => {
+                tally.add_problem(release_problem(release, members, &bugs, list_keys, severity))
+            }
             None => clean.push(release.to_string()),
         }
     }
@@ -90,6 +97,7 @@ fn release_problem(
     release: Release,
     members: Vec<String>,
     bugs: &[(&Bug, Release)],
+    list_keys: &[&'static str],
     severity: Severity,
 ) -> Problem {
     let line = format!("{}.{}", release.major, release.minor);
@@ -106,12 +114,13 @@ fn release_problem(
     } else {
         "{version} on {members} has {count} known bugs ({fix}): {bugs}"
     };
+    let list: Vec<String> = bugs.iter().map(|(bug, _)| bug.problem.clone()).collect();
     let problem = Problem::new(severity, message)
         .with_value("version", release.to_string())
         .with_value("members", members)
         .with_value("count", bugs.len())
         .with_value("fix", fix)
-        .with_value("bugs", bugs.iter().map(|(bug, _)| bug.problem.clone()).collect::<Vec<_>>());
+        .with_values(list_keys.iter().map(|key| (*key, list.clone().into())).collect());
     if unfixed > 0 { problem.with_remedy(UPGRADE_TO_LATER_LINE) } else { problem }
 }
 
@@ -122,7 +131,9 @@ const UPGRADE_TO_LATER_LINE: &str = "Back up the data, then upgrade to the newes
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, consul_cluster, etcd_cluster};
+    use crate::checks::testing::{
+        TestFacts, assert_problems, assert_unknown, consul_cluster, etcd_cluster, find_evidence,
+    };
     use crate::facts::Observed;
 
     fn with_version(version: &str) -> TestFacts {
@@ -218,5 +229,16 @@ mod tests {
         assert_problems(&CHECK, &with_consul("1.14.11", false), &[Severity::Warning]);
         assert_unknown(&CHECK, &with_consul("2.1.0", false), Severity::Info);
         assert_unknown(&CHECK, &with_consul("1.8.19", false), Severity::Warning);
+    }
+
+    #[test]
+    fn consul_findings_keep_the_released_key_problems() {
+        let sample = with_consul("1.22.4", false);
+        let problems = find_evidence(&CHECK, &sample, "problems");
+        assert!(
+            matches!(&problems, Some(crate::value::Value::List(list)) if list.len() == 1),
+            "{problems:?}"
+        );
+        assert_eq!(problems, find_evidence(&CHECK, &sample, "bugs"));
     }
 }

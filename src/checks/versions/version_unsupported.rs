@@ -2,7 +2,7 @@ use super::release::{MembersByRelease, group_consul_servers, group_etcd_members,
 use super::releases::{Support, SystemReleases, known_releases};
 use crate::checks::consul_helpers::runs_enterprise;
 use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -41,27 +41,42 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
-    report_unsupported(&known_releases().etcd, false, group_etcd_members(etcd, common, Severity::Warning))
+    let system = &known_releases().etcd;
+    let releases = group_etcd_members(etcd, common, Severity::Warning);
+    report_unsupported(system, false, releases, |support| match support {
+        Support::Ended(Some(day)) => vec![("ended", (*day).into())],
+        Support::Newer => vec![("newest", system.newest_line().into())],
+        _ => Vec::new(),
+    })
 }
 
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> Outcome {
     let releases = group_zookeeper_servers(zookeeper, Severity::Warning);
-    report_unsupported(&known_releases().zookeeper, false, releases)
+    report_unsupported(&known_releases().zookeeper, false, releases, |_| Vec::new())
 }
 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let releases = group_consul_servers(facts, Severity::Warning);
-    report_unsupported(&known_releases().consul, runs_enterprise(consul, facts), releases)
+    let system = &known_releases().consul;
+    let enterprise = runs_enterprise(consul, facts);
+    report_unsupported(system, enterprise, releases, |support| match support {
+        Support::Ended(_) if !enterprise => vec![("newest", system.newest_line().into())],
+        Support::Ended(Some(day)) | Support::Until(day) => vec![("day", (*day).into())],
+        _ => Vec::new(),
+    })
 }
 
+/// `own_evidence`: the released keys of `quorate.check/v1` that only this system has.
 fn report_unsupported(
     system: &'static SystemReleases,
     enterprise: bool,
     (releases, mut tally): (MembersByRelease, Tally),
+    own_evidence: impl Fn(&Support) -> Vec<(&'static str, Value)>,
 ) -> Outcome {
     let mut supported = Vec::new();
     for (release, members) in releases {
-        let problem = match system.find_support(release, enterprise) {
+        let support = system.find_support(release, enterprise);
+        let problem = match support {
             Support::Supported => {
                 supported.push(release.to_string());
                 continue;
@@ -88,6 +103,7 @@ fn report_unsupported(
                 "{version} on {members} is unsupported: its release line gets no more fixes",
             ),
         };
+        let problem = problem.with_values(own_evidence(&support));
         tally.add_problem(problem.with_value("version", release.to_string()).with_value("members", members));
     }
     tally.add_evidence("versions", supported);
@@ -98,7 +114,8 @@ fn report_unsupported(
 mod tests {
     use super::*;
     use crate::checks::testing::{
-        TestFacts, assert_problems, assert_unknown, consul_cluster, etcd_cluster, zookeeper_ensemble,
+        TestFacts, assert_problems, assert_unknown, consul_cluster, etcd_cluster, find_evidence,
+        zookeeper_ensemble,
     };
     use crate::facts::Observed;
 
@@ -135,24 +152,38 @@ mod tests {
         assert_problems(&CHECK, &with_version("3.10.0"), &[Severity::Info]);
     }
 
+    fn with_consul(version: &str, enterprise: bool) -> TestFacts {
+        let mut sample = consul_cluster(3);
+        for name in ["n1", "n2", "n3"] {
+            sample.member_mut(name).version = Observed::Known(version.into());
+            sample.consul_settings_mut(name).enterprise = enterprise;
+        }
+        sample
+    }
+
     #[test]
     fn consul_is_judged_by_edition() {
-        let with_version = |version: &str, enterprise: bool| {
-            let mut sample = consul_cluster(3);
-            for name in ["n1", "n2", "n3"] {
-                sample.member_mut(name).version = Observed::Known(version.into());
-                sample.consul_settings_mut(name).enterprise = enterprise;
-            }
-            sample
-        };
-        assert_problems(&CHECK, &with_version("2.0.1", false), &[]);
+        assert_problems(&CHECK, &with_consul("2.0.1", false), &[]);
         for ended in ["1.14.11", "1.21.6", "1.22.5"] {
-            assert_problems(&CHECK, &with_version(ended, false), &[Severity::Warning]);
+            assert_problems(&CHECK, &with_consul(ended, false), &[Severity::Warning]);
         }
-        assert_problems(&CHECK, &with_version("1.21.11+ent", true), &[Severity::Info]);
+        assert_problems(&CHECK, &with_consul("1.21.11+ent", true), &[Severity::Info]);
         for ended in ["1.22.5+ent", "1.17.0+ent"] {
-            assert_problems(&CHECK, &with_version(ended, true), &[Severity::Warning]);
+            assert_problems(&CHECK, &with_consul(ended, true), &[Severity::Warning]);
         }
-        assert_problems(&CHECK, &with_version("9.0.0", false), &[Severity::Info]);
+        assert_problems(&CHECK, &with_consul("9.0.0", false), &[Severity::Info]);
+    }
+
+    #[test]
+    fn findings_keep_their_released_keys() {
+        for (sample, key, value) in [
+            (with_consul("1.14.11", false), "newest", "2.0"),
+            (with_consul("1.21.11+ent", true), "day", "2027-04-30"),
+            (with_consul("1.22.5+ent", true), "day", "2026-10-31"),
+            (with_version("3.4.45"), "ended", "2026-06-01"),
+            (with_version("3.8.0"), "newest", "3.7"),
+        ] {
+            assert_eq!(find_evidence(&CHECK, &sample, key), Some(value.into()), "{key}");
+        }
     }
 }
