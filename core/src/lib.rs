@@ -11,6 +11,7 @@ pub mod facts;
 pub mod quorum;
 pub mod policy;
 pub mod value;
+pub mod stored;
 pub mod target;
 pub mod consent;
 pub mod trust;
