@@ -188,6 +188,7 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
             let mut run = CheckRun::new(args, &settings.config, &selection, began, context);
             super::observe_each_cluster(backends, &observe_options(args, context), |index, mut facts| {
                 let target = &settings.targets[index];
+                warn_about_newer_last_run(target, context);
                 host::data_dir::observe_data_dirs(target, &mut facts);
                 facts.common.backups = snapshot::backups::observe_backups(target, began);
                 facts.common.drills = super::drill::observe_drills(facts.common.backend, context);
@@ -198,6 +199,18 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         }
     };
     write_outputs(args, outputs, report, saved, context)
+}
+
+fn warn_about_newer_last_run(target: &Target, context: &Context) {
+    let found =
+        context.state_dir().and_then(|dir| crate::backend::last_run::find_newer_last_run(&dir, target));
+    if let Some((path, newer)) = found {
+        let name = &target.name;
+        context.notify(&format!(
+            "warning: {name} is not compared with earlier checks: {}: {newer}",
+            path.display()
+        ));
+    }
 }
 
 fn fail_on(args: &CheckArgs) -> Severity {

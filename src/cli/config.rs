@@ -13,6 +13,7 @@ use crate::finding::Waiver;
 use crate::format::kubernetes;
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quote::shell_join;
+use crate::stored::StoredFormat;
 use crate::target::{DeclaredHost, DeclaredMember, DeclaredService, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
 use raw::{RawCluster, RawConfig, RawMember, RawWaiver};
@@ -20,6 +21,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
+
+/// Version 1 is not written: released readers reject unknown keys.
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 1);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -101,6 +105,9 @@ fn foreign_writer_failure(path: &Path, writer: &ForeignWriter) -> Failure {
 /// Checks the text of a config file at `path`.
 pub fn parse_config(text: &str, path: &Path, today: jiff::civil::Date) -> Result<Config, Failure> {
     let at = ConfigSource { text, path };
+    CONFIG_FORMAT
+        .check_header(&toml::from_str(text).unwrap_or_default())
+        .map_err(|newer| Failure::usage(format!("{}: {newer}", path.display())))?;
     let raw: RawConfig = toml::from_str(text).map_err(|error| at.syntax_failure(&error))?;
     let mut config = Config { path: Some(path.to_owned()), ..Config::default() };
     for (name, cluster) in raw.clusters {

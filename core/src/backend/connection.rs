@@ -101,7 +101,7 @@ impl Connection {
     }
 
     fn state_key(&self) -> String {
-        format!("{}-{}", self.target.backend.name(), self.target.name)
+        last_run::state_key(&self.target)
     }
 
     /// The members when no member reports them: those of the last run, else those in the config file.

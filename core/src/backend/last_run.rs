@@ -3,12 +3,16 @@
 
 use crate::facts::{EtcdMetrics, ListedMember, MembershipSource, VoteRule, ZookeeperMetrics};
 use crate::private;
+use crate::stored::{NewerFormat, ParseError, StoredFormat};
+use crate::target::Target;
 use crate::trust;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+
+const LAST_RUN_FORMAT: StoredFormat = StoredFormat::with_number("the record of the last check", 1);
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct LastRun {
@@ -44,16 +48,32 @@ impl LastRun {
     }
 }
 
-/// `None` if the file is missing or damaged.
+pub(super) fn state_key(target: &Target) -> String {
+    format!("{}-{}", target.backend.name(), target.name)
+}
+
+/// The file of this cluster, if a newer quorate wrote it. It is then neither used nor replaced.
+pub fn find_newer_last_run(dir: &Path, target: &Target) -> Option<(PathBuf, NewerFormat)> {
+    let path = state_file(dir, &state_key(target));
+    let newer = check_version(&path).err()?;
+    Some((path, newer))
+}
+
+fn check_version(path: &Path) -> Result<(), NewerFormat> {
+    LAST_RUN_FORMAT.check_version(&trust::read_record(path).unwrap_or_default())
+}
+
+/// `None` if the file is missing, damaged or newer.
 pub fn load_last_run(dir: &Path, key: &str) -> Option<LastRun> {
-    serde_json::from_slice(&trust::read_record(&state_file(dir, key)).ok()?).ok()
+    LAST_RUN_FORMAT.parse(&trust::read_record(&state_file(dir, key)).ok()?).ok()
 }
 
 /// Replaces the file atomically: with two runs at the same time, one of them wins.
 pub fn save_last_run(dir: &Path, key: &str, run: &LastRun) -> io::Result<()> {
+    check_version(&state_file(dir, key)).map_err(ParseError::Newer)?;
     private::create_private_dir(dir)?;
     let mut file = io::BufWriter::new(tempfile::NamedTempFile::new_in(dir)?);
-    file.write_all(&serde_json::to_vec(run).map_err(io::Error::from)?)?;
+    file.write_all(&serde_json::to_vec(&LAST_RUN_FORMAT.add_version(run)).map_err(io::Error::from)?)?;
     let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
     file.persist(state_file(dir, key)).map_err(|e| e.error)?;
     Ok(())
@@ -61,8 +81,11 @@ pub fn save_last_run(dir: &Path, key: &str, run: &LastRun) -> io::Result<()> {
 
 /// For a cluster that no longer exists.
 pub fn delete_last_run(dir: &Path, key: &str) {
-    // The file may not exist.
-    let _ = std::fs::remove_file(state_file(dir, key));
+    let path = state_file(dir, key);
+    if check_version(&path).is_ok() {
+        // The file may not exist.
+        let _ = std::fs::remove_file(path);
+    }
 }
 
 /// File names are limited to 255 bytes.
@@ -108,6 +131,19 @@ mod tests {
             std::fs::write(state_file(&dir, "a"), damage).expect("writes");
             assert!(load_last_run(&dir, "a").is_none(), "{damage:?}");
         }
+    }
+
+    #[test]
+    fn a_newer_file_is_not_used_replaced_or_deleted() {
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let path = state_file(dir.path(), "a");
+        save_last_run(dir.path(), "a", &run("c1")).expect("saves");
+        let newer = std::fs::read_to_string(&path).expect("reads").replace("\"format\":1", "\"format\":2");
+        std::fs::write(&path, &newer).expect("writes");
+        assert!(load_last_run(dir.path(), "a").is_none());
+        assert!(save_last_run(dir.path(), "a", &run("c2")).is_err());
+        delete_last_run(dir.path(), "a");
+        assert_eq!(std::fs::read_to_string(&path).expect("reads"), newer);
     }
 
     #[test]

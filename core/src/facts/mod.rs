@@ -35,6 +35,10 @@ use serde::{Deserialize, Serialize};
 /// Version of the facts file written by `check --save-facts`. Raised when an older quorate could misread a newer file.
 pub const FACTS_FORMAT: u32 = 1;
 
+fn first_format() -> u32 {
+    1
+}
+
 /// A datum that was read, or the reason why it was not.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -120,6 +124,7 @@ impl BackendKind {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Facts {
     /// [`FACTS_FORMAT`] of the writer.
+    #[serde(default = "first_format")]
     pub format: u32,
     /// Version of the quorate that collected them.
     pub quorate: String,

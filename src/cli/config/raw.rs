@@ -18,6 +18,9 @@ pub(super) struct RawConfig {
     #[serde(default)]
     #[schemars(with = "Vec<RawWaiver>")]
     pub(super) waivers: Vec<Spanned<RawWaiver>>,
+    /// Format version of this file; 1 if it is left out.
+    #[serde(default, rename = "format")]
+    _format: Option<std::num::NonZeroU32>,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -2,11 +2,14 @@
 
 use crate::lock::held::HeldLock;
 use crate::lock::{LockError, LockName, LockService};
+use crate::stored::{ParseError, StoredFormat};
 use crate::transport::Deadline;
 use jiff::{Timestamp, ToSpan};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
+
+pub(super) const RECORD_FORMAT: StoredFormat = StoredFormat::with_number("the record of the last run", 1);
 
 /// One run of the job.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -35,11 +38,22 @@ impl RunRecord {
         deadline: Deadline,
     ) -> Result<Option<RunRecord>, LockError> {
         let Some(text) = locks.read_record(name, deadline).await? else { return Ok(None) };
-        serde_json::from_str(&text).map(Some).map_err(|error| {
-            LockError::Refused(format!(
+        RECORD_FORMAT.parse(text.as_bytes()).map(Some).map_err(|error| match error {
+            ParseError::Newer(newer) => LockError::Refused(newer.to_string()),
+            ParseError::Invalid(error) => LockError::Refused(format!(
                 "the record of the last run is damaged: {error}. Run the job once without --every: that writes another record"
-            ))
+            )),
         })
+    }
+
+    /// A damaged record may be replaced, a newer one may not.
+    pub(super) async fn check_replaceable(
+        locks: &dyn LockService,
+        name: &LockName,
+        deadline: Deadline,
+    ) -> Result<(), LockError> {
+        let text = locks.read_record(name, deadline).await?.unwrap_or_default();
+        RECORD_FORMAT.check_version(text.as_bytes()).map_err(|newer| LockError::Refused(newer.to_string()))
     }
 
     pub(super) fn begin(now: Timestamp, leader: &str, held: &HeldLock<'_>) -> RunRecord {

@@ -1,6 +1,6 @@
 //! `quorate elect run`.
 
-use super::record::RunRecord;
+use super::record::{RECORD_FORMAT, RunRecord};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
 use crate::cli::lock::errors::{describe_error, diagnose_error};
@@ -96,7 +96,7 @@ impl Candidate<'_> {
             };
             notify(&format!("elected: leading {} with token {}", self.request.name, held.token));
             let end = match self.args.every {
-                None => self.run_job(&mut held, signals).await,
+                None => self.run_once(&mut held, signals).await,
                 Some(every) => self.run_periodically(&mut held, every, signals).await,
             };
             match end {
@@ -125,6 +125,18 @@ impl Candidate<'_> {
             return Err(describe_error(error, self.cluster));
         }
         Ok(CommandEnd::LostBeforeStart(format!("the record of the last run is not available: {error}")))
+    }
+
+    async fn run_once(
+        &self,
+        held: &mut HeldLock<'_>,
+        signals: &mut CaughtSignals,
+    ) -> Result<CommandEnd, Failure> {
+        let deadline = Deadline::after(RECORD_TIMEOUT);
+        match RunRecord::check_replaceable(&*self.cluster.locks, &self.request.name, deadline).await {
+            Ok(()) => self.run_job(held, signals).await,
+            Err(error) => self.explain_record_error(error),
+        }
     }
 
     /// The record is written before the job starts: no other leader repeats this run.
@@ -192,5 +204,6 @@ impl Candidate<'_> {
 }
 
 fn encode(record: &RunRecord) -> Result<String, Failure> {
-    serde_json::to_string(record).map_err(|error| Failure::failed(error.to_string()))
+    serde_json::to_string(&RECORD_FORMAT.add_version(record))
+        .map_err(|error| Failure::failed(error.to_string()))
 }
