@@ -5,6 +5,7 @@ use crate::facts::{
     ZookeeperFiles,
 };
 use crate::format::source::Location;
+use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -13,6 +14,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v1";
+const MANIFEST_FORMAT: StoredFormat = StoredFormat::with_schema("the manifest", MANIFEST_SCHEMA);
 
 const MAX_MANIFEST_BYTES: u64 = 1 << 20;
 
@@ -181,25 +183,39 @@ pub fn manifest_path(snapshot: &Path) -> PathBuf {
 /// Reads the manifest next to a snapshot; `None` when there is none.
 ///
 /// # Errors
-/// It cannot be read, or is not a manifest of a snapshot.
+/// It cannot be read, is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
 pub fn read_manifest(snapshot: &Path) -> io::Result<Option<SnapshotManifest>> {
+    let Some(bytes) = read_manifest_bytes(snapshot)? else { return Ok(None) };
+    let manifest: SnapshotManifest = MANIFEST_FORMAT.parse(&bytes)?;
+    if manifest.schema != MANIFEST_SCHEMA {
+        let why = format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema);
+        return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+    }
+    Ok(Some(manifest))
+}
+
+/// `Some` if a newer quorate wrote the manifest next to a snapshot.
+pub fn find_newer_manifest(snapshot: &Path) -> Option<NewerFormat> {
+    MANIFEST_FORMAT.check_version(&read_manifest_bytes(snapshot).ok()??).err()
+}
+
+/// When a snapshot was saved. The manifests of all versions have this field.
+pub fn read_taken_at(snapshot: &Path) -> Option<Timestamp> {
+    let manifest: serde_json::Value = serde_json::from_slice(&read_manifest_bytes(snapshot).ok()??).ok()?;
+    manifest["taken_at"].as_str()?.parse().ok()
+}
+
+fn read_manifest_bytes(snapshot: &Path) -> io::Result<Option<Vec<u8>>> {
     let path = manifest_path(snapshot);
     let about = match std::fs::symlink_metadata(&path) {
         Ok(about) => about,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     };
-    let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
     if !about.is_file() || about.len() > MAX_MANIFEST_BYTES {
-        return Err(invalid("not a manifest of a snapshot".into()));
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "not a manifest of a snapshot"));
     }
-    let bytes = trust::read_limited(&path, trust::SETTINGS_LIMIT)?;
-    let manifest: SnapshotManifest =
-        serde_json::from_slice(&bytes).map_err(|error| invalid(error.to_string()))?;
-    if manifest.schema != MANIFEST_SCHEMA {
-        return Err(invalid(format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema)));
-    }
-    Ok(Some(manifest))
+    trust::read_limited(&path, trust::SETTINGS_LIMIT).map(Some)
 }
 
 pub fn format_file_timestamp(moment: Timestamp) -> String {
@@ -225,6 +241,9 @@ pub(super) fn compare_with_manifest(path: &Path, files: &mut EtcdFiles) {
                 "it is not the file that was saved: its manifest says {size_bytes} bytes, sha256 {sha256}"
             )
         }
+        Err(error) if NewerFormat::find_in(&error).is_some() => {
+            return files.add_unread("its manifest", error.to_string());
+        }
         Err(error) => format!("its manifest cannot be used: {error}"),
     };
     let file = files.path.clone();
@@ -236,6 +255,11 @@ pub(super) fn compare_with_manifest(path: &Path, files: &mut EtcdFiles) {
 pub(super) fn compare_directory_with_manifest(path: &Path, files: &mut ZookeeperFiles) {
     let manifest = match read_manifest(path) {
         Ok(Some(manifest)) if path.is_dir() => manifest,
+        Err(error) if NewerFormat::find_in(&error).is_some() => {
+            files.notes.push(format!("The files are not compared with what was saved, because {error}."));
+            files.verdict = FilesVerdict::new(files.verdict == FilesVerdict::Damaged, true);
+            return;
+        }
         _ => return,
     };
     for file in manifest.content.files.iter().filter(|file| file.path.contains('/')) {

@@ -17,8 +17,8 @@ pub use etcd::{
     writes_prefix,
 };
 pub use manifest::{
-    MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest, format_file_timestamp,
-    manifest_path, read_manifest,
+    MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest, find_newer_manifest,
+    format_file_timestamp, manifest_path, read_manifest, read_taken_at,
 };
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, recognise_etcd_path};
 pub use report::{

@@ -4,7 +4,7 @@
 use super::store::count_bytes;
 use crate::facts::{BackendKind, Backup, Backups, Observed};
 use crate::format::zookeeper::FileName;
-use crate::offline::read_manifest;
+use crate::offline::read_taken_at;
 use crate::target::Target;
 use crate::trust;
 use jiff::Timestamp;
@@ -95,7 +95,7 @@ fn has_snapshot_magic(path: &Path, backend: BackendKind) -> io::Result<bool> {
 fn read_backup(path: &Path, file: String, now: Timestamp) -> io::Result<Backup> {
     let about = std::fs::metadata(path)?;
     let bytes = if about.is_dir() { count_bytes(path)? } else { about.len() };
-    let told = read_manifest(path).ok().flatten().and_then(|manifest| manifest.taken_at.parse().ok());
+    let told = read_taken_at(path);
     let written = about.modified().ok().and_then(|time| Timestamp::try_from(time).ok());
     Ok(Backup { file, taken_at: told.or(written).unwrap_or(now), bytes, bytes_before: None })
 }

@@ -4,8 +4,10 @@ use super::error::{SaveError, file_error};
 use super::temporary::{Placement, TemporaryFile, TemporaryItem, sync_directory};
 use crate::facts::BackendKind;
 use crate::offline::{
-    SnapshotContent, SnapshotManifest, format_file_timestamp, manifest_path, read_manifest,
+    SnapshotContent, SnapshotManifest, find_newer_manifest, format_file_timestamp, manifest_path,
+    read_manifest,
 };
+use crate::stored::ParseError;
 use jiff::Timestamp;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -89,6 +91,9 @@ fn sanitise_name(name: &str) -> String {
 
 /// Whether something is at the output; an error when it must stay.
 fn check_occupied(path: &Path, force: bool) -> Result<bool, SaveError> {
+    if let Some(newer) = find_newer_manifest(path) {
+        return Err(file_error("replace", &manifest_path(path), ParseError::Newer(newer).into()));
+    }
     match std::fs::symlink_metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(error) => Err(file_error("access", path, error)),
@@ -103,7 +108,7 @@ fn check_occupied(path: &Path, force: bool) -> Result<bool, SaveError> {
 
 /// Whether a directory is one snapshot, which has a manifest beside it, and not a place for several.
 pub fn is_snapshot_directory(path: &Path) -> bool {
-    path.is_dir() && matches!(read_manifest(path), Ok(Some(_)))
+    path.is_dir() && (matches!(read_manifest(path), Ok(Some(_))) || find_newer_manifest(path).is_some())
 }
 
 /// Where a snapshot is now.

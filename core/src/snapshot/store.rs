@@ -8,6 +8,7 @@ use crate::facts::BackendKind;
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
 use crate::offline::{MANIFEST_SCHEMA, SnapshotManifest, manifest_path, read_manifest};
+use crate::stored::NewerFormat;
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -86,6 +87,7 @@ fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Op
     };
     let (manifest, mut trouble) = match read_manifest(&path) {
         Ok(manifest) => (manifest, None),
+        Err(error) if NewerFormat::find_in(&error).is_some() => (None, Some(error.to_string())),
         Err(error) => (None, Some(format!("its manifest cannot be used: {error}"))),
     };
     if manifest.is_none() && trouble.is_none() && !name.ends_with(".db") {
