@@ -4,8 +4,10 @@
 use super::part::join_part;
 use super::plan::{AnyCondition, NoOtherRun};
 use super::planned_rename::LOG_IN_MOUNT;
+use super::refusal::{Refusal, RefusalRule};
 use super::situation::Site;
 use crate::host::{Host, HostError};
+use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::transport::Deadline;
 use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
@@ -63,6 +65,9 @@ impl RunFiles {
     }
 }
 
+/// The version in `begun` is that of all files of its run: the others are empty, or data of a server.
+pub(super) const MARKER_FORMAT: StoredFormat = StoredFormat::with_number("its marker", 1);
+
 /// What a run writes into its `begun` file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartMarker {
@@ -94,6 +99,33 @@ pub struct EarlierRuns {
     pub unfinished: Vec<UnfinishedRun>,
     /// Ids of those that are.
     pub over: Vec<String>,
+    /// Those of the unfinished ones that a newer quorate began.
+    pub newer: Vec<NewerRun>,
+}
+
+/// A run whose `begun` file has a later version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NewerRun {
+    pub run: String,
+    pub member: String,
+    pub marker: PathBuf,
+    pub format: NewerFormat,
+}
+
+impl EarlierRuns {
+    /// Comes before any advice to move files by hand: the files of a newer run may have another meaning.
+    pub(super) fn refuse_newer_run(&self) -> Result<(), Refusal> {
+        let Some(NewerRun { run, member, marker, format }) = self.newer.first() else { return Ok(()) };
+        Err(Refusal::new(
+            RefusalRule::Unfinished,
+            format!("recovery {run} is unfinished, and {format}"),
+            format!(
+                "Resume it or roll it back with the newer quorate. {} on the host of {member} says where its \
+                 journal is.",
+                marker.display()
+            ),
+        ))
+    }
 }
 
 /// Looks beside the directories of all members; `is_over` says what the journals of this machine know. A host that cannot
@@ -103,6 +135,7 @@ pub async fn find_earlier_runs(
     is_over: impl Fn(&str) -> bool,
 ) -> EarlierRuns {
     let mut found = Vec::new();
+    let mut newer = Vec::new();
     for (member, site) in sites {
         let Ok(host) = super::driver::open_host(&site.spec) else { continue };
         let dir = &site.data_dir;
@@ -112,11 +145,13 @@ pub async fn find_earlier_runs(
             continue;
         };
         for (run, left) in runs {
-            let mark = if left.data.contains(BEGUN) {
-                read_mark(host.as_ref(), &run_path(&left.data_name, &run, BEGUN)).await
-            } else {
+            let marker = run_path(&left.data_name, &run, BEGUN);
+            let read =
+                if left.data.contains(BEGUN) { read_mark(host.as_ref(), &marker).await } else { Ok(None) };
+            let mark = read.unwrap_or_else(|format| {
+                newer.push(NewerRun { run: run.clone(), member: member.clone(), marker, format });
                 None
-            };
+            });
             found.push(UnfinishedRun { member: member.clone(), run, left, mark });
         }
     }
@@ -125,12 +160,19 @@ pub async fn find_earlier_runs(
         .map(|one| one.run.clone())
         .collect();
     found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
-    EarlierRuns { unfinished: found, over: over.into_iter().collect() }
+    newer.retain(|one| found.iter().any(|unfinished| unfinished.run == one.run));
+    EarlierRuns { unfinished: found, over: over.into_iter().collect(), newer }
 }
 
-async fn read_mark(host: &dyn Host, path: &Path) -> Option<StartMarker> {
-    let text = host.read_file(path, MARK_LIMIT, Deadline::after(QUERY_TIMEOUT)).await.ok()?;
-    serde_json::from_slice(&text).ok()
+/// `None` if it cannot be read: its name alone says that the run was begun.
+async fn read_mark(host: &dyn Host, path: &Path) -> Result<Option<StartMarker>, NewerFormat> {
+    let Ok(text) = host.read_file(path, MARK_LIMIT, Deadline::after(QUERY_TIMEOUT)).await else {
+        return Ok(None);
+    };
+    match MARKER_FORMAT.parse(&text) {
+        Err(ParseError::Newer(newer)) => Err(newer),
+        parsed => Ok(parsed.ok()),
+    }
 }
 
 /// What runs left beside a member's directories, by the id of the run.

@@ -2,8 +2,10 @@
 //! effect. What a run knows of its past is a fold over them; nothing else is remembered. A last line without its end is
 //! a write that did not finish and is dropped; any other damage is refused.
 
+use super::journal_version::parse_line;
 use super::plan::Plan;
 use crate::private;
+use crate::stored::{NewerFormat, ParseError};
 use crate::trust;
 use crate::value::format_hex;
 use jiff::Timestamp;
@@ -141,6 +143,8 @@ pub enum JournalError {
         line: u64,
         why: String,
     },
+    #[error(transparent)]
+    Newer(NewerFormat),
     /// It belongs to another plan.
     #[error("the journal belongs to run {run} of cluster {cluster_id}, with another plan")]
     OtherPlan { run: String, cluster_id: String },
@@ -301,11 +305,15 @@ pub fn find_end(lines: &[JournalLine]) -> Option<&JournalLine> {
 fn parse_lines(bytes: &[u8]) -> Result<(Vec<JournalLine>, String), JournalError> {
     let mut lines = Vec::new();
     let mut last_hash = "0".repeat(64);
-    for (at, text) in bytes.split_inclusive(|byte| *byte == b'\n').enumerate() {
+    let texts: Vec<&[u8]> = bytes.split_inclusive(|byte| *byte == b'\n').collect();
+    for (at, &text) in texts.iter().enumerate() {
         let number = at as u64 + 1;
         let damaged = |why: String| JournalError::Damaged { line: number, why };
         let text = text.strip_suffix(b"\n").unwrap_or(text);
-        let line: JournalLine = serde_json::from_slice(text).map_err(|error| damaged(error.to_string()))?;
+        let line = parse_line(text, texts.get(at + 1).copied()).map_err(|error| match error {
+            ParseError::Newer(newer) => JournalError::Newer(newer),
+            ParseError::Invalid(error) => damaged(error.to_string()),
+        })?;
         if line.prev != last_hash {
             return Err(damaged("the line before it was changed".into()));
         }

@@ -1,6 +1,6 @@
 //! Files beside the data directories that say how far a run has come, for another machine and for a lost journal.
 
-use super::earlier_runs::{BEGUN, REOPENED, ROLLED_BACK, StartMarker, run_path};
+use super::earlier_runs::{BEGUN, MARKER_FORMAT, REOPENED, ROLLED_BACK, StartMarker, run_path};
 use super::plan::{AnyCondition, Phase, StepList, Undo, WriteFile};
 use super::site::{path_absent, path_exists};
 use super::situation::Site;
@@ -22,7 +22,7 @@ pub(super) fn add_begun_mark(
     mark: &StartMarker,
     pre: Vec<AnyCondition>,
 ) {
-    let text = serde_json::to_string(mark).unwrap_or_default();
+    let text = serde_json::to_string(&MARKER_FORMAT.add_version(mark)).unwrap_or_default();
     let path = mark_path(site, &mark.run, BEGUN);
     let over = mark_path(site, &mark.run, ROLLED_BACK);
     let write = write_mark(site, &path, text);

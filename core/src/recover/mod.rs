@@ -10,6 +10,7 @@ pub mod executor;
 pub mod gather;
 pub mod identity;
 pub mod journal;
+pub mod journal_version;
 mod jump;
 mod marks;
 pub mod earlier_runs;

@@ -1,5 +1,6 @@
-//! What a run directory still tells when its journal is damaged, or was written by another version: which cluster the
-//! run is of, and whether it came to its end. Nothing is carried out from it.
+//! What a run directory still tells when its journal is damaged, or was written by a newer quorate: which cluster the
+//! run is of, and whether it came to its end. Every version keeps the fields that are read here. Nothing is carried out
+//! from them.
 
 use super::journal::JOURNAL_FILE;
 use crate::trust;
@@ -21,7 +22,7 @@ impl RunOutline {
         let journal = trust::read_record(&run_dir.join(JOURNAL_FILE)).unwrap_or_default();
         let lines = journal.split(|byte| *byte == b'\n');
         let records: Vec<Value> = lines
-            .filter_map(|line| Some(serde_json::from_slice::<Value>(line).ok()?["record"].take()))
+            .filter_map(|line| Some(serde_json::from_slice::<Value>(line).ok()?.get_mut("record")?.take()))
             .collect();
         let plan_file = || {
             let text = trust::read_record(&run_dir.join("plan.json")).ok()?;
@@ -68,7 +69,7 @@ mod tests {
             |kind: &str, plan: &str| format!("{{\"record\": {{\"kind\": \"{kind}\", \"plan\": {plan}}}}}\n");
         let begun = line("plan", &plan("a", "1"));
 
-        let found = read_outline(&format!("{begun}garbage\n"), "");
+        let found = read_outline(&format!("{begun}garbage\n7\n"), "");
         assert_eq!(found, RunOutline { cluster: Some(("a".into(), "1".into())), is_over: false });
         assert!(found.may_belong_to("a", None) && found.may_belong_to("other", Some("1")));
         assert!(!found.may_belong_to("b", None) && !found.may_belong_to("b", Some("2")));

@@ -5,6 +5,7 @@ pub use super::condition::*;
 pub use super::operation::*;
 
 use crate::host::service::ServiceState;
+use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -15,6 +16,7 @@ use std::path::PathBuf;
 
 /// Schema of a plan.
 pub const PLAN_SCHEMA: &str = "quorate.plan/v1";
+pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
 /// The host that is this machine.
 pub const LOCAL_HOST: &str = "localhost";

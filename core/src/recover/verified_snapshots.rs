@@ -5,6 +5,7 @@ use super::driver::{LiveDriver, error_text};
 use crate::facts::{EtcdDatabase, EtcdFilesKind};
 use crate::offline;
 use crate::private;
+use crate::stored::StoredFormat;
 use crate::trust;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -17,6 +18,9 @@ use std::sync::{Mutex, PoisonError};
 
 /// Size limit of a record in bytes: a larger file is something else.
 const MAX_RECORD_BYTES: u64 = 64 << 10;
+
+/// Version 1 is not written: released readers reject unknown fields.
+const RECORD_FORMAT: StoredFormat = StoredFormat::with_number("the record of a verification", 1);
 
 /// What a whole snapshot holds, as far as the rest of a recovery is compared with it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,11 +104,11 @@ impl VerifiedSnapshots {
     }
 }
 
-/// `None` where the record is missing, cut short or another file: then the snapshot is read again.
+/// `None` where the record is missing, cut short, newer or another file: then the snapshot is read again.
 fn read_record(path: &Path) -> Option<VerificationRecord> {
     let about = path.symlink_metadata().ok()?;
     let fit = about.is_file() && about.len() <= MAX_RECORD_BYTES;
-    serde_json::from_slice(&fit.then(|| trust::read_record(path).ok()).flatten()?).ok()
+    RECORD_FORMAT.parse(&fit.then(|| trust::read_record(path).ok()).flatten()?).ok()
 }
 
 fn record_path(path: &Path) -> PathBuf {

@@ -80,7 +80,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         }
     })?;
     let journal = Journal::open(Box::new(journal_file)).map_err(|error| match error {
-        JournalError::Damaged { .. } => run_dirs.describe_damaged_run(run.clone(), &error).to_failure(),
+        JournalError::Damaged { .. } | JournalError::Newer(_) => {
+            run_dirs.describe_unreadable_run(run.clone(), &error).to_failure()
+        }
         other => journal_failure(other),
     })?;
     let plan = journal.plan().cloned().ok_or_else(|| journal_failure(JournalError::Empty))?;
@@ -115,8 +117,8 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
     let mut runs: Vec<&(String, Plan)> =
         unfinished.intact.iter().filter(|(_, plan)| is_cluster_of(plan, target)).collect();
     if runs.is_empty() {
-        if let Some(damaged) = unfinished.find_damaged(&target.name, None) {
-            return Err(damaged.to_failure());
+        if let Some(unreadable) = unfinished.find_unreadable(&target.name, None) {
+            return Err(unreadable.to_failure());
         }
         // Of another cluster, or of this one under another name: what is wrong with it is said later.
         runs = unfinished.intact.iter().collect();
@@ -311,9 +313,10 @@ async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -
 
 fn journal_failure(error: JournalError) -> Failure {
     match error {
-        JournalError::Busy | JournalError::Damaged { .. } | JournalError::OtherPlan { .. } => {
-            Failure::refused(error.to_string())
-        }
+        JournalError::Busy
+        | JournalError::Damaged { .. }
+        | JournalError::Newer(_)
+        | JournalError::OtherPlan { .. } => Failure::refused(error.to_string()),
         JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
         JournalError::Io { .. } => Failure::failed(error.to_string()),
     }

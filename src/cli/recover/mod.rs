@@ -240,8 +240,11 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
     let target = planning::resolve_target(&args.what.target, context)?;
     let purpose =
         if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
+    let run_dirs = RunDirs::in_state_dir(context)?;
+    refuse_newer_run(&run_dirs, &target.name, None)?;
     let made = planning::make_plan(target, &args.what, purpose, context)?;
-    warn_about_damaged_run(&RunDirs::in_state_dir(context)?, &made, context)?;
+    refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
+    warn_about_damaged_run(&run_dirs, &made, context)?;
     match (args.output, &args.to) {
         (PlanFormat::Table, _) => context.print_page(|page| render::recover::write_plan(&made.plan, page)),
         (PlanFormat::Json, _) => context.print_page(|page| page.json(&made.plan)),
@@ -262,6 +265,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let purpose = if args.yes { PlanPurpose::Unattended } else { PlanPurpose::Interactive };
     let made = planning::make_plan(target, &args.what, purpose, context)?;
     if args.dry_run {
+        refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
         warn_about_damaged_run(&run_dirs, &made, context)?;
         return rehearse_plan(&made, context);
     }
@@ -305,8 +309,16 @@ fn refuse_unfinished_run(
                 .hint(format!("or roll it back: {}", next_command("rollback", target, run)))
         }));
     }
-    match unfinished.find_damaged(&target.name, cluster_id) {
-        Some(damaged) if !changes_nothing => Err(damaged.to_failure()),
+    match unfinished.find_unreadable(&target.name, cluster_id) {
+        Some(unreadable) if unreadable.is_newer || !changes_nothing => Err(unreadable.to_failure()),
+        _ => Ok(()),
+    }
+}
+
+/// Unlike a damaged journal, a newer one is known to be unfinished, so no plan is made beside it.
+fn refuse_newer_run(run_dirs: &RunDirs, name: &str, cluster_id: Option<&str>) -> Result<(), Failure> {
+    match run_dirs.find_unfinished()?.find_unreadable(name, cluster_id) {
+        Some(run) if run.is_newer => Err(run.to_failure()),
         _ => Ok(()),
     }
 }
@@ -317,8 +329,8 @@ fn warn_about_damaged_run(
     context: &Context,
 ) -> Result<(), Failure> {
     let unfinished = run_dirs.find_unfinished()?;
-    if let Some(damaged) = unfinished.find_damaged(&made.target.name, Some(&made.plan.cluster_id)) {
-        damaged.print_warning(context);
+    if let Some(unreadable) = unfinished.find_unreadable(&made.target.name, Some(&made.plan.cluster_id)) {
+        unreadable.print_warning(context);
     }
     Ok(())
 }

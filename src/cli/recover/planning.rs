@@ -3,7 +3,7 @@
 use super::run_dirs::{RunDirs, ScratchDir};
 use super::{PlanningArgs, commands};
 use crate::backend::consul::{Consul, LockUse};
-use crate::backend::{ObserveOptions, open_backend};
+use crate::backend::{ObserveOptions, last_run, open_backend};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
@@ -113,6 +113,7 @@ pub(super) fn make_plan(
 ) -> Result<PlannedRecovery, Failure> {
     let run_dirs = RunDirs::in_state_dir(context)?;
     check_options(args, target.backend)?;
+    refuse_newer_files(&target, args.snapshot.as_deref(), context)?;
     for replacement in &args.replace {
         block_on(replacement.declare(&mut target))??;
     }
@@ -152,6 +153,19 @@ pub(super) fn make_plan(
             Err(Failure::refused(refusal.why).hint(refusal.instead))
         }
     }
+}
+
+/// A plan compares with the last known members and revision, and with the cluster that a manifest names.
+fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Context) -> Result<(), Failure> {
+    let snapshot = snapshot.and_then(|path| context.cwd.join(path).canonicalize().ok());
+    let manifest =
+        snapshot.and_then(|path| Some((offline::manifest_path(&path), offline::find_newer_manifest(&path)?)));
+    let last_run = || last_run::find_newer_last_run(&context.state_dir()?, target);
+    let Some((path, newer)) = manifest.or_else(last_run) else { return Ok(()) };
+    let path = path.display().to_string();
+    let rename = quote::shell_join(&["mv".to_owned(), path.clone(), format!("{path}.newer")]);
+    Err(Failure::refused(format!("{path}: {newer}"))
+        .hint(format!("or recover without what it says: {rename}")))
 }
 
 /// k3s and RKE2 run etcd inside their own server, and decide how it starts: only they can recover it.

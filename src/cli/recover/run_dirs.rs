@@ -110,7 +110,11 @@ impl RunDirs {
     /// Whether the journal of this run is here and says that the run is over.
     pub(super) fn is_run_over(&self, run: &str) -> bool {
         let journal = self.run_dir(run).join(JOURNAL_FILE);
-        journal::read_journal(&journal).is_ok_and(|lines| journal::is_over(&lines))
+        match journal::read_journal(&journal) {
+            Ok(lines) => journal::is_over(&lines),
+            Err(JournalError::Newer(_)) => RunOutline::read(&self.run_dir(run)).is_over,
+            Err(_) => false,
+        }
     }
 
     /// Runs that are not finished, and runs whose state is not known.
@@ -120,19 +124,20 @@ impl RunDirs {
             match journal::read_journal(&self.run_dir(&run).join(JOURNAL_FILE)) {
                 Ok(lines) if journal::is_over(&lines) => {}
                 Ok(lines) => found.intact.extend(recorded_plan(&lines).map(|plan| (run, plan.clone()))),
-                Err(error) => found.damaged.push(self.describe_damaged_run(run, &error)),
+                Err(error) => found.unreadable.push(self.describe_unreadable_run(run, &error)),
             }
         }
-        found.damaged.retain(|run| !run.outline.is_over);
+        found.unreadable.retain(|run| !run.outline.is_over);
         Ok(found)
     }
 
     /// A run whose journal cannot be read for this reason.
-    pub(super) fn describe_damaged_run(&self, run: String, error: &JournalError) -> DamagedRun {
+    pub(super) fn describe_unreadable_run(&self, run: String, error: &JournalError) -> UnreadableRun {
         let dir = self.run_dir(&run);
-        DamagedRun {
+        UnreadableRun {
             run,
             why: error.to_string(),
+            is_newer: matches!(error, JournalError::Newer(_)),
             outline: RunOutline::read(&dir),
             journal: dir.join(JOURNAL_FILE),
         }
@@ -144,31 +149,43 @@ impl RunDirs {
 pub(super) struct UnfinishedRuns {
     pub(super) intact: Vec<(String, Plan)>,
     /// It is not known how far they came.
-    pub(super) damaged: Vec<DamagedRun>,
+    pub(super) unreadable: Vec<UnreadableRun>,
 }
 
 impl UnfinishedRuns {
-    /// The first damaged run that may be of this cluster.
-    pub(super) fn find_damaged(&self, name: &str, cluster_id: Option<&str>) -> Option<&DamagedRun> {
-        self.damaged.iter().find(|run| run.outline.may_belong_to(name, cluster_id))
+    /// An unreadable run that may be of this cluster. One of a newer quorate comes first: it refuses more commands.
+    pub(super) fn find_unreadable(&self, name: &str, cluster_id: Option<&str>) -> Option<&UnreadableRun> {
+        let runs = self.unreadable.iter().filter(|run| run.outline.may_belong_to(name, cluster_id));
+        runs.min_by_key(|run| !run.is_newer)
     }
 }
 
 /// A run whose journal cannot be read.
-pub(super) struct DamagedRun {
+pub(super) struct UnreadableRun {
     pub(super) run: String,
     pub(super) why: String,
+    /// A newer quorate wrote it; otherwise it is damaged.
+    pub(super) is_newer: bool,
     pub(super) outline: RunOutline,
     journal: PathBuf,
 }
 
-impl DamagedRun {
+impl UnreadableRun {
     /// Why nothing is changed while it is there, and what to type.
     pub(super) fn to_failure(&self) -> Failure {
         let of = match &self.outline.cluster {
             Some((name, _)) => format!("of cluster {name}"),
             None => "of an unknown cluster, which may be this one,".to_owned(),
         };
+        if self.is_newer {
+            let state = if self.outline.is_over { "has ended" } else { "is not finished" };
+            return Failure::refused(format!("run {} {of} {state}, and {}", self.run, self.why)).hint(
+                format!(
+                    "resume it or roll it back with the newer quorate; its journal is {}",
+                    self.journal.display()
+                ),
+            );
+        }
         let path = |path: &Path| path.display().to_string();
         let aside = path(&self.journal) + ".damaged";
         let command = quote::shell_join(&["mv".to_owned(), path(&self.journal), aside]);

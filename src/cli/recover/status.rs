@@ -1,6 +1,6 @@
 //! Runs that were begun, and how far they came.
 
-use super::run_dirs::{DamagedRun, RunDirs};
+use super::run_dirs::{RunDirs, UnreadableRun};
 use super::{StatusArgs, StatusFormat, planning};
 use crate::cli::failure::Failure;
 use crate::cli::{Context, TargetArgs, block_on, settings};
@@ -32,10 +32,13 @@ struct RunReport {
     cluster_id: String,
     /// Hex id of the cluster that was or will be made.
     new_cluster_id: Option<String>,
-    /// `finished`, `rolled back`, `unfinished`, or `damaged`: then its journal cannot be read.
+    /// `finished`, `rolled back`, `unfinished`. If its journal cannot be read: `damaged`, or `newer` if a newer quorate
+    /// wrote it.
     state: &'static str,
     /// What is wrong with its journal; `null` when nothing is.
     damage: Option<String>,
+    /// Why only a newer quorate can read its journal; `null` otherwise.
+    newer: Option<String>,
     /// Current state of the members of the lost cluster. `null` if they were not queried: the run is not finished, or
     /// no run and no cluster was given.
     old_members: Option<Vec<OldMember>>,
@@ -69,15 +72,15 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         let lines = match journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)) {
             Ok(lines) => lines,
             Err(error) => {
-                let damaged = run_dirs.describe_damaged_run(run, &error);
-                if args.of.as_ref().is_none_or(|of| damaged.matches_name(of)) {
+                let unreadable = run_dirs.describe_unreadable_run(run, &error);
+                if args.of.as_ref().is_none_or(|of| unreadable.matches_name(of)) {
                     found = true;
                     worst = worst.max(if args.of.is_some() {
                         OldMemberState::Unseen
                     } else {
                         OldMemberState::Gone
                     });
-                    report_damaged_run(damaged, args.output, &mut report, &mut page);
+                    report_unreadable_run(unreadable, args.output, &mut report, &mut page);
                 }
                 continue;
             }
@@ -133,20 +136,31 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     })
 }
 
-fn report_damaged_run(damaged: DamagedRun, output: StatusFormat, report: &mut RunsReport, page: &mut Page) {
-    let (cluster, cluster_id) = damaged.outline.cluster.unwrap_or_default();
+fn report_unreadable_run(
+    unreadable: UnreadableRun,
+    output: StatusFormat,
+    report: &mut RunsReport,
+    page: &mut Page,
+) {
+    let (cluster, cluster_id) = unreadable.outline.cluster.unwrap_or_default();
     let name = if cluster.is_empty() { "unknown cluster" } else { &cluster };
-    let line = format!("{}  {name}  damaged: {}\n", damaged.run, damaged.why);
+    let label = match (unreadable.is_newer, unreadable.outline.is_over) {
+        (false, _) => "damaged",
+        (true, false) => "unfinished",
+        (true, true) => "ended",
+    };
+    let line = format!("{}  {name}  {label}: {}\n", unreadable.run, unreadable.why);
     match output {
         StatusFormat::Markdown => write!(page, "{}", render::escape_lines(&format!("- {line}"))),
         StatusFormat::Table => write!(page, "{}", render::escape_lines(&line)),
         StatusFormat::Json => report.runs.push(RunReport {
-            run: damaged.run,
+            run: unreadable.run,
             cluster,
             cluster_id,
             new_cluster_id: None,
-            state: "damaged",
-            damage: Some(damaged.why),
+            state: if unreadable.is_newer { "newer" } else { "damaged" },
+            damage: (!unreadable.is_newer).then(|| unreadable.why.clone()),
+            newer: unreadable.is_newer.then_some(unreadable.why),
             old_members: None,
             steps: Vec::new(),
         }),
@@ -231,6 +245,7 @@ fn report_run(run: &str, plan: &Plan, lines: &[JournalLine]) -> RunReport {
         new_cluster_id: plan.new_cluster_id.clone(),
         state,
         damage: None,
+        newer: None,
         old_members: None,
         steps: steps.collect(),
     }

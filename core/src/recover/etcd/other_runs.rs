@@ -9,6 +9,7 @@ use std::path::Path;
 
 /// Refuses while another run is unfinished.
 pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
+    situation.earlier_runs.refuse_newer_run()?;
     let Some(first) = situation.earlier_runs.unfinished.first() else { return Ok(()) };
     let mut found: Vec<&UnfinishedRun> =
         situation.earlier_runs.unfinished.iter().filter(|one| one.run == first.run).collect();

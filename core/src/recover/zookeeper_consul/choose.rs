@@ -117,6 +117,7 @@ fn check_lost_members<'a>(
 }
 
 fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
+    situation.earlier_runs.refuse_newer_run()?;
     let Some(first) = situation.earlier_runs.unfinished.first() else { return Ok(()) };
     let journal = first.mark.as_ref().map_or_else(
         || "Find the machine on which it was started".to_owned(),
