@@ -126,6 +126,7 @@ impl From<LabError> for Failure {
             LabError::Exists { .. }
             | LabError::NotEmpty(_)
             | LabError::NotALab(_)
+            | LabError::Newer { .. }
             | LabError::NotRoot { .. }
             | LabError::NotIsolated(_)
             | LabError::Busy(_) => FailureKind::Refused,
@@ -173,6 +174,7 @@ fn lab_hint(error: &LabError) -> Option<String> {
         }
         LabError::Homeless => Some("set HOME, or XDG_STATE_HOME to an absolute path".into()),
         LabError::NotEmpty(_) => Some("give --dir an empty directory, or one that does not exist; `quorate lab down --dir` removes a kept lab".into()),
+        LabError::Newer { .. } => Some("use the newer quorate for this lab, also to take it down".into()),
         LabError::NotALab(_) => Some("remove it yourself if it is of no use".into()),
         LabError::NoSuchLab { known: labs, .. } | LabError::WhichLab { known: labs } => known("labs", labs),
         LabError::NoSuchMember { known: members, .. } => known("members", members),

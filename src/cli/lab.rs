@@ -302,14 +302,20 @@ fn show_status(args: &StatusArgs, home: &LabHome<'_>, context: &Context) -> Resu
     };
     let mut labs = Vec::new();
     let mut incomplete = Vec::new();
+    let mut newer_labs = Vec::new();
+    let lists_all = args.dir.is_none() && args.labs.is_empty() && args.member.is_empty();
     for entry in entries {
-        match Lab::read_current(&entry)? {
-            Some(lab) => labs.push(lab),
-            None => incomplete.push(entry),
+        match Lab::read_current(&entry) {
+            Ok(Some(lab)) => labs.push(lab),
+            Ok(None) => incomplete.push(entry),
+            Err(LabError::Newer { newer, .. }) if lists_all => {
+                newer_labs.push(render::lab::NewerLab { name: entry.name, why: newer.to_string() });
+            }
+            Err(error) => return Err(error.into()),
         }
     }
     let all_run = are_members_running(args, &labs)?;
-    let report = LabsReport::new(labs, incomplete);
+    let report = LabsReport::new(labs, incomplete, newer_labs);
     context.answer(args.output.output, &report, |page| report.write(page))?;
     Ok(if all_run { 0 } else { 2 })
 }
@@ -370,13 +376,20 @@ fn stop_labs(args: &DownArgs, home: &LabHome<'_>, context: &Context) -> Result<u
         None if args.labs.is_empty() => vec![home.find_entry(None)?],
         None => args.labs.iter().map(|name| home.find_entry(Some(name))).collect::<Result<_, _>>()?,
     };
+    let mut result = Ok(0);
     for entry in entries {
-        let line = match home.take_down(&entry, args.keep)? {
-            None => format!("{}: stopped and removed\n", entry.name),
-            Some(dir) if args.keep => {
+        let line = match home.take_down(&entry, args.keep) {
+            // The other labs are still taken down.
+            Err(error @ LabError::Newer { .. }) => {
+                result = Err(error.into());
+                continue;
+            }
+            Err(error) => return Err(error.into()),
+            Ok(None) => format!("{}: stopped and removed\n", entry.name),
+            Ok(Some(dir)) if args.keep => {
                 format!("{}: stopped; data and logs are in {}\n", entry.name, dir.display())
             }
-            Some(dir) => format!(
+            Ok(Some(dir)) => format!(
                 "{}: stopped and removed; {} contains other files and was kept\n",
                 entry.name,
                 dir.display()
@@ -385,7 +398,7 @@ fn stop_labs(args: &DownArgs, home: &LabHome<'_>, context: &Context) -> Result<u
         context.print(line.as_bytes())?;
     }
     home.remove_leftovers();
-    Ok(0)
+    result
 }
 
 /// What a command needs in addition to the lab.

@@ -17,17 +17,28 @@ pub struct LabsReport {
     pub labs: Vec<Lab>,
     /// Labs whose start was interrupted: `lab down` removes them.
     pub incomplete: Vec<LabEntry>,
+    /// Labs that only a newer quorate can read.
+    pub newer: Vec<NewerLab>,
+}
+
+/// A lab that a newer quorate created.
+#[derive(Debug, Serialize, schemars::JsonSchema)]
+pub struct NewerLab {
+    /// Its name.
+    pub name: String,
+    /// Why it cannot be read.
+    pub why: String,
 }
 
 impl LabsReport {
     /// Of these labs.
-    pub fn new(labs: Vec<Lab>, incomplete: Vec<LabEntry>) -> LabsReport {
-        LabsReport { schema: "quorate.labs/v1", labs, incomplete }
+    pub fn new(labs: Vec<Lab>, incomplete: Vec<LabEntry>, newer: Vec<NewerLab>) -> LabsReport {
+        LabsReport { schema: "quorate.labs/v1", labs, incomplete, newer }
     }
 
     /// For people.
     pub fn write(&self, page: &mut Page) {
-        if self.labs.is_empty() && self.incomplete.is_empty() {
+        if self.labs.is_empty() && self.incomplete.is_empty() && self.newer.is_empty() {
             return writeln!(page, "There are no labs. Create one with `quorate lab up etcd`");
         }
         for (at, lab) in self.labs.iter().enumerate() {
@@ -35,6 +46,9 @@ impl LabsReport {
                 writeln!(page);
             }
             write_lab(lab, page);
+        }
+        for lab in &self.newer {
+            writeln!(page, "{}  {}", escape(&lab.name), escape(&lab.why));
         }
         for entry in &self.incomplete {
             writeln!(

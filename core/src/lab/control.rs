@@ -53,6 +53,7 @@ pub struct LabControl<'a> {
 impl Lab {
     /// Reads a lab with the current state of its members; `None` if its creation was interrupted early.
     pub fn read_current(entry: &LabEntry) -> Result<Option<Lab>, LabError> {
+        entry.check_version()?;
         let Some(mut lab) = Lab::read(&entry.dir)? else { return Ok(None) };
         refresh_states(&mut lab);
         Ok(Some(lab))
@@ -267,6 +268,7 @@ fn parse_groups(text: &str, lab: &Lab) -> Result<Vec<Vec<String>>, LabError> {
 impl LabHome<'_> {
     /// Stops a lab and removes its files, or keeps them with `keep`. Returns the directory if it still exists.
     pub fn take_down(&self, entry: &LabEntry, keep: bool) -> Result<Option<std::path::PathBuf>, LabError> {
+        entry.check_version()?;
         if !entry.dir.join(home::MARKER_FILE).exists() {
             return self.remove_unmarked(entry);
         }

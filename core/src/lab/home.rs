@@ -3,6 +3,7 @@
 use super::servers::ServerSearch;
 use super::{LabError, io_error};
 use crate::private;
+use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::transport::Deadline;
 use crate::trust;
 use rustix::fs::{FlockOperation, flock};
@@ -15,6 +16,9 @@ use std::time::Duration;
 
 /// File that marks the directory of a lab. It is a copy of the registry entry, and commands lock it.
 pub(super) const MARKER_FILE: &str = ".quorate-lab";
+
+/// Of the registry entry and of the marker.
+const ENTRY_FORMAT: StoredFormat = StoredFormat::with_number("the lab", 1);
 
 /// Prefix of an entry while it is written, before the process id of the writer.
 const DRAFT: &str = ".claim-";
@@ -40,6 +44,39 @@ pub struct LabEntry {
     pub dir: PathBuf,
     /// Whether the lab made the directory and so removes it.
     pub made_dir: bool,
+    /// Set if a newer quorate wrote the entry.
+    #[serde(skip)]
+    pub(super) newer: Option<NewerFormat>,
+}
+
+/// The fields of an entry that every version keeps.
+#[derive(Deserialize)]
+struct EntryOutline {
+    name: String,
+    dir: PathBuf,
+}
+
+impl LabEntry {
+    /// `None` if the file is missing or damaged.
+    fn read(path: &Path) -> Option<LabEntry> {
+        let bytes = trust::read_record(path).ok()?;
+        match ENTRY_FORMAT.parse(&bytes) {
+            Err(ParseError::Newer(newer)) => {
+                let EntryOutline { name, dir } = serde_json::from_slice(&bytes).ok()?;
+                Some(LabEntry { name, dir, made_dir: false, newer: Some(newer) })
+            }
+            parsed => parsed.ok(),
+        }
+    }
+
+    /// Fails if a newer quorate wrote the entry, or the marker in its directory.
+    pub(super) fn check_version(&self) -> Result<(), LabError> {
+        let marker = trust::read_record(&self.dir.join(MARKER_FILE)).unwrap_or_default();
+        match self.newer.clone().or_else(|| ENTRY_FORMAT.check_version(&marker).err()) {
+            Some(newer) => Err(LabError::Newer { dir: self.dir.clone(), newer }),
+            None => Ok(()),
+        }
+    }
 }
 
 /// Locks a lab until it is dropped.
@@ -75,7 +112,7 @@ impl LabHome<'_> {
             .flatten()
             .map(|file| file.path())
             .filter(|path| path.extension().is_some_and(|e| e == "json"))
-            .filter_map(|path| serde_json::from_slice(&trust::read_record(&path).ok()?).ok())
+            .filter_map(|path| LabEntry::read(&path))
             .collect();
         entries.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(entries)
@@ -101,8 +138,7 @@ impl LabHome<'_> {
         if let Some(entry) = self.entries()?.into_iter().find(|e| e.dir == dir) {
             return Ok(entry);
         }
-        let marked = trust::read_record(&dir.join(MARKER_FILE)).ok();
-        match marked.and_then(|bytes| serde_json::from_slice::<LabEntry>(&bytes).ok()) {
+        match LabEntry::read(&dir.join(MARKER_FILE)) {
             Some(entry) => Ok(LabEntry { dir: dir.to_owned(), ..entry }),
             None => Err(LabError::NotALab(dir.to_owned())),
         }
@@ -115,7 +151,10 @@ impl LabHome<'_> {
         let draft = labs.join(format!("{DRAFT}{}", std::process::id()));
         let write = || {
             private::create_private_dir(&labs)?;
-            private::write_private_file(&draft, &serde_json::to_vec_pretty(entry)?)?;
+            private::write_private_file(
+                &draft,
+                &serde_json::to_vec_pretty(&ENTRY_FORMAT.add_version(entry))?,
+            )?;
             // A rename could replace an entry, and a new file could be read before it is complete.
             let linked = std::fs::hard_link(&draft, &path);
             std::fs::remove_file(&draft)?;
@@ -194,7 +233,7 @@ pub(super) fn mark_directory(entry: &mut LabEntry) -> Result<LabLock, LabError> 
     }
     let path = dir.join(MARKER_FILE);
     File::create_new(&path)
-        .and_then(|mut file| file.write_all(&serde_json::to_vec_pretty(entry)?))
+        .and_then(|mut file| file.write_all(&serde_json::to_vec_pretty(&ENTRY_FORMAT.add_version(&*entry))?))
         .map_err(io_error("cannot write", &path))?;
     lock_lab(&entry.name, dir)
 }

@@ -24,6 +24,7 @@ pub use home::{LabEntry, LabHome};
 pub use up::{StartProgress, TlsRequest, UpRequest, start_lab};
 
 use crate::facts::BackendKind;
+use crate::stored::NewerFormat;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -56,6 +57,8 @@ pub enum LabError {
     NotEmpty(PathBuf),
     #[error("{} is not a lab directory (.quorate-lab is missing): nothing was changed", .0.display())]
     NotALab(PathBuf),
+    #[error("{}: {newer}", dir.display())]
+    Newer { dir: PathBuf, newer: NewerFormat },
     #[error("there is no lab `{name}`")]
     NoSuchLab { name: String, known: Vec<String> },
     #[error("{}", if known.is_empty() { "there is no lab" } else { "there are several labs: give the name of one" })]

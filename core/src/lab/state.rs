@@ -4,6 +4,7 @@
 use super::member::MemberSpec;
 use super::{LabError, io_error};
 use crate::private;
+use crate::stored::{ParseError, StoredFormat};
 use crate::trust;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -11,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// Schema of the file and of `lab up -o json`.
 pub const SCHEMA: &str = "quorate.lab/v1";
+const STATE_FORMAT: StoredFormat = StoredFormat::with_schema("the lab", SCHEMA);
 const STATE_FILE: &str = "lab.json";
 const NEW_STATE_FILE: &str = ".lab.json.new";
 
@@ -155,7 +157,10 @@ impl Lab {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(io_error("cannot read", &path)(error)),
         };
-        serde_json::from_slice(&bytes).map(Some).map_err(|error| io_error("cannot read", &path)(error.into()))
+        STATE_FORMAT.parse(&bytes).map(Some).map_err(|error| match error {
+            ParseError::Newer(newer) => LabError::Newer { dir: dir.to_owned(), newer },
+            ParseError::Invalid(error) => io_error("cannot read", &path)(error.into()),
+        })
     }
 
     /// Replaces `lab.json` atomically. A process that writes holds the lab's lock, so one name for the new file is enough.

@@ -103,7 +103,7 @@ fn claim_entry(
 ) -> Result<LabEntry, LabError> {
     let entry = |name: &str| {
         let dir = request.dir.clone().unwrap_or_else(|| home.default_dir(name));
-        LabEntry { name: name.to_owned(), made_dir: !dir.exists(), dir }
+        LabEntry { name: name.to_owned(), made_dir: !dir.exists(), dir, newer: None }
     };
     if let Some(name) = &request.name {
         home::check_name(name)?;
