@@ -3,11 +3,15 @@
 //! other files. To change, remove or insert a record, someone must change all later lines too, including the last one,
 //! which every report prints. Pure: what is on disk is an argument.
 
+use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+
+/// Each line has its own version. Version 1 is not written: released readers reject unknown fields.
+const LINK_FORMAT: StoredFormat = StoredFormat::with_number("its line of chain.jsonl", 1);
 
 /// One line of the chain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +26,28 @@ pub struct ChainLink {
     pub record: String,
     /// SHA-256 of the line before, without its end; 64 zeros in the first.
     pub prev: String,
+    /// Set if a newer quorate wrote the line; `sealed_at` is then unknown.
+    #[serde(skip)]
+    pub newer: Option<NewerFormat>,
+}
+
+/// The fields of a line that every version keeps.
+#[derive(Deserialize)]
+struct LinkOutline {
+    seq: u64,
+    id: String,
+    record: String,
+    prev: String,
+}
+
+fn parse_link(line: &str) -> Option<ChainLink> {
+    match LINK_FORMAT.parse(line.as_bytes()) {
+        Err(ParseError::Newer(newer)) => {
+            let LinkOutline { seq, id, record, prev } = serde_json::from_str(line).ok()?;
+            Some(ChainLink { seq, id, sealed_at: Timestamp::UNIX_EPOCH, record, prev, newer: Some(newer) })
+        }
+        parsed => parsed.ok(),
+    }
 }
 
 /// A file of a drill's evidence.
@@ -72,9 +98,9 @@ pub fn parse_chain(text: &str) -> (Vec<ChainLink>, String, Vec<BrokenEvidence>) 
     let mut prev = first_prev_hash();
     let mut breaks = Vec::new();
     for (at, line) in text.lines().enumerate() {
-        match serde_json::from_str::<ChainLink>(line) {
-            Err(_) => breaks.push(BrokenEvidence::of_line(at + 1, "cannot be read")),
-            Ok(link) => {
+        match parse_link(line) {
+            None => breaks.push(BrokenEvidence::of_line(at + 1, "cannot be read")),
+            Some(link) => {
                 if link.prev != prev {
                     breaks.push(BrokenEvidence::of_line(at + 1, "does not match the previous line"));
                 } else if link.seq != at as u64 + 1 {
@@ -94,7 +120,14 @@ pub fn parse_chain(text: &str) -> (Vec<ChainLink>, String, Vec<BrokenEvidence>) 
 
 /// The line that comes after `lines` lines, the last of which has the digest `prev`.
 pub fn next_link(lines: usize, prev: String, id: &str, record: &[u8], now: Timestamp) -> ChainLink {
-    ChainLink { seq: lines as u64 + 1, id: id.to_owned(), sealed_at: now, record: sha256_hex(record), prev }
+    ChainLink {
+        seq: lines as u64 + 1,
+        id: id.to_owned(),
+        sealed_at: now,
+        record: sha256_hex(record),
+        prev,
+        newer: None,
+    }
 }
 
 #[cfg(test)]

@@ -3,9 +3,11 @@
 
 use super::DrillError;
 use super::chain::{self, BrokenEvidence, ChainLink, SealedFile};
-use super::report::DrillReport;
+use super::newer::NewerDrill;
+use super::report::{DrillReport, SCHEMA};
 use crate::lab::state::Lab;
 use crate::private;
+use crate::stored::{ParseError, StoredFormat};
 use crate::trust;
 use jiff::Timestamp;
 use rustix::fs::{FlockOperation, flock};
@@ -22,6 +24,9 @@ const CHAIN_FILE: &str = "chain.jsonl";
 /// Someone who removes drills on purpose can change this file too; therefore `drill list` prints the hash of the last
 /// line.
 const HEAD_FILE: &str = "head.json";
+
+const RECORD_FORMAT: StoredFormat = StoredFormat::with_schema("its record", SCHEMA);
+const HEAD_FORMAT: StoredFormat = StoredFormat::with_number(HEAD_FILE, 1);
 
 /// A report, with the hashes that protect it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -51,6 +56,8 @@ pub struct Evidence {
 #[derive(Debug, Default)]
 pub struct StoredDrills {
     pub records: Vec<DrillRecord>,
+    /// Oldest first.
+    pub newer: Vec<NewerDrill>,
     /// Directory names of drills that were not completed.
     pub unfinished: Vec<String>,
     /// Changed or missing evidence.
@@ -105,9 +112,8 @@ impl EvidenceStore {
         let mut stored =
             StoredDrills { breaks, head: (!links.is_empty()).then_some(head), ..StoredDrills::default() };
         for link in &links {
-            match self.read_record(link, deep, &mut stored.breaks) {
-                Ok(record) => stored.records.push(record),
-                Err(broken) => stored.breaks.push(broken),
+            if let Err(broken) = self.add_record(link, deep, &mut stored) {
+                stored.breaks.push(broken);
             }
         }
         for name in names.into_iter().filter(|name| links.iter().all(|link| link.id != *name)) {
@@ -147,12 +153,12 @@ impl EvidenceStore {
         Ok(Some(BrokenEvidence { drill: None, what }))
     }
 
-    fn read_record(
+    fn add_record(
         &self,
         link: &ChainLink,
         deep: bool,
-        breaks: &mut Vec<BrokenEvidence>,
-    ) -> Result<DrillRecord, BrokenEvidence> {
+        stored: &mut StoredDrills,
+    ) -> Result<(), BrokenEvidence> {
         let broken = |what: String| BrokenEvidence::of_drill(&link.id, what);
         let dir = self.dir.join(&link.id);
         let bytes =
@@ -160,8 +166,21 @@ impl EvidenceStore {
         if chain::sha256_hex(&bytes) != link.record {
             return Err(broken("its record was changed".into()));
         }
-        let record: DrillRecord =
-            serde_json::from_slice(&bytes).map_err(|e| broken(format!("its record cannot be read: {e}")))?;
+        let parsed = match &link.newer {
+            Some(newer) => Err(ParseError::Newer(newer.clone())),
+            None => RECORD_FORMAT.parse(&bytes),
+        };
+        let record: DrillRecord = match parsed {
+            Ok(record) => record,
+            Err(ParseError::Newer(newer)) => {
+                stored.newer.push(NewerDrill::new(&link.id, &bytes, &newer, stored.records.len()));
+                return Ok(());
+            }
+            Err(ParseError::Invalid(error)) => {
+                return Err(broken(format!("its record cannot be read: {error}")));
+            }
+        };
+        let breaks = &mut stored.breaks;
         if record.follows != link.prev || record.report.id != link.id {
             breaks.push(broken("its record belongs to another line of chain.jsonl".into()));
         }
@@ -172,11 +191,12 @@ impl EvidenceStore {
                 Err(error) => breaks.push(broken(format!("{}: {error}", file.path))),
             }
         }
-        Ok(record)
+        stored.records.push(record);
+        Ok(())
     }
 }
 
-/// The chain after the last drill.
+/// The chain after the last drill. Every version keeps these fields.
 #[derive(Debug, Serialize, Deserialize)]
 struct ChainHead {
     drills: usize,
@@ -252,9 +272,10 @@ impl Evidence {
         let head = ChainHead { drills: link.seq as usize, line: chain::sha256_hex(&line) };
         // If we are killed before this, head.json describes a shorter chain, which is valid. If the end of the
         // chain is missing, keep the old file, so that it stays reported.
-        if cut_short.is_none() {
+        let old_head = trust::read_record(&self.store.dir.join(HEAD_FILE)).unwrap_or_default();
+        if cut_short.is_none() && HEAD_FORMAT.check_version(&old_head).is_ok() {
             let new = self.dir.join(HEAD_FILE);
-            write_synced(&new, &serde_json::to_vec(&head)?)?;
+            write_synced(&new, &serde_json::to_vec(&HEAD_FORMAT.add_version(&head))?)?;
             std::fs::rename(&new, self.store.dir.join(HEAD_FILE))?;
         }
         for dir in [&self.dir, &self.store.dir] {

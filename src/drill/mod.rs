@@ -9,6 +9,7 @@ pub mod databases;
 pub mod due;
 mod etcd;
 pub mod evidence;
+pub mod newer;
 pub mod oracle;
 mod paused_client;
 pub mod proxy;

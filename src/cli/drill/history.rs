@@ -7,6 +7,7 @@ use crate::cli::{Context, OutputFormat};
 use crate::drill::chain::BrokenEvidence;
 use crate::drill::due::{self, DrillState, DueQuery, DueReport};
 use crate::drill::evidence::{DrillRecord, StoredDrills};
+use crate::drill::newer::NewerDrill;
 use crate::drill::report::DrillVerdict;
 use crate::drill::scenarios::SCENARIOS;
 use crate::facts::BackendKind;
@@ -135,6 +136,8 @@ pub(crate) struct DrillListDocument {
     scenarios: Vec<ScenarioSummary>,
     /// Finished drills, oldest first.
     drills: Vec<DrillSummary>,
+    /// Drills that only a newer quorate can read, oldest first.
+    newer: Vec<NewerDrill>,
     /// Directories of unfinished drills.
     unfinished: Vec<String>,
     /// What is not as it was left.
@@ -207,6 +210,7 @@ pub(super) fn list_drills(args: &ListArgs, context: &Context) -> Result<u8, Fail
             })
             .collect(),
         drills: shelved.records.iter().map(summarize_drill).collect(),
+        newer: shelved.newer.clone(),
         unfinished: shelved.unfinished.clone(),
         breaks: shelved.breaks.clone(),
         head: shelved.head.clone(),
@@ -252,6 +256,9 @@ fn write_list(document: &DrillListDocument, page: &mut Page) {
         let head = ["DRILL", "SCENARIO", "SERVERS", "VERDICT", "WRITES AFTER", "LOST"];
         page.table(&head, &rows, &[]);
     }
+    for drill in &document.newer {
+        writeln!(page, "{}", escape(&drill.describe()));
+    }
     for name in &document.unfinished {
         writeln!(page, "{}: unfinished", escape(name));
     }
@@ -269,7 +276,7 @@ pub(super) fn check_due(args: &DueArgs, context: &Context) -> Result<u8, Failure
             max_age: args.max_age,
             now,
         };
-        due::evaluate_due(question, &shelved.records, &shelved.breaks)
+        shelved.evaluate_due(question)
     };
     let scenarios: Vec<DueReport> = args.scenario.iter().map(ask).collect();
     let worst = scenarios.iter().map(|report| report.standing).max().unwrap_or(DrillState::Due);
@@ -297,6 +304,14 @@ pub(super) fn show_drill(args: &ShowArgs, context: &Context) -> Result<u8, Failu
     let format = find_format(&args.output)?;
     let evidence = args.evidence.open_evidence(context)?;
     let shelved = evidence.read_drills(args.verify)?;
+    let newer = match &args.drill {
+        Some(id) => shelved.newer.iter().find(|drill| drill.id == *id),
+        None => shelved.newer.last().filter(|drill| drill.position == shelved.records.len()),
+    };
+    if let Some(newer) = newer {
+        report_breaks(&shelved, context)?;
+        return Err(Failure::failed(newer.describe()).hint("see the other drills with `quorate drill list`"));
+    }
     let record = match &args.drill {
         Some(id) => shelved.records.iter().find(|record| record.report.id == *id),
         None => shelved.records.last(),
@@ -314,6 +329,9 @@ pub(super) fn show_drill(args: &ShowArgs, context: &Context) -> Result<u8, Failu
             };
             return Err(Failure::usage(what).hint("see `quorate drill list`"));
         }
+    }
+    for drill in shelved.newer.iter().filter(|_| args.verify) {
+        context.notify(&format!("not verified: {}", escape(&drill.describe())));
     }
     if args.verify && shelved.breaks.is_empty() {
         let files: usize = shelved.records.iter().map(|record| record.files.len()).sum();

@@ -74,16 +74,24 @@ pub(super) fn observe_drills(backend: BackendKind, context: &Context) -> Option<
             Some(drill) => format!("{drill}: {}", broken.what),
             None => broken.what.clone(),
         });
+        let last_id = last.as_ref().map(|last| last.id.as_str());
+        if let (None, Some(newer)) =
+            (&broken, shelved.find_newer(due::DEFAULT_SCENARIO, backend.name(), last_id))
+        {
+            return Some(Observed::unknown(newer.describe()));
+        }
         let any = broken.is_some() || shelved.records.iter().any(|record| of(&record));
-        any.then(|| DrillFacts {
-            dir: dir.display().to_string(),
-            scenario: due::DEFAULT_SCENARIO.into(),
-            last,
-            broken,
+        any.then(|| {
+            Observed::Known(DrillFacts {
+                dir: dir.display().to_string(),
+                scenario: due::DEFAULT_SCENARIO.into(),
+                last,
+                broken,
+            })
         })
     });
     match read {
-        Ok(found) => found.map(Observed::Known),
+        Ok(found) => found,
         Err(error) => Some(Observed::unknown(error.to_string())),
     }
 }
