@@ -36,6 +36,7 @@ mod member;
 mod member_replaced;
 mod needs;
 mod packaging;
+mod newer_formats;
 mod probe;
 mod readers;
 mod recover;
