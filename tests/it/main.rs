@@ -8,6 +8,7 @@ mod cases;
 mod catalogue;
 mod check_etcd;
 mod cli;
+mod compatibility;
 mod consul;
 mod consul_answers;
 mod consul_apart;
