@@ -122,6 +122,9 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
         }
         // Of another cluster, or of this one under another name: what is wrong with it is said later.
         runs = unfinished.intact.iter().collect();
+        if let Some(unreadable) = unfinished.unreadable.first().filter(|_| runs.is_empty()) {
+            return Err(unreadable.to_failure());
+        }
     }
     match runs.as_slice() {
         [(run, _)] => Ok(run.clone()),

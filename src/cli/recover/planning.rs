@@ -286,7 +286,15 @@ pub(in crate::cli) async fn plan_recovery(
         (situation.backup, situation.files_backup) = (backup, files_backup);
         planned = plan_recovery(&situation);
     }
-    let plan = planned.map_err(PlanningError::Refused)?;
+    let plan = planned.map_err(|refusal| {
+        // The planner knows a run only by its marker.
+        let mut marked =
+            situation.earlier_runs.unfinished.iter().filter(|_| refusal.rule == RefusalRule::Unfinished);
+        match marked.find_map(|marked| run_dirs.explain_marked_run(&marked.run)) {
+            Some(failure) => PlanningError::Failed(failure),
+            None => PlanningError::Refused(refusal),
+        }
+    })?;
     check_credentials(&plan, target)?;
     Ok(plan)
 }

@@ -131,6 +131,24 @@ impl RunDirs {
         Ok(found)
     }
 
+    /// The refusal for a run that left a marker on a member and is unfinished; `None` if no usable journal of it is here. Its
+    /// cluster may have another name and another id by now.
+    pub(super) fn explain_marked_run(&self, run: &str) -> Option<Failure> {
+        let unfinished = self.find_unfinished().ok()?;
+        if let Some(newer) = unfinished.unreadable.iter().find(|other| other.run == run && other.is_newer) {
+            return Some(newer.to_failure());
+        }
+        let (_, plan) = unfinished.intact.iter().find(|(other, _)| other == run)?;
+        let run_option = quote::shell_join(&[format!("--run={run}")]);
+        let command =
+            |verb| quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);
+        Some(
+            Failure::refused(format!("run {run} is not finished; it knows this cluster as {}", plan.cluster))
+                .hint(format!("to continue it under that name: `{}`", command("resume")))
+                .hint(format!("or roll it back: `{}`", command("rollback"))),
+        )
+    }
+
     /// A run whose journal cannot be read for this reason.
     pub(super) fn describe_unreadable_run(&self, run: String, error: &JournalError) -> UnreadableRun {
         let dir = self.run_dir(&run);

@@ -107,6 +107,8 @@ fn a_run_before_the_last_is_over_a_wrong_tool_and_a_journal_of_another_cluster_a
     let renamed = cluster.home.file("renamed.toml", &renamed);
     let other = cluster.home.run(&["recover", "resume", "--yes", "--config", &renamed.display().to_string()]);
     other.exits(4).says(&["belongs to cluster etcd, not other"]);
+    let plan = cluster.home.run(&["recover", "plan", "--config", &renamed.display().to_string()]);
+    plan.exits(4).says(&["knows this cluster as etcd", "quorate recover resume"]);
     let runs = cluster.home.path("state/quorate/recover");
     let run =
         std::fs::read_dir(&runs).expect("runs").flatten().find(|e| e.path().is_dir()).expect("a run").path();
