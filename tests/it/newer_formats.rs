@@ -79,6 +79,9 @@ fn a_newer_run_blocks_only_its_own_cluster() {
         assert_newer(cluster.run(&["recover", "status", "etcd"]), 3);
         assert_eq!(read_json(&journal), before);
     }
+    for verb in ["resume", "rollback"] {
+        assert_newer(cluster.home.run(&["recover", verb, "--yes", &cluster.target()]), 4);
+    }
     // Under another name, its id still matches.
     let journal = write_journal(&cluster.home, "own", &newer_plan("own", "renamed", &plan["cluster_id"]));
     assert_newer(cluster.run(&["recover", "run", "--yes"]), 4);
@@ -90,6 +93,12 @@ fn a_newer_run_blocks_only_its_own_cluster() {
     write_json(&marker, &json!({ "format": 2, "run": "own", "cluster_id": plan["cluster_id"] }));
     let refused = assert_newer(cluster.run(&["recover", "run", "--yes"]), 4);
     assert!(!refused.stderr.contains("touch"), "no advice to end it by hand: {}", refused.stderr);
+
+    // Its journal is here, under a name and an id that the cluster no longer has.
+    write_json(&marker, &json!({}));
+    write_journal(&cluster.home, "own", &newer_plan("own", "renamed", &json!("abc")));
+    assert_newer(cluster.run(&["recover", "plan"]), 4).says(&["run own of cluster renamed"]);
+    write_json(&marker, &json!({ "format": 2, "run": "own", "cluster_id": plan["cluster_id"] }));
 
     // Its journal says that it has ended.
     write_journal(&cluster.home, "own", &newer_plan("own", "etcd", &plan["cluster_id"]));
@@ -133,7 +142,7 @@ fn a_snapshot_with_a_newer_manifest_is_kept_and_not_trusted() {
 
     assert_newer(cluster.home.run(&["snapshot", "verify", "backups/a.db"]), 3);
     assert_newer(cluster.home.run(&["snapshot", "list", "backups", "-o", "json"]), 0);
-    assert_newer(cluster.run(&["snapshot", "save", "--to", "backups/a.db", "--force"]), 2);
+    assert_newer(cluster.run(&["snapshot", "save", "--to", "backups/a.db", "--force"]), 4);
     assert_newer(cluster.run(&["recover", "plan", "--snapshot", "backups/a.db"]), 4);
     assert_newer(cluster.home.run(&["snapshot", "prune", "backups", "--keep", "1", "--yes"]), 0);
     let is_left = |name: &&str| cluster.home.path("backups").join(name).exists();

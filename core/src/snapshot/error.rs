@@ -2,6 +2,7 @@
 
 use crate::facts::{FileDamage, Trouble};
 use crate::host::HostError;
+use crate::stored::NewerFormat;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -44,6 +45,9 @@ pub enum SaveError {
     /// The output is there already.
     #[error("{} already exists", .0.display())]
     Exists(PathBuf),
+    /// The manifest at this path would be replaced.
+    #[error("{}: {}", .0.display(), .1)]
+    NewerManifest(PathBuf, NewerFormat),
     /// The output is a link.
     #[error("{} is a symbolic link", .0.display())]
     Link(PathBuf),

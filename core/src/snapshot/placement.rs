@@ -7,7 +7,7 @@ use crate::offline::{
     SnapshotContent, SnapshotManifest, find_newer_manifest, format_file_timestamp, manifest_path,
     read_manifest,
 };
-use crate::stored::ParseError;
+
 use jiff::Timestamp;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -92,7 +92,7 @@ fn sanitise_name(name: &str) -> String {
 /// Whether something is at the output; an error when it must stay.
 fn check_occupied(path: &Path, force: bool) -> Result<bool, SaveError> {
     if let Some(newer) = find_newer_manifest(path) {
-        return Err(file_error("replace", &manifest_path(path), ParseError::Newer(newer).into()));
+        return Err(SaveError::NewerManifest(manifest_path(path), newer));
     }
     match std::fs::symlink_metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),

@@ -91,6 +91,9 @@ impl From<SaveError> for Failure {
         match error {
             SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
                 .hint("give another name, or pass --force to rename the existing file"),
+            SaveError::NewerManifest(..) => {
+                Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
+            }
             SaveError::Link(_) => Failure { kind: FailureKind::Refused, ..failure }
                 .hint("give the path that the link points to"),
             SaveError::Strange(_) => Failure { kind: FailureKind::Usage, ..failure },
