@@ -362,6 +362,8 @@ fn without_permission_nothing_is_decided() {
         let set = |path: &str, mode| {
             fs::set_permissions(copied.join(path), fs::Permissions::from_mode(mode)).expect("set")
         };
+        // Only root can enter it while it is closed.
+        set("member", 0o755);
         set("member/snap/db", database);
         for path in ["member/snap", "member/wal", "", "member"] {
             set(path, if path == "member" { member } else { 0o755 });

@@ -120,8 +120,10 @@ fn a_run_before_the_last_is_over_a_wrong_tool_and_a_journal_of_another_cluster_a
     cluster.run(&["recover", "rollback", "--yes"]).exits(0);
 }
 
+/// Without its data directory, only a process of root is believed to be the server.
 #[test]
-fn a_server_that_is_still_ending_while_it_is_looked_at_does_not_refuse_the_plan() {
+fn a_server_that_is_still_ending_while_it_is_looked_at_does_not_refuse_the_plan_as_root() {
+    crate::needs::root();
     let cluster = Cluster::etcd("3.6.16", 3);
     cluster.wait_for_quorum_state("healthy");
     signal(&cluster, "-KILL", &[1]);
