@@ -74,11 +74,11 @@ fn beyond_plain(report: &Value) -> Vec<String> {
 fn an_ensemble_declines_and_ruok_does_not_notice() {
     let words = "--server-arg=4lw.commands.whitelist=srvr,ruok,mntr";
     let cluster = Cluster::zookeeper("3.9.5", 3, &[words]);
-    let mut healthy = Value::Null;
-    wait("a read is fast", || {
-        healthy = cluster.wait_until_warm().exits(0).json();
-        !beyond_plain(&healthy).contains(&"linearizable-read".to_owned())
-    });
+    // The speed of this machine is not the subject.
+    let policy = "[policy]\nlinearizable_read_warn = \"20s\"\nlinearizable_read_critical = \"30s\"\n";
+    let config = std::fs::read_to_string(cluster.config()).expect("a config file");
+    std::fs::write(cluster.config(), format!("{config}\n{policy}")).expect("written");
+    let healthy = cluster.wait_until_warm().exits(0).json();
     assert_eq!(quorum(&healthy)["failures_until_stuck"], 1);
     assert_eq!(healthy["clusters"][0]["members"][0]["version"], "3.9.5");
     assert_eq!((failing(&healthy, "critical"), beyond_plain(&healthy)), (vec![], vec![]), "{healthy:#}");

@@ -208,6 +208,8 @@ async fn count_reads(cluster: &Cluster) -> u64 {
 
 #[test]
 fn clients_of_consul_exclude_each_other() {
+    // A client that cannot enter the queue within 3 s watches the lock itself, and wakes with the first one.
+    crate::needs::whole_machine();
     let cluster = Cluster::of("consul", CONSUL, 3, &[]);
     exclude_each_other(&cluster, &[]);
     let short = lock_exec(&cluster, &["--ttl", "5s", "--grace", "1s", "short"], &["true"]).output();
