@@ -75,6 +75,11 @@ impl Context {
         Timestamp::now()
     }
 
+    /// The name of this machine.
+    pub fn host_name(&self) -> String {
+        rustix::system::uname().nodename().to_string_lossy().into_owned()
+    }
+
     /// Where state is kept between runs: `$XDG_STATE_HOME/quorate`, else `~/.local/state/quorate`.
     pub fn state_dir(&self) -> Option<PathBuf> {
         let home = || self.var("HOME").map(|home| PathBuf::from(home).join(".local/state"));

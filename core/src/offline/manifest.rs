@@ -1,5 +1,6 @@
 //! The manifest next to a snapshot: its source, and its content when it was saved.
 
+use super::origin::ClusterTraits;
 use crate::facts::{
     BackendKind, EtcdDatabase, EtcdFiles, EtcdFilesKind, FilesVerdict, ManifestAgreement, StoredDamage,
     ZookeeperFiles,
@@ -29,6 +30,9 @@ pub struct SnapshotManifest {
     pub cluster: String,
     /// Id of the cluster.
     pub cluster_id: String,
+    /// What distinguishes the cluster from others with this name or id; `null` in older manifests.
+    #[serde(default)]
+    pub origin: Option<ClusterTraits>,
     /// Name of the member that sent it.
     pub member: String,
     /// Id of the member.

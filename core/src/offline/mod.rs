@@ -4,6 +4,7 @@
 mod etcd;
 mod lock_holder;
 mod manifest;
+mod origin;
 mod recognise;
 mod report;
 mod snapshot_report;
@@ -20,6 +21,7 @@ pub use manifest::{
     MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest, find_newer_manifest,
     format_file_timestamp, manifest_path, read_manifest, read_taken_at,
 };
+pub use origin::{ClusterOrigin, ClusterTraits, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, recognise_etcd_path};
 pub use report::{
     ConsulFilesReport, FilesReport, InspectReport, LogLine, SurvivorsReport, ZookeeperFilesReport,

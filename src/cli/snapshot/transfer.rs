@@ -11,7 +11,9 @@ use crate::cli::Context;
 use crate::cli::failure::Failure;
 use crate::facts::{BackendKind, Facts, Trouble, TroubleKind};
 use crate::host::{Host, open_host};
-use crate::offline::{MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotManifest, manifest_path};
+use crate::offline::{
+    ClusterOrigin, MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotManifest, manifest_path,
+};
 use crate::quorum::Quorum;
 use crate::render::escape;
 use crate::snapshot::{
@@ -243,6 +245,7 @@ impl SaveRun<'_> {
             file,
             cluster: self.facts.cluster.clone(),
             cluster_id: member.cluster_id.clone(),
+            origin: Some(ClusterOrigin::from_facts(self.facts, &self.context.host_name()).traits),
             member: member.label.clone(),
             member_id: member.id.clone(),
             endpoint: member.endpoint.clone(),
