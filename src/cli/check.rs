@@ -190,7 +190,8 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
                 let target = &settings.targets[index];
                 warn_about_newer_last_run(target, context);
                 host::data_dir::observe_data_dirs(target, &mut facts);
-                facts.common.backups = snapshot::backups::observe_backups(target, began);
+                let cluster = crate::offline::ClusterOrigin::from_facts(&facts, &context.host_name());
+                facts.common.backups = snapshot::backups::observe_backups(target, &cluster, began);
                 facts.common.drills = super::drill::observe_drills(facts.common.backend, context);
                 environments.observe(&mut facts);
                 run.judge(index, facts, Some(target))

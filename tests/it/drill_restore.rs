@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// Saves a cluster with some keys, as its users do.
-fn save(cluster: &Cluster, backend: &str, to: &str) {
+pub(crate) fn fill_and_save(cluster: &Cluster, backend: &str, to: &str) {
     if backend == "etcd" {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
         runtime.block_on(async {
@@ -35,7 +35,7 @@ fn proves_a_backup(backend: &str, version: &str) -> (Home, String) {
     let home = Home::new();
     let to = home.path("backups/saved.db").display().to_string();
     std::fs::create_dir(home.path("backups")).expect("a directory");
-    save(&cluster, backend, &to);
+    fill_and_save(&cluster, backend, &to);
     let run = ["drill", "run", "restore", "--snapshot", &to, "--version", version, "-o", "json"];
     let record = home.run(&run).exits(0).json();
     assert_eq!((&record["verdict"], &record["backend"]), (&"pass".into(), &backend.into()), "{record:#}");
@@ -60,7 +60,7 @@ fn a_backup_of_etcd() {
     );
     let config = home.file("quorate.toml", &text).display().to_string();
     let newest = ["drill", "run", "restore", "--cluster", "prod", "--config", &config, "-o", "json"];
-    let record = home.run(&newest).exits(0).json();
+    let record = home.run(&newest).exits(0).says(&["is known to be of prod"]).json();
     assert_eq!(record["verdict"], "pass", "{record:#}");
     // A file that changed since it was saved has the same length, but not the same content.
     let mut bytes = std::fs::read(&to).expect("readable");
@@ -84,7 +84,7 @@ fn a_backup_of_consul() {
     std::fs::rename(&second, Path::new(&to)).expect("renamed");
     let run = ["drill", "run", "restore", "--snapshot", &to, "-o", "json"];
     let record = home.run(&run).exits(2).json();
-    assert_eq!(held(&record, "what its manifest says"), "no", "{record:#}");
+    assert_eq!(held(&record, "the backup is undamaged"), "no", "{record:#}");
 }
 
 #[test]

@@ -5,6 +5,7 @@
 #[macro_use]
 mod cases;
 
+mod backup_origin;
 mod catalogue;
 mod check_etcd;
 mod cli;

@@ -8,9 +8,16 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub struct Backups {
     pub dir: String,
-    /// How many files in it are snapshots of this system by their content.
+    /// How many files in it are snapshots of this system by their content, without those of other clusters.
     pub snapshots: u64,
+    /// The newest of this cluster. A file without a manifest counts as that.
     pub newest: Option<Backup>,
+    /// The newest whose manifest does not show whether it is of this cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubtful: Option<OtherBackup>,
+    /// The newest that is of another cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub foreign: Option<OtherBackup>,
     /// Files with a snapshot name that are not valid snapshots: empty, truncated or in another format; the first few.
     pub broken: Vec<String>,
 }
@@ -26,4 +33,19 @@ pub struct Backup {
     pub bytes: u64,
     /// Length of the one before it; `None` where it is the only one.
     pub bytes_before: Option<u64>,
+    /// What fell sharply since the one before it, by their manifests, as a phrase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fall: Option<String>,
+}
+
+/// A snapshot that does not count for the cluster.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct OtherBackup {
+    /// Its name in the directory.
+    pub file: String,
+    pub taken_at: Timestamp,
+    /// Description of the cluster in its manifest.
+    pub cluster: String,
+    /// Why it does not count, as a phrase.
+    pub why: String,
 }

@@ -1,16 +1,14 @@
 //! The manifest next to a snapshot: its source, and its content when it was saved.
 
 use super::origin::ClusterTraits;
-use crate::facts::{
-    BackendKind, EtcdDatabase, EtcdFiles, EtcdFilesKind, FilesVerdict, ManifestAgreement, StoredDamage,
-    ZookeeperFiles,
-};
-use crate::format::source::Location;
+use crate::facts::{BackendKind, EtcdDatabase};
 use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
+use crate::value::format_hex;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -46,6 +44,9 @@ pub struct SnapshotManifest {
     /// What is in the snapshot.
     #[serde(flatten)]
     pub content: SnapshotContent,
+    /// Number of znodes that the ZooKeeper member reported; absent if it did not serve, and for other systems.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub znodes: Option<u64>,
     /// Number of entries that the most recent member had applied and that are not in the file.
     pub behind_entries: u64,
     /// State of the other members at that moment.
@@ -226,54 +227,9 @@ pub fn format_file_timestamp(moment: Timestamp) -> String {
     moment.strftime("%Y%m%dT%H%M%SZ").to_string()
 }
 
-/// Compares a snapshot with the manifest next to it, if there is one.
-pub(super) fn compare_with_manifest(path: &Path, files: &mut EtcdFiles) {
-    if !matches!(files.kind, EtcdFilesKind::Snapshot | EtcdFilesKind::Database) {
-        return;
-    }
-    let damage = match read_manifest(path) {
-        Ok(None) => return,
-        Ok(Some(SnapshotManifest { content, cluster_id, taken_at, .. })) => {
-            let SnapshotContent { size_bytes, sha256, .. } = content;
-            let stored = files.database.as_ref().and_then(|database| database.sha256.as_ref());
-            let matches = size_bytes == files.size_bytes && stored == Some(&sha256);
-            files.manifest = Some(ManifestAgreement { matches, cluster_id, taken_at });
-            if matches {
-                return;
-            }
-            format!(
-                "it is not the file that was saved: its manifest says {size_bytes} bytes, sha256 {sha256}"
-            )
-        }
-        Err(error) if NewerFormat::find_in(&error).is_some() => {
-            return files.add_unread("its manifest", error.to_string());
-        }
-        Err(error) => format!("its manifest cannot be used: {error}"),
-    };
-    let file = files.path.clone();
-    files.add_damage(&file, Location::File, damage);
-}
-
-/// Compares the snapshots and logs of a copied data directory with its manifest: a log that is missing or shorter at the end is no
-/// damage by itself.
-pub(super) fn compare_directory_with_manifest(path: &Path, files: &mut ZookeeperFiles) {
-    let manifest = match read_manifest(path) {
-        Ok(Some(manifest)) if path.is_dir() => manifest,
-        Err(error) if NewerFormat::find_in(&error).is_some() => {
-            files.notes.push(format!("The files are not compared with what was saved, because {error}."));
-            files.verdict = FilesVerdict::new(files.verdict == FilesVerdict::Damaged, true);
-            return;
-        }
-        _ => return,
-    };
-    for file in manifest.content.files.iter().filter(|file| file.path.contains('/')) {
-        let size = std::fs::metadata(path.join(&file.path)).map(|about| about.len());
-        let what = match size {
-            Ok(size) if size == file.size_bytes => continue,
-            Ok(size) => format!("it has {size} bytes, but {} were saved", file.size_bytes),
-            Err(error) => format!("it was saved, but cannot be read now: {error}"),
-        };
-        files.damages.push(StoredDamage { at: file.path.clone(), what });
-        files.verdict = FilesVerdict::Damaged;
-    }
+/// As `sha256sum` prints them: `find -type f -printf '%P\n' | LC_ALL=C sort | xargs sha256sum | sha256sum` gives the same.
+pub fn hash_listing(files: &[SnapshotFile]) -> String {
+    let mut hasher = Sha256::new();
+    files.iter().for_each(|file| hasher.update(format!("{}  {}\n", file.sha256, file.path)));
+    format_hex(&hasher.finalize())
 }

@@ -1,6 +1,7 @@
 //! Files of a cluster on disk, read without a server and without disturbing one: what is at a path, and its content as
 //! plain facts. Nothing is written or locked.
 
+mod as_saved;
 mod etcd;
 mod lock_holder;
 mod manifest;
@@ -19,7 +20,7 @@ pub use etcd::{
 };
 pub use manifest::{
     MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest, find_newer_manifest,
-    format_file_timestamp, manifest_path, read_manifest, read_taken_at,
+    format_file_timestamp, hash_listing, manifest_path, read_manifest, read_taken_at,
 };
 pub use origin::{ClusterOrigin, ClusterTraits, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, recognise_etcd_path};
@@ -55,15 +56,17 @@ pub fn read_files(path: &Path, options: ReadOptions<'_>) -> Result<FileFacts, Un
     Ok(match detect_backend(path) {
         Some(BackendKind::Zookeeper) => {
             let mut files = zookeeper::read_zookeeper_files(path, options.log_dir)?;
-            manifest::compare_directory_with_manifest(path, &mut files);
+            as_saved::compare_zookeeper_directory(path, &mut files);
             FileFacts::Zookeeper(Box::new(files))
         }
         Some(BackendKind::Consul) => {
-            FileFacts::Consul(Box::new(consul::read_consul_files(path, options.now)?))
+            let mut files = consul::read_consul_files(path, options.now)?;
+            as_saved::compare_consul_archive(path, &mut files);
+            FileFacts::Consul(Box::new(files))
         }
         Some(BackendKind::Etcd) | None => {
             let mut files = read_etcd_files(path, options.log_dir)?;
-            manifest::compare_with_manifest(path, &mut files);
+            as_saved::compare_etcd_file(path, &mut files);
             FileFacts::Etcd(Box::new(files))
         }
     })

@@ -6,6 +6,7 @@
 use super::manifest::SnapshotManifest;
 use crate::address::Address;
 use crate::facts::{BackendKind, EndpointOrigin, Facts, FileFacts};
+use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -74,6 +75,17 @@ impl ClusterOrigin {
         }
         let id = common.cluster_ids.first().and_then(|id| non_empty(id));
         ClusterOrigin { backend: common.backend, name: facts.cluster.clone(), id, traits }
+    }
+
+    /// Without asking the cluster: only the endpoints that are declared.
+    pub fn from_target(target: &Target, machine: &str) -> ClusterOrigin {
+        let members = target.members.values().filter_map(|member| member.endpoint.as_ref());
+        let traits = ClusterTraits {
+            endpoints: collect_endpoints(target.endpoints.iter().chain(members)),
+            machine: Some(machine.to_owned()),
+            ..ClusterTraits::default()
+        };
+        ClusterOrigin { backend: target.backend, name: target.name.clone(), id: None, traits }
     }
 
     /// A manifest without `origin` has only one endpoint, and the ids of the members that answered.

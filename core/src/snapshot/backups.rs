@@ -1,10 +1,11 @@
 //! Age of the newest snapshot in a directory, whatever program wrote it. Reads the first bytes of each file and no more: that a file
 //! can be restored is what `snapshot verify` and a drill tell.
 
+use super::fall::describe_fall;
 use super::store::count_bytes;
-use crate::facts::{BackendKind, Backup, Backups, Observed};
+use crate::facts::{BackendKind, Backup, Backups, Observed, OtherBackup};
 use crate::format::zookeeper::FileName;
-use crate::offline::read_taken_at;
+use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest, read_manifest, read_taken_at};
 use crate::target::Target;
 use crate::trust;
 use jiff::Timestamp;
@@ -15,17 +16,22 @@ use std::path::{Path, PathBuf};
 const MAX_BROKEN_NAMES: usize = 3;
 
 /// Looks through the directory that the config file names; `None` where it names none.
-pub fn observe_backups(target: &Target, now: Timestamp) -> Option<Observed<Backups>> {
+pub fn observe_backups(
+    target: &Target,
+    cluster: &ClusterOrigin,
+    now: Timestamp,
+) -> Option<Observed<Backups>> {
     let dir = target.snapshots.as_deref()?;
-    Some(match scan_backups(dir, target.backend, now) {
+    Some(match scan_backups(dir, cluster, now) {
         Ok(backups) => Observed::Known(backups),
         Err(error) => Observed::unknown(format!("{}: {error}", dir.display())),
     })
 }
 
-fn scan_backups(dir: &Path, backend: BackendKind, now: Timestamp) -> io::Result<Backups> {
+fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Result<Backups> {
+    let backend = cluster.backend;
     let mut backups = Backups { dir: dir.display().to_string(), ..Backups::default() };
-    let mut found: Vec<Backup> = Vec::new();
+    let mut found = Vec::new();
     for entry in std::fs::read_dir(dir)? {
         let entry = entry?;
         let Ok(name) = entry.file_name().into_string() else { continue };
@@ -37,7 +43,7 @@ fn scan_backups(dir: &Path, backend: BackendKind, now: Timestamp) -> io::Result<
             continue;
         }
         match has_snapshot_magic(newest.as_deref().unwrap_or(&path), backend) {
-            Ok(true) => found.push(read_backup(&path, name, now)?),
+            Ok(true) => found.push((read_backup(&path, name, now)?, read_manifest(&path).ok().flatten())),
             Ok(false) => backups.broken.push(name),
             // Gone since it was listed.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -46,12 +52,37 @@ fn scan_backups(dir: &Path, backend: BackendKind, now: Timestamp) -> io::Result<
     }
     backups.broken.sort();
     backups.broken.truncate(MAX_BROKEN_NAMES);
-    backups.snapshots = found.len() as u64;
-    found.sort_by_key(|backup| backup.taken_at);
-    let newest = found.pop();
-    backups.newest =
-        newest.map(|newest| Backup { bytes_before: found.last().map(|before| before.bytes), ..newest });
+    sort_into(&mut backups, found, cluster);
     Ok(backups)
+}
+
+fn sort_into(
+    backups: &mut Backups,
+    mut found: Vec<(Backup, Option<SnapshotManifest>)>,
+    cluster: &ClusterOrigin,
+) {
+    found.sort_by_key(|(backup, manifest)| (backup.taken_at, manifest.as_ref().map(|m| m.content.revision)));
+    let mut own = Vec::new();
+    for (backup, manifest) in found {
+        let origin = manifest.as_ref().map(ClusterOrigin::from_manifest);
+        let (slot, why) = match origin.as_ref().map(|origin| origin.compare(cluster)) {
+            Some(OriginMatch::Different(why)) => (&mut backups.foreign, why),
+            Some(OriginMatch::Unknown(why)) => (&mut backups.doubtful, why),
+            Some(OriginMatch::Same) | None => {
+                own.push((backup, manifest));
+                continue;
+            }
+        };
+        let Backup { file, taken_at, .. } = backup;
+        *slot = origin.map(|origin| OtherBackup { file, taken_at, cluster: origin.describe(), why });
+    }
+    backups.snapshots = own.len() as u64;
+    let Some((mut newest, manifest)) = own.pop() else { return };
+    if let Some((before, manifest_before)) = own.pop() {
+        newest.bytes_before = Some(before.bytes);
+        newest.fall = manifest_before.zip(manifest).and_then(|(older, newer)| describe_fall(&older, &newer));
+    }
+    backups.newest = Some(newest);
 }
 
 /// In a copied data directory of ZooKeeper.
@@ -97,7 +128,7 @@ fn read_backup(path: &Path, file: String, now: Timestamp) -> io::Result<Backup> 
     let bytes = if about.is_dir() { count_bytes(path)? } else { about.len() };
     let told = read_taken_at(path);
     let written = about.modified().ok().and_then(|time| Timestamp::try_from(time).ok());
-    Ok(Backup { file, taken_at: told.or(written).unwrap_or(now), bytes, bytes_before: None })
+    Ok(Backup { file, taken_at: told.or(written).unwrap_or(now), bytes, bytes_before: None, fall: None })
 }
 
 #[cfg(test)]
@@ -105,6 +136,10 @@ mod tests {
     use super::*;
     use std::fs::write;
     use std::time::{Duration, SystemTime};
+
+    fn any_cluster(backend: BackendKind) -> ClusterOrigin {
+        ClusterOrigin { backend, name: String::new(), id: None, traits: Default::default() }
+    }
 
     #[test]
     fn the_newest_that_begins_as_a_snapshot() {
@@ -121,19 +156,20 @@ mod tests {
         aged("new.snap", b"\x1f\x8b\x08 new", 2);
         aged("empty.snap", b"", 1);
         aged("notes.txt", b"\x1f\x8b\x08", 0);
-        let seen = scan_backups(dir.path(), BackendKind::Consul, now).expect("is seen");
+        let seen = scan_backups(dir.path(), &any_cluster(BackendKind::Consul), now).expect("is seen");
         let newest = seen.newest.expect("one");
         assert_eq!((newest.file.as_str(), newest.bytes_before), ("new.snap", Some(9)));
         assert_eq!(newest.taken_at.as_second(), 1_700_000_000 - 7200);
         assert_eq!((seen.snapshots, seen.broken), (2, vec!["empty.snap".to_owned()]));
-        let of_etcd = scan_backups(dir.path(), BackendKind::Etcd, now).expect("is seen");
+        let of_etcd = scan_backups(dir.path(), &any_cluster(BackendKind::Etcd), now).expect("is seen");
         assert_eq!((of_etcd.snapshots, of_etcd.newest), (0, None));
         std::fs::create_dir_all(dir.path().join("zk/version-2")).expect("a directory");
         write(dir.path().join("zk/version-2/snapshot.9"), b"ZKSN rest").expect("a file");
         write(dir.path().join("zk/version-2/snapshot.a"), b"ZKSN rest").expect("a file");
-        let of_zookeeper = scan_backups(dir.path(), BackendKind::Zookeeper, now).expect("is seen");
+        let of_zookeeper =
+            scan_backups(dir.path(), &any_cluster(BackendKind::Zookeeper), now).expect("is seen");
         let newest = of_zookeeper.newest.expect("one");
         assert_eq!((newest.file.as_str(), newest.bytes, of_zookeeper.snapshots), ("zk", 18, 1));
-        assert!(scan_backups(&dir.path().join("absent"), BackendKind::Consul, now).is_err());
+        assert!(scan_backups(&dir.path().join("absent"), &any_cluster(BackendKind::Consul), now).is_err());
     }
 }

@@ -3,10 +3,12 @@
 pub mod backups;
 mod compare;
 mod error;
+mod fall;
 mod growing_file;
 mod placement;
 mod receive;
 mod repair_fuzzy;
+mod retention;
 mod server_files;
 mod store;
 mod stream;
@@ -18,9 +20,11 @@ pub use compare::{
     compare_keys,
 };
 pub use error::SaveError;
+pub use fall::{describe_fall, find_previous};
 pub use placement::{SavedFile, SnapshotDestination, UnnamedSnapshot, is_snapshot_directory};
 pub use receive::{ReceivedSnapshot, receive_archive, receive_snapshot};
+pub use retention::{Retention, RetentionRule, plan_prune};
 pub use server_files::{ServerFiles, ZookeeperNodes, copy_server_files, receive_server_snapshot};
-pub use store::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, plan_prune, read_store};
+pub use store::{SnapshotStore, StoredSnapshot, read_store};
 pub use stream::WRITE_BYTES;
 pub use temporary::{Placement, TemporaryFile, remove_abandoned_files};

@@ -19,11 +19,9 @@ use crate::format::zookeeper::{
 };
 use crate::host::{Host, HostError, Process};
 use crate::offline::zookeeper::read_zookeeper_files;
-use crate::offline::{SnapshotContent, SnapshotFile};
+use crate::offline::{SnapshotContent, SnapshotFile, hash_listing};
 use crate::transport::Deadline;
 use crate::trust;
-use crate::value::format_hex;
-use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
@@ -389,13 +387,6 @@ pub(super) fn describe_files(root: &Path) -> io::Result<Vec<SnapshotFile>> {
     }
     files.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(files)
-}
-
-/// As `sha256sum` prints them: `find -type f -printf '%P\n' | LC_ALL=C sort | xargs sha256sum | sha256sum` gives the same.
-pub(super) fn hash_listing(files: &[SnapshotFile]) -> String {
-    let mut hasher = Sha256::new();
-    files.iter().for_each(|file| hasher.update(format!("{}  {}\n", file.sha256, file.path)));
-    format_hex(&hasher.finalize())
 }
 
 #[cfg(test)]

@@ -18,6 +18,9 @@ const CRITICAL: Threshold = Threshold {
 const REMEDY: &str = "Take a snapshot now and verify it, then find out why the backup job did not run: see the \
                       runbook.";
 
+const COMPARE: &str =
+    "Keep the snapshot before it, and find out whether the cluster has lost data: see the runbook.";
+
 pub(super) const CHECK: Check = Check {
     slug: "snapshot-age",
     family: Family::Backup,
@@ -85,12 +88,18 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         Some(Observed::Known(backups)) => backups,
     };
     let mut tally = Tally::new();
-    match &backups.newest {
-        None => tally.add_problem(
-            Problem::new(Severity::Critical, "there is no snapshot in {dir}")
-                .with_value("dir", backups.dir.as_str()),
-        ),
-        Some(newest) => check_newest_snapshot(backups, newest, policy, now, &mut tally),
+    let age_problem = find_age_problem(backups, policy, now);
+    let recent = backups.doubtful.as_ref().filter(|other| judge_age(other.taken_at, policy, now).is_none());
+    match (age_problem, recent) {
+        (Some(problem), Some(other)) => {
+            let missing = format!("whether {} is a snapshot of this cluster: {}", other.file, other.why);
+            tally.add_gap(missing, problem.severity);
+        }
+        (Some(problem), None) => tally.add_problem(problem),
+        (None, _) => {}
+    }
+    if let Some(newest) = &backups.newest {
+        check_newest_snapshot(newest, now, &mut tally);
     }
     if !backups.broken.is_empty() {
         let message = "files in {dir} are named like snapshots, but are not valid snapshots: {files}";
@@ -101,25 +110,38 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     tally.into_outcome()
 }
 
-fn check_newest_snapshot(
-    backups: &Backups,
-    newest: &Backup,
-    policy: &Policy,
-    now: Timestamp,
-    tally: &mut Tally,
-) {
-    let days = (now.as_second() - newest.taken_at.as_second()) as f64 / SECONDS_PER_DAY;
-    let age = rounded_age(days);
-    let severity = match days {
-        _ if days > policy.value(&CRITICAL) => Some(Severity::Critical),
-        _ if days > policy.value(&WARN) => Some(Severity::Warning),
+fn age_in_days(taken_at: Timestamp, now: Timestamp) -> f64 {
+    (now.as_second() - taken_at.as_second()) as f64 / SECONDS_PER_DAY
+}
+
+fn judge_age(taken_at: Timestamp, policy: &Policy, now: Timestamp) -> Option<Severity> {
+    match age_in_days(taken_at, now) {
+        days if days > policy.value(&CRITICAL) => Some(Severity::Critical),
+        days if days > policy.value(&WARN) => Some(Severity::Warning),
         _ => None,
-    };
-    if let Some(severity) = severity {
-        let message = "the newest snapshot ({file} in {dir}) is {age} old";
-        let problem = Problem::new(severity, message).with_value("file", newest.file.as_str());
-        tally.add_problem(problem.with_value("dir", backups.dir.as_str()).with_value("age", age.clone()));
     }
+}
+
+fn find_age_problem(backups: &Backups, policy: &Policy, now: Timestamp) -> Option<Problem> {
+    let problem = match (&backups.newest, backups.doubtful.as_ref().or(backups.foreign.as_ref())) {
+        (Some(newest), _) => {
+            let message = "the newest snapshot ({file} in {dir}) is {age} old";
+            let problem = Problem::new(judge_age(newest.taken_at, policy, now)?, message);
+            let age = rounded_age(age_in_days(newest.taken_at, now));
+            problem.with_value("file", newest.file.as_str()).with_value("age", age)
+        }
+        (None, Some(other)) => {
+            let message =
+                "no snapshot in {dir} is known to be of this cluster: {other} is of {other_cluster}";
+            let problem = Problem::new(Severity::Critical, message).with_value("other", other.file.as_str());
+            problem.with_value("other_cluster", other.cluster.as_str())
+        }
+        (None, None) => Problem::new(Severity::Critical, "there is no snapshot in {dir}"),
+    };
+    Some(problem.with_value("dir", backups.dir.as_str()))
+}
+
+fn check_newest_snapshot(newest: &Backup, now: Timestamp, tally: &mut Tally) {
     if let Some(before) = newest.bytes_before.filter(|before| newest.bytes < before / 2) {
         let message = "the newest snapshot ({file}) has only {bytes}, less than half of the one before \
                     ({before})";
@@ -129,16 +151,20 @@ fn check_newest_snapshot(
                 .with_value("bytes", Value::Bytes(newest.bytes))
                 .with_value("before", Value::Bytes(before)),
         );
+    } else if let Some(fall) = &newest.fall {
+        let message = "the newest snapshot ({file}) has less data than the one before: {fall}";
+        let problem = Problem::new(Severity::Warning, message).with_value("file", newest.file.as_str());
+        tally.add_problem(problem.with_value("fall", fall.as_str()).with_remedy(COMPARE));
     }
     tally.add_evidence("newest", newest.file.as_str());
-    tally.add_evidence("age", age);
+    tally.add_evidence("age", rounded_age(age_in_days(newest.taken_at, now)));
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
-    use crate::facts::{ConsulSnapshot, FileFacts};
+    use crate::facts::{ConsulSnapshot, FileFacts, OtherBackup};
 
     #[test]
     fn consul_files_are_dated_by_their_id() {
@@ -162,10 +188,32 @@ mod tests {
     fn with_newest_snapshot(hours: i64, bytes_before: Option<u64>) -> TestFacts {
         let mut sample = etcd_cluster(3);
         let taken_at = sample.0.taken_at - jiff::SignedDuration::from_hours(hours);
-        let newest = Backup { file: "a.db".into(), taken_at, bytes: 100, bytes_before };
+        let newest = Backup { file: "a.db".into(), taken_at, bytes: 100, bytes_before, fall: None };
         let backups = Backups { snapshots: 2, newest: Some(newest), ..Backups::default() };
         sample.0.common.backups = Some(Observed::Known(backups));
         sample
+    }
+
+    #[test]
+    fn only_snapshots_of_this_cluster_count() {
+        let changed = |hours, change: fn(&mut Backups, OtherBackup)| {
+            let mut sample = with_newest_snapshot(hours, None);
+            let taken_at = sample.0.taken_at;
+            let other =
+                OtherBackup { file: "b.db".into(), taken_at, cluster: "b".into(), why: "a test".into() };
+            if let Some(Observed::Known(backups)) = &mut sample.0.common.backups {
+                change(backups, other);
+            }
+            sample
+        };
+        let foreign = changed(24 * 8, |backups, other| backups.foreign = Some(other));
+        assert_problems(&CHECK, &foreign, &[Severity::Critical]);
+        let doubtful = changed(24 * 8, |backups, other| backups.doubtful = Some(other));
+        assert_unknown(&CHECK, &doubtful, Severity::Critical);
+        assert_problems(&CHECK, &changed(1, |backups, other| backups.doubtful = Some(other)), &[]);
+        let fallen =
+            changed(1, |backups, other| backups.newest.as_mut().expect("one").fall = Some(other.why));
+        assert_problems(&CHECK, &fallen, &[Severity::Warning]);
     }
 
     #[test]

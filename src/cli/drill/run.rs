@@ -17,7 +17,7 @@ use crate::facts::{BackendKind, Observed};
 use crate::interrupt;
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
-use crate::offline;
+use crate::offline::{self, ClusterOrigin};
 use crate::quote;
 use crate::recover::Plan;
 use crate::recover::driver::Timeouts;
@@ -196,7 +196,8 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
         Failure::usage("--cluster: there is no config file").hint("give --config FILE, or --snapshot FILE")
     })?;
     let target = read_target(&config, name, context)?;
-    let backups = match observe_backups(&target, context.now()) {
+    let cluster = ClusterOrigin::from_target(&target, &context.host_name());
+    let backups = match observe_backups(&target, &cluster, context.now()) {
         Some(Observed::Known(backups)) => backups,
         Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
         None => {
@@ -206,10 +207,20 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
             .hint(format!("add `snapshots = \"/backup/{name}\"` to the cluster, or give --snapshot FILE")));
         }
     };
-    match backups.newest {
-        Some(newest) => Ok(Some(context.cwd.join(&backups.dir).join(newest.file))),
-        None => Err(Failure::failed(format!("there is no snapshot in {}", backups.dir))),
-    }
+    let file = match (backups.newest, backups.doubtful.or(backups.foreign)) {
+        (Some(newest), _) => newest.file,
+        // The config file of a machine for drills need not have the real endpoints.
+        (None, Some(other)) => {
+            let line = format!(
+                "warning: no snapshot in {} is known to be of {name}; the drill uses {}, which is of {}",
+                backups.dir, other.file, other.cluster
+            );
+            context.notify(&render::escape(&line));
+            other.file
+        }
+        (None, None) => return Err(Failure::failed(format!("there is no snapshot in {}", backups.dir))),
+    };
+    Ok(Some(context.cwd.join(&backups.dir).join(file)))
 }
 
 fn prepare_drill(

@@ -7,6 +7,7 @@ mod failures;
 mod progress;
 mod save;
 mod server_files;
+mod split;
 mod store;
 mod transfer;
 mod verify;

@@ -7,10 +7,10 @@ use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::interrupt;
-use crate::offline::SnapshotManifest;
+use crate::offline::{ClusterOrigin, SnapshotManifest};
 use crate::quorum;
 use crate::render::{self, Page};
-use crate::snapshot::{SnapshotDestination, is_snapshot_directory, remove_abandoned_files};
+use crate::snapshot::{SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files};
 use crate::value::format_bytes;
 use clap::Args;
 use schemars::JsonSchema;
@@ -23,6 +23,9 @@ use std::time::Duration;
 /// Saves the data of the most recent member to FILE, or to a new file in DIR. The file gets its name only after
 /// all its checksums and records are verified; its manifest is FILE.json. This works without a quorum: one remaining
 /// member is enough. A snapshot of ZooKeeper is a data directory, with which a server starts.
+///
+/// Warns if the revision is lower than in the previous snapshot in the directory, or if less than half of the keys
+/// or bytes are left.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(
@@ -39,7 +42,7 @@ use std::time::Duration;
     machine of the member, if it is this one or if the config file declares its `host` and `data_dir`; else the \
     AdminServer of 3.9.4 or later sends them.\n\n\
     Exit codes: 0 saved and verified · 2 failed or interrupted; no file was created · 4 refused: the file \
-    exists or is a symbolic link · 64 usage or configuration"
+    exists or is a symbolic link, or the cluster has a split brain · 64 usage or configuration"
 )]
 pub(in crate::cli) struct SaveArgs {
     #[command(flatten)]
@@ -91,6 +94,8 @@ pub(crate) struct SavedSnapshot {
     pub(crate) manifest_path: String,
     /// What was there before, under its new name.
     pub(crate) set_aside: Option<String>,
+    /// What fell sharply since the previous snapshot in the directory: revision, keys or size; `null` if nothing did.
+    pub(crate) fall: Option<String>,
     /// The manifest.
     pub(crate) manifest: SnapshotManifest,
 }
@@ -108,6 +113,8 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let place = resolve_destination(&place, &target.name, args)?;
     let swept =
         remove_abandoned_files(place.directory()).iter().map(|path| path.display().to_string()).collect();
+    // A directory that takes files need not be readable.
+    let earlier = read_store(place.directory(), context.now()).map(|store| store.kept).unwrap_or_default();
     let options = ObserveOptions {
         timeout: args.timeout,
         deep: false,
@@ -120,7 +127,10 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let saved: Result<(), Failure> = block_on(async {
         let facts = backend.observe(&options).await;
         let quorum = quorum::assess_quorum(&facts.common);
-        let run = SaveRun { args, context, target, backend: backend.as_ref(), api, facts: &facts, quorum };
+        let origin = ClusterOrigin::from_facts(&facts, &context.host_name());
+        let backend = backend.as_ref();
+        let run =
+            SaveRun { args, context, target, backend, api, facts: &facts, quorum, origin, earlier: &earlier };
         tokio::select! {
             saved = run.save_snapshots(&place, &mut report.snapshots) => saved,
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed("interrupted: nothing was saved")),

@@ -33,6 +33,9 @@ pub(in crate::cli) struct ListArgs {
 /// Without --yes, only shows what would be deleted. Deletes only snapshots that quorate saved, with their
 /// manifests, and never the newest valid one of a cluster. Rules apply to each cluster; a snapshot is kept if one
 /// of the rules keeps it.
+///
+/// Clusters are told apart by the ids and addresses in the manifests, not by name. The last snapshot before a fall
+/// is kept: the revision went back, or less than half of the keys or bytes are left.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot prune /var/backups/etcd --keep 7\n  \

@@ -17,8 +17,8 @@ use crate::offline::{
 use crate::quorum::Quorum;
 use crate::render::escape;
 use crate::snapshot::{
-    SaveError, ServerFiles, SnapshotDestination, UnnamedSnapshot, copy_server_files, receive_archive,
-    receive_server_snapshot, receive_snapshot,
+    SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot, copy_server_files,
+    describe_fall, find_previous, receive_archive, receive_server_snapshot, receive_snapshot,
 };
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -57,6 +57,9 @@ pub(super) struct SaveRun<'r> {
     pub(super) api: &'r dyn Snapshots,
     pub(super) facts: &'r Facts,
     pub(super) quorum: Quorum,
+    pub(super) origin: ClusterOrigin,
+    /// The snapshots that were in the directory before this run, the newest first.
+    pub(super) earlier: &'r [StoredSnapshot],
 }
 
 impl SaveRun<'_> {
@@ -65,6 +68,7 @@ impl SaveRun<'_> {
         place: &SnapshotDestination,
         saved: &mut Vec<SavedSnapshot>,
     ) -> Result<(), Failure> {
+        self.check_one_cluster()?;
         let ranked = rank_candidates(self.facts).map_err(|error| self.choose_failure(error))?;
         if self.args.all_members {
             for member in ranked {
@@ -216,8 +220,24 @@ impl SaveRun<'_> {
             manifest_path: shown(&manifest_path(&stored.path)),
             path: shown(&stored.path),
             set_aside: stored.set_aside.as_deref().map(shown),
+            fall: self.report_fall(&manifest),
             manifest,
         })
+    }
+
+    fn report_fall(&self, manifest: &SnapshotManifest) -> Option<String> {
+        let (file, previous) = find_previous(self.earlier, &self.origin)?;
+        let fall = format!("{} since {file}", describe_fall(previous, manifest)?);
+        self.context.notify(&escape(&format!("warning: the cluster may have lost data: {fall}")));
+        self.context
+            .notify("hint: keep the earlier snapshot; `quorate runbook show take-snapshots` says what to do");
+        Some(fall)
+    }
+
+    fn count_znodes(&self, member: &SnapshotCandidate) -> Option<u64> {
+        let server =
+            self.facts.native.zookeeper()?.find_server(self.facts.common.find_member(&member.id)?)?;
+        server.srvr.known()?.nodes
     }
 
     fn build_manifest(
@@ -245,7 +265,7 @@ impl SaveRun<'_> {
             file,
             cluster: self.facts.cluster.clone(),
             cluster_id: member.cluster_id.clone(),
-            origin: Some(ClusterOrigin::from_facts(self.facts, &self.context.host_name()).traits),
+            origin: Some(self.origin.traits.clone()),
             member: member.label.clone(),
             member_id: member.id.clone(),
             endpoint: member.endpoint.clone(),
@@ -256,6 +276,7 @@ impl SaveRun<'_> {
             quorum: self.quorum.state.name().to_owned(),
             server_version: member.version.clone(),
             content,
+            znodes: self.count_znodes(member),
             verified: true,
             taken_at: at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
             duration_ms: ms,

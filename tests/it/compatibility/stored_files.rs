@@ -90,14 +90,11 @@ fn backups_are_listed_and_match_their_manifests() {
             let manifest: Value = files.read_json(&name);
             let today = json!(files.read_json::<quorate::offline::SnapshotManifest>(&name));
             assert_nothing_lost(&release, &find_changed_values(&manifest, &today, &name, &[]));
+            let mut wrong = manifest;
+            wrong["sha256"] = "0".repeat(64).into();
+            std::fs::write(files.dir.join(&name), wrong.to_string()).expect("written");
+            files.replay(&invocation).exits(2);
         }
-        // Only for etcd does `snapshot verify` compare the checksum with that of the manifest.
-        let verify = files.list_invocations("snapshot verify backups/etcd").remove(0);
-        let name = format!("{}.json", verify.args[2]);
-        let mut manifest: Value = files.read_json(&name);
-        manifest["sha256"] = "0".repeat(64).into();
-        std::fs::write(files.dir.join(&name), manifest.to_string()).expect("written");
-        files.replay(&verify).exits(2);
     }
 }
 

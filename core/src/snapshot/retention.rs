@@ -1,0 +1,307 @@
+//! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
+//! and does not have much less.
+
+use super::fall::{describe_fall, has_gone_back};
+use super::store::{SnapshotStore, StoredSnapshot, taken_at};
+use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeMap;
+
+/// What to keep. Of both, what either keeps is kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RetentionRule {
+    /// The newest so many of each cluster.
+    pub keep: Option<usize>,
+    /// Everything younger than so many days.
+    pub keep_days: Option<u32>,
+}
+
+/// What becomes of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Retention {
+    Keep(String),
+    Delete(String),
+}
+
+/// A snapshot that is as long as its manifest says.
+#[derive(Clone, Copy)]
+struct Candidate<'a> {
+    /// Its position in the store.
+    at: usize,
+    file: &'a str,
+    manifest: &'a SnapshotManifest,
+}
+
+struct ClusterSnapshots<'a> {
+    /// Each once: they differ where members changed.
+    origins: Vec<ClusterOrigin>,
+    newest_first: Vec<Candidate<'a>>,
+    /// Why a newer snapshot that may be of this cluster does not count.
+    doubt: Option<String>,
+}
+
+/// Decides about each of `store.kept`, in their order. `intact` reads a snapshot again and says whether it is still what
+/// was saved.
+pub fn plan_prune(
+    store: &SnapshotStore,
+    rule: RetentionRule,
+    now: Timestamp,
+    intact: &mut dyn FnMut(&StoredSnapshot) -> bool,
+) -> Vec<Retention> {
+    let mut fates: Vec<Retention> = store.kept.iter().map(keep_unusable).collect();
+    let mut verified = BTreeMap::new();
+    let mut is_intact = |at: usize| *verified.entry(at).or_insert_with(|| intact(&store.kept[at]));
+    for cluster in group_by_cluster(store) {
+        let mut staying = Vec::new();
+        for (place, candidate) in cluster.newest_first.iter().enumerate() {
+            let why = reason_by_rule(rule, place, candidate.manifest, now)
+                .or_else(|| reason_by_history(&cluster.newest_first, place))
+                .or_else(|| reason_not_replaced(candidate, &staying, &mut is_intact));
+            let Some(mut why) = why else {
+                fates[candidate.at] = Retention::Delete(reason_to_delete(rule));
+                continue;
+            };
+            if let Some(doubt) = cluster.doubt.as_ref().filter(|_| place == 0) {
+                why = format!("{why}; {doubt}");
+            }
+            fates[candidate.at] = Retention::Keep(why);
+            staying.push(*candidate);
+        }
+    }
+    fates
+}
+
+fn keep_unusable(kept: &StoredSnapshot) -> Retention {
+    Retention::Keep(match (&kept.manifest, &kept.trouble) {
+        (None, Some(trouble)) => trouble.clone(),
+        (None, None) => "not a snapshot that quorate saved: no manifest".into(),
+        (Some(_), _) => "changed since it was saved: inspect it, and remove it yourself".into(),
+    })
+}
+
+/// A snapshot belongs to a cluster if it matches any of its snapshots, so that all members can be replaced one by one.
+fn group_by_cluster(store: &SnapshotStore) -> Vec<ClusterSnapshots<'_>> {
+    let mut clusters: Vec<ClusterSnapshots<'_>> = Vec::new();
+    for (at, kept) in store.kept.iter().enumerate() {
+        let (Some(manifest), None) = (&kept.manifest, &kept.trouble) else { continue };
+        let candidate = Candidate { at, file: &kept.file, manifest };
+        let origin = ClusterOrigin::from_manifest(manifest);
+        let is_same = |other: &ClusterOrigin| origin.compare(other) == OriginMatch::Same;
+        if let Some(cluster) = clusters.iter_mut().find(|cluster| cluster.origins.iter().any(is_same)) {
+            cluster.newest_first.push(candidate);
+            if !cluster.origins.contains(&origin) {
+                cluster.origins.push(origin);
+            }
+            continue;
+        }
+        let doubt = clusters.iter().find_map(|cluster| match origin.compare(&cluster.origins[0]) {
+            OriginMatch::Unknown(why) => Some(format!(
+                "it is unknown whether {} is of the same cluster: {why}",
+                cluster.newest_first[0].file
+            )),
+            OriginMatch::Same | OriginMatch::Different(_) => None,
+        });
+        clusters.push(ClusterSnapshots { origins: vec![origin], newest_first: vec![candidate], doubt });
+    }
+    clusters
+}
+
+fn reason_by_rule(
+    rule: RetentionRule,
+    place: usize,
+    manifest: &SnapshotManifest,
+    now: Timestamp,
+) -> Option<String> {
+    if let Some(keep) = rule.keep
+        && place < keep
+    {
+        return Some(format!("among the newest {keep} of its cluster"));
+    }
+    let days = rule.keep_days?;
+    let oldest =
+        now.saturating_sub(SignedDuration::from_hours(i64::from(days) * 24)).unwrap_or(Timestamp::MIN);
+    match taken_at(manifest) {
+        None => Some("the time when it was saved is unknown".into()),
+        Some(taken) if taken >= oldest => Some(format!("younger than {days} days")),
+        Some(_) => None,
+    }
+}
+
+/// Where the position went back, another history begins: it never has the old data, however far it gets. Its first snapshot
+/// stays too, because only that shows the step to the next run.
+fn reason_by_history(newest_first: &[Candidate<'_>], place: usize) -> Option<String> {
+    let own = newest_first[place].manifest;
+    if let Some(newer) = newest_first[..place].last()
+        && has_gone_back(own, newer.manifest)
+    {
+        return describe_fall(own, newer.manifest).map(|fall| describe_last_before(&fall));
+    }
+    let older = newest_first.get(place + 1).filter(|older| has_gone_back(older.manifest, own))?;
+    Some(format!("the first after the cluster went back: it stays as long as {}", older.file))
+}
+
+/// `staying` are the newer snapshots that are kept, the newest first.
+fn reason_not_replaced(
+    candidate: &Candidate<'_>,
+    staying: &[Candidate<'_>],
+    is_intact: &mut dyn FnMut(usize) -> bool,
+) -> Option<String> {
+    let own = candidate.manifest;
+    let replaces = |newer: &&Candidate<'_>| {
+        newer.manifest.content.revision >= own.content.revision
+            && describe_fall(own, newer.manifest).is_none()
+    };
+    let replacing: Vec<usize> = staying.iter().filter(replaces).map(|newer| newer.at).collect();
+    if replacing.iter().any(|at| is_intact(*at)) {
+        return None;
+    }
+    Some(match staying.first().filter(|_| replacing.is_empty()) {
+        Some(newest) => match describe_fall(own, newest.manifest) {
+            Some(fall) => describe_last_before(&fall),
+            None => format!("it has newer data than {}", newest.file),
+        },
+        None if is_intact(candidate.at) => "the newest that is intact".into(),
+        None => "it is damaged, and no newer snapshot is intact: inspect it first".into(),
+    })
+}
+
+fn describe_last_before(fall: &str) -> String {
+    format!("the last before {fall}: remove it yourself if that was intended")
+}
+
+fn reason_to_delete(rule: RetentionRule) -> String {
+    match (rule.keep, rule.keep_days) {
+        (Some(keep), Some(days)) => {
+            format!("not among the newest {keep} of its cluster, and older than {days} days")
+        }
+        (Some(keep), None) => format!("not among the newest {keep} of its cluster"),
+        (_, days) => format!("older than {} days", days.unwrap_or_default()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::store::testing::{sample_manifest, stored_snapshot};
+    use super::*;
+    use crate::facts::BackendKind;
+    use crate::offline::ClusterTraits;
+
+    const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None };
+
+    fn now() -> Timestamp {
+        "2026-11-24T12:00:00Z".parse().expect("a time")
+    }
+
+    fn deleted_files(
+        kept: Vec<StoredSnapshot>,
+        rule: RetentionRule,
+        intact: impl Fn(&str) -> bool,
+    ) -> Vec<String> {
+        let store = SnapshotStore { kept, ..SnapshotStore::default() };
+        let fates = plan_prune(&store, rule, now(), &mut |kept| intact(&kept.file));
+        let goes = store.kept.iter().zip(fates).filter(|(_, fate)| matches!(fate, Retention::Delete(_)));
+        goes.map(|(kept, _)| kept.file.clone()).collect()
+    }
+
+    fn with_manifest(file: &str, manifest: SnapshotManifest) -> StoredSnapshot {
+        StoredSnapshot { manifest: Some(manifest), ..stored_snapshot(file, "a", 0, now()) }
+    }
+
+    /// Saves each of (revision, keys) and prunes to one. Returns the revisions that are left, the newest first.
+    fn left_after_nights(nights: &[(i64, u64)]) -> Vec<String> {
+        let mut kept = Vec::new();
+        for (revision, keys) in nights {
+            kept.insert(0, with_manifest(&revision.to_string(), sample_manifest(*revision, *keys)));
+            let deleted = deleted_files(kept.clone(), ONE, |_| true);
+            kept.retain(|snapshot| !deleted.contains(&snapshot.file));
+        }
+        kept.into_iter().map(|snapshot| snapshot.file).collect()
+    }
+
+    fn of_ensemble(file: &str, hosts: &[&str]) -> StoredSnapshot {
+        let at = |port: u16| hosts.iter().map(|host| format!("{host}:{port}")).collect();
+        let machine = Some("m".to_owned());
+        let traits =
+            ClusterTraits { peers: at(2888), endpoints: at(2181), machine, ..ClusterTraits::default() };
+        let mut manifest = SnapshotManifest { origin: Some(traits), ..sample_manifest(5, 1) };
+        manifest.content.backend = BackendKind::Zookeeper;
+        manifest.cluster_id.clear();
+        with_manifest(file, manifest)
+    }
+
+    #[test]
+    fn rules_apply_per_cluster_and_keep_what_either_keeps() {
+        let all = || {
+            let saved = [("a0", "a", 0), ("a1", "a", 1), ("b3", "b", 3), ("a9", "a", 9), ("b20", "b", 20)];
+            saved.map(|(file, cluster, days)| stored_snapshot(file, cluster, days, now())).to_vec()
+        };
+        let rule = |keep, keep_days| RetentionRule { keep, keep_days };
+        assert_eq!(deleted_files(all(), rule(Some(1), None), |_| true), ["a1", "a9", "b20"]);
+        assert_eq!(deleted_files(all(), rule(None, Some(7)), |_| true), ["a9", "b20"]);
+        assert_eq!(deleted_files(all(), rule(Some(2), Some(7)), |_| true), ["a9"]);
+        assert_eq!(
+            deleted_files(all(), rule(None, Some(1)), |_| true),
+            ["a9", "b20"],
+            "b3 is the newest of its cluster"
+        );
+    }
+
+    #[test]
+    fn nothing_is_deleted_unless_a_newer_one_is_intact() {
+        let all = || [0, 1, 2].map(|days| stored_snapshot(&format!("a{days}"), "a", days, now())).to_vec();
+        assert!(deleted_files(all(), ONE, |_| false).is_empty());
+        assert_eq!(deleted_files(all(), ONE, |name| name != "a0"), ["a2"], "a1 is the newest intact one");
+        let mut changed = all();
+        changed[2].trouble = Some("other length".into());
+        changed[1].manifest = None;
+        assert!(
+            deleted_files(changed, ONE, |_| true).is_empty(),
+            "what is not ours, or not what was saved, stays"
+        );
+    }
+
+    #[test]
+    fn the_last_before_the_revision_went_back_stays_for_ever() {
+        let nights = [(20, 20), (31, 30), (1, 0), (2, 1), (40, 30), (90, 80)];
+        assert_eq!(left_after_nights(&nights), ["90", "1", "31"]);
+    }
+
+    #[test]
+    fn the_last_before_keys_were_lost_stays_until_they_are_back() {
+        let nights = [(20, 20), (31, 30), (32, 0), (33, 2), (60, 28)];
+        assert_eq!(left_after_nights(&nights[..4]), ["33", "31"]);
+        assert_eq!(left_after_nights(&nights), ["60"]);
+    }
+
+    #[test]
+    fn clusters_that_look_the_same_do_not_displace_each_other() {
+        assert_eq!(left_after_nights(&[(100, 9), (10, 9), (110, 9)]), ["110", "10", "100"]);
+    }
+
+    #[test]
+    fn an_ensemble_keeps_its_snapshots_through_changes_of_members() {
+        let kept = vec![
+            of_ensemble("new", &["c", "d", "e"]),
+            of_ensemble("other", &["a", "x", "y"]),
+            of_ensemble("middle", &["b", "c", "d"]),
+            of_ensemble("old", &["a", "b", "c"]),
+        ];
+        assert_eq!(deleted_files(kept, ONE, |_| true), ["middle", "old"]);
+    }
+
+    #[test]
+    fn old_manifests_that_do_not_prove_their_cluster_stay() {
+        let old = |file, endpoint: &str| {
+            let manifest = of_ensemble(file, &[]).manifest.expect("a manifest");
+            with_manifest(file, SnapshotManifest { origin: None, endpoint: endpoint.into(), ..manifest })
+        };
+        let kept = vec![
+            of_ensemble("new", &["a", "b", "c"]),
+            old("member", "b:2181"),
+            old("elsewhere", "x:2181"),
+            old("local", "127.0.0.1:2181"),
+            old("local-before", "127.0.0.1:2181"),
+        ];
+        assert_eq!(deleted_files(kept, ONE, |_| true), ["member"]);
+    }
+}

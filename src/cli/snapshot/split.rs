@@ -1,0 +1,34 @@
+//! In a split brain, a snapshot has the data of one side only.
+
+use super::transfer::SaveRun;
+use crate::checks::{self, Selection};
+use crate::cli::failure::{Failure, check_hint};
+use crate::finding::Status;
+use crate::policy::Policy;
+use crate::render::escape;
+
+impl SaveRun<'_> {
+    /// Refuses unless the user has chosen a side, by one endpoint or by `--from`; then it warns.
+    pub(super) fn check_one_cluster(&self) -> Result<(), Failure> {
+        // That is a usage error, which the choice of a member reports.
+        if self.facts.common.cluster_ids.len() > 1 {
+            return Ok(());
+        }
+        let selection = Selection { only: vec!["split-brain".into()], ..Selection::default() };
+        let findings = checks::evaluate_checks(self.facts, &Policy::default(), &[], &selection);
+        let Some(split) = findings.iter().find(|finding| finding.status == Status::Fail) else {
+            return Ok(());
+        };
+        let what = match &split.member {
+            Some(member) => format!("split brain: {member}: {}", split.summary),
+            None => format!("split brain: {}", split.summary),
+        };
+        if self.args.from.is_some() || self.target.endpoints.len() == 1 {
+            self.context.notify(&escape(&format!("warning: the snapshot has only one side of a {what}")));
+            return Ok(());
+        }
+        Err(Failure::refused(what)
+            .hint("nothing was saved; save each side to a file of its own, with only one of its endpoints as TARGET")
+            .hint(check_hint(self.target)))
+    }
+}
