@@ -1166,6 +1166,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--report', '--report', [CompletionResultType]::ParameterName, 'Also write the result to a file in another format')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--allow-network', '--allow-network', [CompletionResultType]::ParameterName, 'Run `restore` even if its server cannot be isolated')
             [CompletionResult]::new('--tls', '--tls', [CompletionResultType]::ParameterName, 'Use TLS')
             [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Do not remove the lab at the end')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')

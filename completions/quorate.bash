@@ -1260,7 +1260,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --snapshot --cluster --backend --version --nodes --tls --keep --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --snapshot --cluster --allow-network --backend --version --nodes --tls --keep --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

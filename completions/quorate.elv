@@ -1063,6 +1063,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --report 'Also write the result to a file in another format'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
+            cand --allow-network 'Run `restore` even if its server cannot be isolated'
             cand --tls 'Use TLS'
             cand --keep 'Do not remove the lab at the end'
             cand -v 'Show more, such as checks that passed and all rows of long lists'

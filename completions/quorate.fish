@@ -914,6 +914,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l allow-network -d 'Run `restore` even if its server cannot be isolated'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l tls -d 'Use TLS'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l keep -d 'Do not remove the lab at the end'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'

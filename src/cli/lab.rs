@@ -276,6 +276,7 @@ fn start_lab(args: &UpArgs, home: &LabHome<'_>, context: &Context) -> Result<u8,
             .tls
             .then_some(TlsRequest { days: args.tls_days, client_cert_auth: !args.no_client_cert_auth }),
         isolated: args.isolated,
+        sandbox: None,
         server_arguments: args.server_arg.clone(),
         with_api_server: args.with_apiserver,
         timeout: args.timeout,

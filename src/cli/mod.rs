@@ -156,6 +156,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     if let Some(code) = crate::lock::guard::run_guard_process(&args) {
         return code;
     }
+    if let Some(code) = crate::lab::run_sandbox_stage(&args) {
+        return code;
+    }
     let plugin = check::is_plugin_run(&args);
     let passes_code_on = lock::passes_code_on(&args);
     let app = match parse_arguments(&args) {

@@ -51,7 +51,7 @@ impl DrillSystem for EtcdSystem {
         snapshot: &'a FileFacts,
     ) -> LocalBoxFuture<'a, Result<(), ScenarioError>> {
         Box::pin(async move {
-            let tool = find_restore_tool(&member.spec.program, &drill.read_lab()?.version)?;
+            let tool = find_restore_tool(member.spec.server_program(), &drill.read_lab()?.version)?;
             let flag = "--initial-advertise-peer-urls=";
             let peer_url = member.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag));
             let peer_url =

@@ -36,6 +36,8 @@ pub enum DrillError {
     Needs { scenario: &'static str, need: &'static str, why: String },
     #[error("{scenario} is not for {system}: {why}")]
     Unsuited { scenario: &'static str, system: &'static str, why: &'static str },
+    #[error("the restored server cannot be isolated from the network: {0}")]
+    NoSandbox(String),
     #[error("cannot write evidence to {path}: {error}")]
     Evidence { path: std::path::PathBuf, error: std::io::Error },
     #[error("interrupted")]

@@ -161,6 +161,18 @@ pub struct MachineInfo {
     pub memory_bytes: u64,
 }
 
+/// What kept a server with a user's data from reaching real systems.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum DrillIsolation {
+    /// A network namespace without a route out, created as root.
+    NetworkNamespace,
+    /// The same in a user namespace.
+    UserNamespace,
+    /// Nothing: no namespace could be created, and `--allow-network` was given.
+    None,
+}
+
 /// Result of `quorate drill run`, also stored as evidence.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct DrillReport {
@@ -180,6 +192,9 @@ pub struct DrillReport {
     pub nodes: u64,
     /// Whether the cluster used TLS.
     pub tls: bool,
+    /// How the server was isolated; absent if the drill used no data of the user, and in older records.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub isolation: Option<DrillIsolation>,
     /// The result.
     pub verdict: DrillVerdict,
     /// When it began, RFC 3339 UTC.
@@ -219,6 +234,7 @@ impl DrillReport {
             quorate: "0".into(),
             nodes: 3,
             tls: false,
+            isolation: None,
             verdict: DrillVerdict::Pass,
             began_at: "2026-11-24T12:00:00Z".into(),
             duration_ms: 1,

@@ -3,7 +3,9 @@
 use super::context::{DrillContext, ProgressMessage, RecoveryCommand, ScenarioError, ScenarioResults};
 use super::evidence::Evidence;
 use super::oracle::ClientWrite;
-use super::report::{DrillReport, DrillVerdict, Expectation, ExpectationResult, MachineInfo, SCHEMA};
+use super::report::{
+    DrillIsolation, DrillReport, DrillVerdict, Expectation, ExpectationResult, MachineInfo, SCHEMA,
+};
 use super::scenarios::{Requirement, Scenario};
 use super::timeline::{DrillClock, Timeline};
 use super::{DrillError, system, writer};
@@ -11,7 +13,7 @@ use crate::backend;
 use crate::consent::Consent;
 use crate::facts::BackendKind;
 use crate::lab::state::Lab;
-use crate::lab::{self, LabError, LabHome, TlsRequest, UpRequest};
+use crate::lab::{self, LabError, LabHome, Sandbox, TlsRequest, UpRequest};
 use crate::report::format_rfc3339;
 use jiff::Timestamp;
 use std::cell::RefCell;
@@ -36,6 +38,8 @@ pub struct DrillRequest {
     pub tls: bool,
     /// The snapshot to restore, for scenarios that need one.
     pub snapshot: Option<PathBuf>,
+    /// Restore it even if no sandbox can be created.
+    pub allow_network: bool,
     /// Keep the lab.
     pub keep: bool,
     /// A command for `sh -c` that checks the recovered cluster.
@@ -82,9 +86,10 @@ pub async fn run(
 ) -> Result<DrillOutcome, DrillError> {
     let system = system::find_system(request.backend);
     check_requirements(request, environment)?;
+    let sandbox = choose_sandbox(request, environment)?;
     let began_at = (environment.now)();
     let timeline = Timeline::new(DrillClock::start());
-    let lab = timeline.time_phase("lab", start_lab(request, environment, began_at)).await?;
+    let lab = timeline.time_phase("lab", start_lab(request, environment, sandbox, began_at)).await?;
     let entry = environment.home.find_entry(Some(&request.lab))?;
     let results = RefCell::new(ScenarioResults::default());
     let mut writes = Vec::new();
@@ -127,7 +132,8 @@ pub async fn run(
         return Err(DrillError::Interrupted);
     }
     evidence.write_file("history.jsonl", &history_lines(&writes))?;
-    let report = build_report(request, began_at, &lab.version, &timeline, results.into_inner(), &writes);
+    let results = results.into_inner();
+    let report = build_report(request, sandbox, began_at, &lab.version, &timeline, results, &writes);
     Ok(DrillOutcome { report, lab: request.keep.then_some(lab) })
 }
 
@@ -147,9 +153,29 @@ fn check_requirements(request: &DrillRequest, environment: &DrillEnvironment<'_>
     Ok(())
 }
 
+/// A server acts on what is in a user's data: Consul connects to its peers and to its Vault.
+fn choose_sandbox(
+    request: &DrillRequest,
+    environment: &DrillEnvironment<'_>,
+) -> Result<Option<Sandbox>, DrillError> {
+    if request.snapshot.is_none() {
+        return Ok(None);
+    }
+    match Sandbox::find_working(&request.quorate) {
+        Ok(sandbox) => Ok(Some(sandbox)),
+        Err(why) if request.allow_network => {
+            let line = format!("warning: the restored server is not isolated from the network ({why})");
+            (environment.notify)(ProgressMessage::Line(&line));
+            Ok(None)
+        }
+        Err(why) => Err(DrillError::NoSandbox(why)),
+    }
+}
+
 async fn start_lab(
     request: &DrillRequest,
     environment: &DrillEnvironment<'_>,
+    sandbox: Option<Sandbox>,
     now: Timestamp,
 ) -> Result<Lab, DrillError> {
     let server = lab::find_server(request.backend);
@@ -171,6 +197,7 @@ async fn start_lab(
         version: request.version.clone(),
         tls: request.tls.then_some(TlsRequest { days: 30, client_cert_auth: true }),
         isolated: needs.contains(&Requirement::Namespaces),
+        sandbox,
         server_arguments: arguments.iter().map(|argument| (*argument).to_owned()).collect(),
         with_api_server: false,
         timeout: LAB_START_TIMEOUT,
@@ -195,6 +222,7 @@ fn history_lines(writes: &[ClientWrite]) -> Vec<u8> {
 
 fn build_report(
     request: &DrillRequest,
+    sandbox: Option<Sandbox>,
     began_at: Timestamp,
     server_version: &str,
     timeline: &Timeline,
@@ -211,6 +239,11 @@ fn build_report(
         quorate: env!("CARGO_PKG_VERSION").into(),
         nodes: request.nodes as u64,
         tls: request.tls,
+        isolation: request.snapshot.as_ref().map(|_| match sandbox {
+            Some(Sandbox::Privileged) => DrillIsolation::NetworkNamespace,
+            Some(Sandbox::Unprivileged) => DrillIsolation::UserNamespace,
+            None => DrillIsolation::None,
+        }),
         verdict: DrillVerdict::from_expectations(&results.expectations),
         began_at: format_rfc3339(began_at),
         duration_ms: timeline.clock().elapsed_ms(),

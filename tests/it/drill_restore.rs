@@ -45,6 +45,7 @@ fn proves_a_backup(backend: &str, version: &str) -> (Home, String) {
     {
         assert_eq!(held(&record, words), "yes", "{record:#}");
     }
+    assert!(record["isolation"].as_str().is_some_and(|kind| kind.ends_with("namespace")), "{record:#}");
     assert!(home.has_no_lab());
     home.run(&["drill", "due", "--scenario", "restore", "--backend", backend]).exits(0);
     (home, to)

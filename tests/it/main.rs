@@ -21,6 +21,7 @@ mod diagnosis;
 mod drill;
 mod drill_locks;
 mod drill_restore;
+mod drill_sandbox;
 mod etcd_trouble;
 mod file_verdicts;
 mod cluster;

@@ -51,7 +51,7 @@ fn config_text(lab: &Lab, quorate: &Path) -> String {
         }
         // Only a recovery of etcd needs it.
         if lab.backend == "etcd" {
-            let _ = writeln!(text, "program = {}", quote_path(&member.spec.program));
+            let _ = writeln!(text, "program = {}", quote_path(member.spec.server_program()));
         }
         let _ = writeln!(
             text,

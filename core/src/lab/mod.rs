@@ -14,6 +14,7 @@ pub mod member;
 mod network;
 mod ports;
 mod process;
+mod sandbox;
 pub mod servers;
 pub mod state;
 mod up;
@@ -21,6 +22,7 @@ pub mod zookeeper;
 
 pub use control::{ActionEffect, ActionOutcome, KILL, LabControl, parse_signal};
 pub use home::{LabEntry, LabHome};
+pub use sandbox::{Sandbox, run_sandbox_stage};
 pub use up::{StartProgress, TlsRequest, UpRequest, start_lab};
 
 use crate::facts::BackendKind;

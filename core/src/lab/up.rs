@@ -2,6 +2,7 @@
 
 use super::home::{self, LabEntry, LabHome, LabLock};
 use super::member::{ClusterSetup, LabServer, MemberLocation};
+use super::sandbox::Sandbox;
 use super::servers::InstalledServer;
 use super::state::{Lab, LabMember, MemberState, SCHEMA, TlsPaths};
 use super::{
@@ -33,6 +34,8 @@ pub struct UpRequest {
     pub tls: Option<TlsRequest>,
     /// Run each member in its own network namespace.
     pub isolated: bool,
+    /// For a lab of one member that gets a user's data: the member can connect to nothing.
+    pub sandbox: Option<Sandbox>,
     /// Additional arguments for every server.
     pub server_arguments: Vec<String>,
     /// Whether a Kubernetes API server that uses the cluster is started too.
@@ -147,7 +150,7 @@ async fn build_lab(
         let setup = cluster_setup(request, &lab.name, tls.as_ref(), &locations, program, &secret)?;
         let token = server.client_token(&setup);
         lab.token_file = token.as_ref().map(|_| lab.dir.join(control::TOKEN_FILE));
-        lab.members = describe_members(server, &setup, &lab, index);
+        lab.members = describe_members(server, request, &setup, &lab, index);
         // Written before any file of a member, so that `down` can remove everything.
         lab.write()?;
         make_directories(&locations)?;
@@ -303,22 +306,30 @@ fn cluster_setup<'a>(
 
 fn describe_members(
     server: &dyn LabServer,
+    request: &UpRequest,
     setup: &ClusterSetup,
     lab: &Lab,
     index: Option<u8>,
 ) -> Vec<LabMember> {
-    let member = |location: &MemberLocation| LabMember {
-        name: location.name.clone(),
-        state: MemberState::Starting,
-        pid: None,
-        started_ticks: None,
-        endpoint: server.endpoint(location, lab.tls.is_some()),
-        address: location.address.clone(),
-        ports: location.ports.clone(),
-        namespace: index.map(|index| network::member_namespace(index, &location.name)),
-        data_dir: location.data_dir.clone(),
-        log: lab.dir.join(&location.name).join("server.log"),
-        spec: server.member_spec(location, setup),
+    let member = |location: &MemberLocation| {
+        let endpoint = server.endpoint(location, lab.tls.is_some());
+        let mut spec = server.member_spec(location, setup);
+        if let Some(sandbox) = request.sandbox {
+            spec = sandbox.wrap_server(spec, location, &endpoint, &request.quorate);
+        }
+        LabMember {
+            name: location.name.clone(),
+            state: MemberState::Starting,
+            pid: None,
+            started_ticks: None,
+            endpoint,
+            address: location.address.clone(),
+            ports: location.ports.clone(),
+            namespace: index.map(|index| network::member_namespace(index, &location.name)),
+            data_dir: location.data_dir.clone(),
+            log: lab.dir.join(&location.name).join("server.log"),
+            spec,
+        }
     };
     setup.locations.iter().map(member).collect()
 }

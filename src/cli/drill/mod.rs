@@ -122,6 +122,12 @@ impl From<DrillError> for Failure {
                 if ended { failure.hint("what was started has been stopped and removed") } else { failure }
             }
             DrillError::Needs { .. } => Failure::refused(error.to_string()),
+            DrillError::NoSandbox(_) => Failure::refused(error.to_string())
+                .hint("run it as root, or where user namespaces are allowed; it needs `unshare` and `mount` of util-linux")
+                .hint(
+                    "pass --allow-network only on a machine that cannot reach production: a restored Consul changes \
+                     its peers and its Vault",
+                ),
             DrillError::Unsuited { .. } => Failure::usage(error.to_string())
                 .hint("`quorate drill list` shows the systems of each scenario"),
             DrillError::Evidence { .. } => {

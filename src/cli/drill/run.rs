@@ -36,6 +36,9 @@ use std::time::Duration;
 ///
 /// Starts a lab of real servers, writes to it, breaks it, recovers it with the same code as `quorate recover`,
 /// reads all keys back, and keeps the evidence. It uses only the lab, and removes it at the end.
+///
+/// `restore` runs its server in a network namespace without a route out, because a backup has addresses and secrets
+/// of real systems. That needs root or user namespaces.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate drill run stuck-quorum\n  \
@@ -60,6 +63,12 @@ pub(in crate::cli) struct RunArgs {
     /// From the directory `snapshots` of the config file.
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
+    /// Run `restore` even if its server cannot be isolated
+    ///
+    /// A restored Consul connects to its peers and its Vault, and changes them. Use this only on a machine that cannot
+    /// reach production. The record of the drill says that it was not isolated.
+    #[arg(long, hide_short_help = true)]
+    allow_network: bool,
     /// System: etcd, zookeeper or consul [default: etcd]
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
     backend: Option<String>,
@@ -256,6 +265,7 @@ fn prepare_drill(
         // Other users of this machine must not read the restored data.
         tls: args.tls || snapshot.is_some(),
         snapshot,
+        allow_network: args.allow_network,
         keep: args.keep,
         verify_with: args.verify_with.clone(),
         max_outage: args.max_outage,

@@ -7,6 +7,7 @@ mod table;
 
 use super::Page;
 use crate::drill::evidence::DrillRecord;
+use crate::drill::report::DrillIsolation;
 
 /// One output format of a drill.
 pub struct DrillFormat {
@@ -58,5 +59,10 @@ fn recovery_times(record: &DrillRecord) -> Vec<(&'static str, String)> {
 fn describe_servers(record: &DrillRecord) -> String {
     let report = &record.report;
     let tls = if report.tls { " with TLS" } else { "" };
-    format!("{} × {} {}{tls}", report.nodes, report.backend, report.server_version)
+    let isolation = match report.isolation {
+        Some(DrillIsolation::NetworkNamespace | DrillIsolation::UserNamespace) => ", no route out",
+        Some(DrillIsolation::None) => ", NOT ISOLATED",
+        None => "",
+    };
+    format!("{} × {} {}{tls}{isolation}", report.nodes, report.backend, report.server_version)
 }

@@ -1,0 +1,122 @@
+//! The processes that put a server into its sandbox. The listening socket is their standard input.
+
+use super::{MARKER, Sandbox, relay, unix_sockets};
+use crate::transport::Deadline;
+use crate::trust;
+use rustix::net::{AddressFamily, SocketType};
+use std::ffi::{OsStr, OsString};
+use std::io::{self, Write};
+use std::net::TcpListener;
+use std::os::fd::OwnedFd;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+/// `listen KIND ADDRESS COMMAND…`
+pub(super) const LISTEN: &str = "listen";
+/// `enter OUTER-NET OUTER-MNT SOCKET… -- COMMAND…`
+const ENTER: &str = "enter";
+/// `relay SERVER-PID`
+const RELAY: &str = "relay";
+
+/// The relay of a server that was just killed has the port a moment longer.
+const BIND_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Runs as a stage if the arguments are those of one, and returns the exit code. A stage returns only if it fails.
+pub fn run_sandbox_stage(arguments: &[OsString]) -> Option<u8> {
+    let [_, marker, stage, rest @ ..] = arguments else { return None };
+    if marker != MARKER {
+        return None;
+    }
+    let ended = match (stage.to_str(), rest) {
+        (Some(LISTEN), [kind, address, command @ ..]) => listen_and_unshare(kind, address, command),
+        (Some(ENTER), [net, mnt, rest @ ..]) => close_and_start([net, mnt], rest),
+        (Some(RELAY), [server]) => relay::relay_connections(server),
+        _ => Err(wrong_arguments()),
+    };
+    if let Err(error) = ended {
+        let _ = writeln!(io::stderr(), "{error}");
+    }
+    Some(126)
+}
+
+fn listen_and_unshare(kind: &OsStr, address: &OsStr, command: &[OsString]) -> io::Result<()> {
+    let sandbox = Sandbox::ALL.into_iter().find(|sandbox| kind == sandbox.name());
+    let sandbox = sandbox.ok_or_else(wrong_arguments)?;
+    let listener = bind_port(&address.to_string_lossy())?;
+    let mut unshare = trust::command("unshare");
+    unshare.args(sandbox.unshare_options()).arg("--").arg(std::env::current_exe()?).args([MARKER, ENTER]);
+    unshare.args(read_namespaces()?).args(unix_sockets::list_sockets()?).arg("--").args(command);
+    Err(replace_process(unshare.stdin(OwnedFd::from(listener))))
+}
+
+fn bind_port(address: &str) -> io::Result<TcpListener> {
+    let deadline = Deadline::after(BIND_TIMEOUT);
+    loop {
+        match TcpListener::bind(address) {
+            Err(error) if error.kind() == io::ErrorKind::AddrInUse && !deadline.remaining().is_zero() => {
+                std::thread::sleep(Duration::from_millis(10));
+            }
+            bound => return bound.map_err(|error| explain(&format!("listen on {address}"), &error)),
+        }
+    }
+}
+
+fn close_and_start(outer: [&OsString; 2], rest: &[OsString]) -> io::Result<()> {
+    let mut parts = rest.splitn(2, |word| word == "--");
+    let (Some(sockets), Some([program, arguments @ ..])) = (parts.next(), parts.next()) else {
+        return Err(wrong_arguments());
+    };
+    // The mounts below would otherwise hide the sockets from the whole machine.
+    if read_namespaces()?.iter().zip(outer).any(|(own, outer)| own == outer) {
+        return Err(io::Error::other("unshare created no new namespaces"));
+    }
+    start_loopback().map_err(|error| explain("start the loopback interface", &error))?;
+    let mut relay = trust::command(std::env::current_exe()?);
+    // Without the variable by which the lab finds the server.
+    relay.env_clear().args([MARKER, RELAY, &std::process::id().to_string()]);
+    relay.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+    unix_sockets::hide_sockets(sockets, Path::new(program))?;
+    Err(replace_process(trust::command(program).args(arguments).stdin(Stdio::null())))
+}
+
+/// Those of the network and of the mounts.
+fn read_namespaces() -> io::Result<[OsString; 2]> {
+    Ok([std::fs::read_link("/proc/self/ns/net")?.into(), std::fs::read_link("/proc/self/ns/mnt")?.into()])
+}
+
+/// `ip link set lo up`, without iproute2. The message is an `nlmsghdr` and an `ifinfomsg`: see rtnetlink(7).
+fn start_loopback() -> io::Result<()> {
+    const RTM_NEWLINK: u16 = 16;
+    const REQUEST_WITH_ACK: u16 = 0x1 | 0x4;
+    const LOOPBACK_INDEX: u32 = 1;
+    const IFF_UP: u32 = 1;
+    let mut request = [0; 32];
+    request[..4].copy_from_slice(&32_u32.to_ne_bytes());
+    request[4..6].copy_from_slice(&RTM_NEWLINK.to_ne_bytes());
+    request[6..8].copy_from_slice(&REQUEST_WITH_ACK.to_ne_bytes());
+    request[20..].copy_from_slice([LOOPBACK_INDEX, IFF_UP, IFF_UP].map(u32::to_ne_bytes).as_flattened());
+    let socket = rustix::net::socket(AddressFamily::NETLINK, SocketType::RAW, None)?;
+    rustix::io::write(&socket, &request)?;
+    let mut answer = [0; 128];
+    rustix::io::read(&socket, &mut answer)?;
+    match i32::from_ne_bytes([answer[16], answer[17], answer[18], answer[19]]) {
+        0 => Ok(()),
+        negative => Err(io::Error::from_raw_os_error(negative.saturating_neg())),
+    }
+}
+
+/// Returns only if it fails.
+fn replace_process(command: &mut Command) -> io::Error {
+    let error = command.exec();
+    explain(&format!("run {}", command.get_program().display()), &error)
+}
+
+fn explain(what: &str, error: &io::Error) -> io::Error {
+    io::Error::other(format!("cannot {what}: {error}"))
+}
+
+fn wrong_arguments() -> io::Error {
+    io::Error::other(format!("{MARKER} is only for the members of a lab"))
+}
