@@ -15,13 +15,13 @@ use tokio::io::AsyncReadExt;
 /// So much of a file is sent at a time.
 const FILE_PIECE_BYTES: usize = 1 << 18;
 
-/// An HTTP client of one target.
+/// An HTTP client of one target. Each answer is limited; only [`Self::for_one_observation`] also limits their sum.
 #[derive(Debug, Clone)]
 pub struct HttpClient {
     client: reqwest::Client,
     /// The addresses that receive the client certificate, and the client for all others.
     others: Option<(Arc<Recipients>, reqwest::Client)>,
-    budget: Budget,
+    budget: Option<Budget>,
 }
 
 /// An answer of any status.
@@ -48,7 +48,7 @@ impl HttpResponse {
 impl HttpClient {
     /// Presents the client certificate to every address.
     pub fn new(material: &TlsMaterial) -> Result<HttpClient, Trouble> {
-        Ok(HttpClient { client: build_client(material)?, others: None, budget: Budget::new(MAX_TOTAL_BYTES) })
+        Ok(HttpClient { client: build_client(material)?, others: None, budget: None })
     }
 
     /// Presents the client certificate only to addresses that may receive credentials.
@@ -59,6 +59,13 @@ impl HttpClient {
             None => None,
         };
         Ok(HttpClient { others, ..HttpClient::new(with)? })
+    }
+
+    /// An observation keeps what it reads from many addresses, so all its answers share one limit. The limit is never refilled:
+    /// the client must end with the observation.
+    pub fn for_one_observation(credentials: &Credentials) -> Result<HttpClient, Trouble> {
+        let budget = Some(Budget::new(MAX_TOTAL_BYTES));
+        Ok(HttpClient { budget, ..HttpClient::with_credentials(credentials)? })
     }
 
     fn client_for(&self, url: &str) -> &reqwest::Client {
@@ -182,7 +189,7 @@ impl HttpClient {
         keep: impl FnMut(&[u8], &mut Vec<u8>),
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let answer = deadline.run(fetch_response(request, keep, &self.budget)).await;
+        let answer = deadline.run(fetch_response(request, keep, self.budget.as_ref())).await;
         answer.unwrap_or_else(|| Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")))
     }
 }
@@ -191,7 +198,7 @@ impl HttpClient {
 #[derive(Debug)]
 pub struct HttpStream {
     response: reqwest::Response,
-    budget: Budget,
+    budget: Option<Budget>,
 }
 
 impl HttpStream {
@@ -216,7 +223,7 @@ impl HttpStream {
 
     /// The whole answer, within the limits of any other.
     pub async fn read_all(self, deadline: Deadline) -> Result<HttpResponse, Trouble> {
-        let answer = deadline.run(read_response(self.response, append, &self.budget)).await;
+        let answer = deadline.run(read_response(self.response, append, self.budget.as_ref())).await;
         answer.unwrap_or_else(|| Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")))
     }
 }
@@ -255,7 +262,7 @@ fn add_secret_header(
 async fn fetch_response(
     request: reqwest::RequestBuilder,
     keep: impl FnMut(&[u8], &mut Vec<u8>),
-    budget: &Budget,
+    budget: Option<&Budget>,
 ) -> Result<HttpResponse, Trouble> {
     let response = request.send().await.map_err(|error| classify_http_error(&error))?;
     read_response(response, keep, budget).await
@@ -264,7 +271,7 @@ async fn fetch_response(
 async fn read_response(
     response: reqwest::Response,
     mut keep: impl FnMut(&[u8], &mut Vec<u8>),
-    budget: &Budget,
+    budget: Option<&Budget>,
 ) -> Result<HttpResponse, Trouble> {
     let status = response.status().as_u16();
     let headers = response.headers().clone();
@@ -282,7 +289,9 @@ async fn read_response(
         }
         let kept = body.len();
         keep(&piece, &mut body);
-        budget.take(body.len() - kept)?;
+        if let Some(budget) = budget {
+            budget.take(body.len() - kept)?;
+        }
     }
     Ok(HttpResponse { status, headers, body })
 }
@@ -332,6 +341,55 @@ fn classify_http_error(error: &reqwest::Error) -> Trouble {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::BackendKind;
+    use crate::target::Target;
+    use std::io::{Read, Write};
+    use std::time::Duration;
+
+    /// Returns the URL of a server whose answers are as long as one answer may be.
+    fn serve_longest_answers() -> String {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("an address"));
+        std::thread::spawn(move || {
+            let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {MAX_BODY_BYTES}\r\n\r\n");
+            let answer = [head.into_bytes(), vec![b' '; MAX_BODY_BYTES]].concat();
+            for mut client in listener.incoming().flatten() {
+                while matches!(client.read(&mut [0; 4096]), Ok(1..)) && client.write_all(&answer).is_ok() {}
+            }
+        });
+        url
+    }
+
+    #[tokio::test]
+    async fn only_the_client_of_an_observation_can_be_used_up() {
+        crate::transport::tls::install_provider();
+        let mut target = Target {
+            name: "test".into(),
+            backend: BackendKind::Consul,
+            endpoints: Vec::new(),
+            tls: Default::default(),
+            auth: None,
+            kubernetes_prefix: None,
+            snapshots: None,
+            members: Default::default(),
+            found_here: false,
+        };
+        let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");
+        let clients = [
+            (HttpClient::new(&TlsMaterial::anonymous()), true),
+            (HttpClient::with_credentials(&credentials), true),
+            (HttpClient::for_one_observation(&credentials), false),
+        ];
+        for (client, lasts) in clients {
+            let client = client.expect("a client");
+            let url = serve_longest_answers();
+            let deadline = Deadline::after(Duration::from_secs(90));
+            for _ in 0..MAX_TOTAL_BYTES / MAX_BODY_BYTES {
+                client.get(&url, deadline).await.expect("within the limit");
+            }
+            assert_eq!(client.get(&url, deadline).await.is_ok(), lasts);
+        }
+    }
 
     #[test]
     fn lines_are_the_same_however_the_answer_is_cut() {

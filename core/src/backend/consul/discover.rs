@@ -25,7 +25,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
     let deadline = Deadline::after(options.timeout);
     let last = consul.connection.load_last_run(options);
     let mut responses = Responses::default();
-    let Ok(http) = HttpClient::with_credentials(&consul.connection.credentials) else {
+    let Ok(http) = HttpClient::for_one_observation(&consul.connection.credentials) else {
         return merge::merge_facts(consul, options, responses, last, deadline.elapsed_ms());
     };
     let http = &http;

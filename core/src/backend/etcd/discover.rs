@@ -32,7 +32,7 @@ const SILENCE: Duration = Duration::from_millis(500);
 
 pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Facts {
     let deadline = Deadline::after(options.timeout);
-    let http = HttpClient::with_credentials(&etcd.connection.credentials).ok();
+    let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok();
     let last = etcd.connection.load_last_run(options);
     let store = kubernetes::SharedStore::new(etcd.connection.target.kubernetes_prefix.as_deref());
     let mut responses = {

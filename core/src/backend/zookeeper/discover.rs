@@ -25,8 +25,12 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 pub(super) async fn observe_cluster(zookeeper: &Zookeeper, options: &ObserveOptions) -> Facts {
-    observe_through(zookeeper, HttpClient::with_credentials(&zookeeper.connection.credentials).ok(), options)
-        .await
+    observe_through(
+        zookeeper,
+        HttpClient::for_one_observation(&zookeeper.connection.credentials).ok(),
+        options,
+    )
+    .await
 }
 
 impl Zookeeper {
