@@ -59,7 +59,7 @@ pub async fn acquire<'s, T>(
                 };
                 match turn {
                     Ok(AcquiredLock { token, epoch, renewal }) => {
-                        return Ok(HeldLock { session, token, epoch, renewal });
+                        return Ok(HeldLock::new(session, token, epoch, renewal));
                     }
                     Err(missed) => {
                         session.abandon(Deadline::after(ABANDON_TIMEOUT)).await;
@@ -170,7 +170,7 @@ async fn wait_and_renew(
 ) -> Result<(u64, Renewal), LockError> {
     let (sender, mut news) = mpsc::unbounded_channel();
     let mut latest = renewal;
-    let renewing = renew_until_lost(session, renewal, &sender);
+    let renewing = renew_until_lost(session, renewal, Duration::MAX, &sender);
     let turn = session.wait_for_turn();
     tokio::pin!(renewing, turn);
     loop {

@@ -2,24 +2,25 @@
 
 mod outage;
 mod queue;
+mod requests;
 
 use super::clock::boot_time;
 use super::deadline::Renewal;
 use super::failover::Failover;
+use super::repeat::repeat_until_answered;
 use super::{
     LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
     parse_epoch,
 };
-use crate::backend::consul::{Consul, ServerConnection, parse_json, require_success};
+use crate::backend::consul::Consul;
 use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX};
 use crate::backend::{LocalBoxFuture, OpenError};
 use crate::consent::Consent;
-use crate::facts::{Trouble, TroubleKind};
 use crate::format::base64::{decode_base64, encode_base64};
 use crate::target::Target;
 use crate::transport::Deadline;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::cell::Cell;
 use std::time::Duration;
 
@@ -87,74 +88,6 @@ impl ConsulLocks {
             had_outage: Cell::default(),
         })
     }
-
-    async fn put(&self, path: &str, body: &[u8], deadline: Deadline) -> Result<Vec<u8>, LockError> {
-        let put = async |at: usize, deadline| {
-            let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-            Ok(require_success(server.api().put(path, body, deadline).await?)?.body)
-        };
-        self.failover.run(deadline, put).await
-    }
-
-    /// Keys and the index of the answer. A quorum confirms it.
-    async fn get(&self, path: &str, deadline: Deadline) -> Result<(Vec<StoredKey>, u64), LockError> {
-        let get = async |at: usize, deadline| self.get_at(at, path, deadline).await;
-        self.failover.run(deadline, get).await.inspect_err(|_| self.had_outage.set(true))
-    }
-
-    async fn get_at(
-        &self,
-        at: usize,
-        path: &str,
-        deadline: Deadline,
-    ) -> Result<(Vec<StoredKey>, u64), LockError> {
-        let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-        let answer = server.api().get(path, deadline).await?;
-        let index = answer.header("x-consul-index").and_then(|index| index.parse().ok()).unwrap_or(0);
-        // Without a key, the status is 404 and the body is empty.
-        if answer.status == 404 && answer.body.is_empty() {
-            return Ok((Vec::new(), index));
-        }
-        Ok((parse_json(&require_success(answer)?.body, "the key")?, index))
-    }
-
-    async fn read_key(&self, key: &str, deadline: Deadline) -> Result<Option<StoredKey>, LockError> {
-        Ok(self.get(&format!("kv/{key}?consistent"), deadline).await?.0.pop())
-    }
-
-    /// The key, when it has changed after `index` or after some time.
-    async fn watch_key(&self, key: &str, index: u64) -> Result<(Option<StoredKey>, u64), LockError> {
-        let path = format!("kv/{key}?consistent&index={index}&wait={}s", WATCH_TIME.as_secs());
-        // The share of one endpoint is too short for a request that waits.
-        let get =
-            async |at: usize, _| self.get_at(at, &path, Deadline::after(WATCH_TIME + REQUEST_TIMEOUT)).await;
-        let watch = self.failover.run(Deadline::after(REQUEST_TIMEOUT), get);
-        let (mut found, index) =
-            self.failover.until_moved(watch).await.inspect_err(|_| self.had_outage.set(true))?;
-        Ok((found.pop(), index))
-    }
-
-    /// Whether all of it was done; nothing is if the session does not hold the key.
-    async fn transact_if_held(
-        &self,
-        key: &str,
-        session: &str,
-        operation: Value,
-        deadline: Deadline,
-    ) -> Result<bool, LockError> {
-        let held = json!({ "KV": { "Verb": "check-session", "Key": key, "Session": session } });
-        let body = Value::from(vec![held, operation]).to_string();
-        let send = async |at: usize, deadline| {
-            let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-            let answer = server.api().put("txn", body.as_bytes(), deadline).await?;
-            if answer.status == 409 {
-                return check_rights(&answer.body).map(|()| false);
-            }
-            require_success(answer)?;
-            Ok(true)
-        };
-        self.failover.run(deadline, send).await
-    }
 }
 
 impl LockService for ConsulLocks {
@@ -180,16 +113,15 @@ impl LockService for ConsulLocks {
             let sent = boot_time();
             let body = body.to_string();
             let (created, found) = tokio::join!(
-                self.put("session/create", body.as_bytes(), deadline),
+                self.put::<CreatedSession>("session/create", body.as_bytes(), deadline),
                 self.read_key(&key, deadline)
             );
-            let created: CreatedSession = parse_json(&created.map_err(explain_short_ttl)?, "the session")?;
             let entry: Box<dyn LockSession + 'a> = Box::new(ConsulEntry {
                 locks: self,
                 request,
                 ttl,
                 key,
-                session: created.id,
+                session: created?.id,
                 token: Cell::new(0),
                 is_queued: Cell::new(false),
             });
@@ -229,15 +161,7 @@ impl LockService for ConsulLocks {
 
     fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>> {
         Box::pin(async move {
-            let list = async |at: usize, deadline| {
-                let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-                let answer = server.api().get("kv/?keys&consistent", deadline).await?;
-                if answer.status == 404 {
-                    return Ok(Vec::new());
-                }
-                Ok(parse_json::<Vec<String>>(&require_success(answer)?.body, "the list of keys")?)
-            };
-            let keys = self.failover.run(deadline, list).await?;
+            let (keys, _) = self.get::<String>("kv/?keys&consistent", deadline).await?;
             let mut names = Vec::new();
             for name in keys.iter().filter_map(|key| key.strip_suffix("/.lock")) {
                 if self.read_key(&format!("{name}/.lock"), deadline).await?.is_some_and(|key| key.is_held()) {
@@ -271,27 +195,6 @@ impl LockService for ConsulLocks {
     }
 }
 
-/// A transaction has the same status if the key has changed and if the token does not allow it.
-fn check_rights(conflict: &[u8]) -> Result<(), LockError> {
-    let answer: Value = serde_json::from_slice(conflict).unwrap_or_default();
-    let mut reasons =
-        answer["Errors"].as_array().into_iter().flatten().filter_map(|one| one["What"].as_str());
-    match reasons.find(|why| why.contains("Permission denied")) {
-        Some(why) => Err(Trouble::new(TroubleKind::PermissionDenied, why).into()),
-        None => Ok(()),
-    }
-}
-
-/// Its servers have a setting for the shortest session.
-fn explain_short_ttl(error: LockError) -> LockError {
-    match error {
-        LockError::Trouble(trouble) if trouble.detail.contains("Invalid Session TTL") => LockError::Refused(
-            "a session of Consul lasts at least 10 s (`session_ttl_min` of its servers) and at most 24 h: change --ttl".into(),
-        ),
-        other => other,
-    }
-}
-
 fn lock_key(name: &LockName) -> String {
     format!("{}/.lock", name.without_slash())
 }
@@ -315,8 +218,7 @@ struct ConsulEntry<'a> {
 impl ConsulEntry<'_> {
     async fn try_acquire(&self, deadline: Deadline) -> Result<Option<u64>, LockError> {
         let path = format!("kv/{}?acquire={}&flags={LOCK_FLAGS}", self.key, self.session);
-        let answer = self.locks.put(&path, self.request.holder.as_bytes(), deadline).await?;
-        if answer.trim_ascii() != b"true" {
+        if !self.locks.put::<bool>(&path, self.request.holder.as_bytes(), deadline).await? {
             return Ok(None);
         }
         // The answer has no index. While the key is ours, every index that can be read is below that of the next holder.
@@ -341,18 +243,13 @@ impl ConsulEntry<'_> {
 
     async fn destroy(&self, deadline: Deadline) {
         self.leave_queue(deadline).await;
-        let _ = self.locks.put(&format!("session/destroy/{}", self.session), b"", deadline).await;
+        let _ = self.locks.put::<bool>(&format!("session/destroy/{}", self.session), b"", deadline).await;
     }
 
-    async fn give_back(&self, deadline: Deadline) -> Result<(), LockError> {
-        let found = self.locks.read_key(&self.key, deadline).await?;
-        if !found.is_some_and(|found| self.is_ours(&found)) {
-            return Err(self.lock_lost_error());
-        }
-        // Deleted before the session ends: its end would block the key for the lock-delay.
+    /// Before the session ends: its end would block the key for the lock-delay.
+    async fn delete_if_held(&self, deadline: Deadline) -> Result<(), LockError> {
         let delete = json!({ "KV": { "Verb": "delete", "Key": self.key } });
-        let _ = self.locks.transact_if_held(&self.key, &self.session, delete, deadline).await;
-        Ok(())
+        self.locks.transact_if_held(&self.key, &self.session, delete, deadline).await.map(drop)
     }
 }
 
@@ -408,18 +305,9 @@ impl LockSession for ConsulEntry<'_> {
 
     fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
         Box::pin(async move {
-            let path = format!("session/renew/{}", self.session);
-            let renew = async |at: usize, deadline| {
-                let server = ServerConnection::open(&self.locks.consul, &self.locks.endpoints[at])?;
-                let sent = boot_time();
-                let answer = server.api().put(&path, b"", deadline).await?;
-                if answer.status == 404 {
-                    return Err(LockError::Lost("its session has expired or was destroyed".into()));
-                }
-                require_success(answer)?;
-                Ok(Renewal { sent, ttl: self.ttl })
-            };
-            self.locks.failover.run(deadline, renew).await
+            let sent = boot_time();
+            self.locks.renew_session(&self.session, deadline).await?;
+            Ok(Renewal { sent, ttl: self.ttl })
         })
     }
 
@@ -449,13 +337,21 @@ impl LockSession for ConsulEntry<'_> {
         })
     }
 
+    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
+        Box::pin(async move {
+            let found = self.locks.read_key(&self.key, deadline).await?;
+            found.filter(|found| self.is_ours(found)).map(drop).ok_or_else(|| self.lock_lost_error())
+        })
+    }
+
     fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
     where
         Self: 'a,
     {
         Box::pin(async move {
-            let outcome = self.give_back(deadline).await;
-            self.destroy(deadline).await;
+            let outcome =
+                repeat_until_answered(deadline, async |deadline| self.delete_if_held(deadline).await).await;
+            self.destroy(deadline.limited_to(REQUEST_TIMEOUT)).await;
             outcome
         })
     }
@@ -466,7 +362,9 @@ impl LockSession for ConsulEntry<'_> {
     {
         Box::pin(async move {
             // A key that we hold nevertheless must not wait for the lock-delay.
-            let _ = self.give_back(deadline).await;
+            if self.confirm(deadline).await.is_ok() {
+                let _ = self.delete_if_held(deadline).await;
+            }
             self.destroy(deadline).await;
         })
     }
@@ -481,17 +379,5 @@ mod tests {
         let name: LockName = "/service/deploy".parse().expect("a name");
         assert_eq!(lock_key(&name), "service/deploy/.lock");
         assert_eq!(LOCK_FLAGS, 3_304_740_253_564_472_344);
-    }
-
-    #[test]
-    fn a_denied_transaction_is_not_a_lost_lock() {
-        let answer =
-            |why: &str| json!({ "Results": null, "Errors": [{ "OpIndex": 1, "What": why }] }).to_string();
-        let lost = answer("failed session check for key \"a/.lock\", current session \"b\" does not match");
-        assert_eq!(check_rights(lost.as_bytes()), Ok(()));
-        let denied =
-            answer("Permission denied: token with AccessorID 'c' lacks permission 'key:write' on \"d\"");
-        let error = check_rights(denied.as_bytes()).expect_err("denied");
-        assert!(error.is_final(), "{error}");
     }
 }

@@ -1,10 +1,12 @@
 //! etcd: keys `NAME/LEASE` as `etcdctl lock` writes them. The oldest holds the lock; its create_revision is the token.
 
 mod join;
+mod requests;
 
 use super::clock::boot_time;
 use super::deadline::Renewal;
 use super::failover::Failover;
+use super::repeat::repeat_until_answered;
 use super::{
     LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
     parse_epoch,
@@ -51,43 +53,6 @@ impl EtcdLocks {
         let endpoints = target.endpoints.clone();
         let failover = Failover::new(endpoints.len());
         Ok(EtcdLocks { etcd: Etcd::open(target.clone())?, endpoints, failover, clients: Mutex::default() })
-    }
-
-    async fn request<T>(
-        &self,
-        deadline: Deadline,
-        call: impl AsyncFn(Client, Deadline) -> Result<T, LockError>,
-    ) -> Result<T, LockError> {
-        let attempt = async |at: usize, deadline: Deadline| {
-            let client = self.client_at(at, deadline).await?;
-            let answer = call(client, deadline).await;
-            if let Err(error) = &answer {
-                // The next request connects again.
-                self.clients.lock().await.remove(&at);
-                if is_login_expired(error) {
-                    return call(self.client_at(at, deadline).await?, deadline).await;
-                }
-            }
-            answer
-        };
-        self.failover.run(deadline, attempt).await
-    }
-
-    async fn client_at(&self, at: usize, deadline: Deadline) -> Result<Client, LockError> {
-        let mut clients = self.clients.lock().await;
-        if let Some(client) = clients.get(&at) {
-            return Ok(client.clone());
-        }
-        let client = self.etcd.client_for(&self.endpoints[at], deadline).await;
-        let client = client.map_err(|trouble| match trouble.kind {
-            // A login without an answer says nothing about the user: another endpoint may answer.
-            TroubleKind::Unauthenticated if deadline.remaining().is_zero() => {
-                Trouble::new(TroubleKind::NoAnswer, trouble.detail)
-            }
-            _ => trouble,
-        })?;
-        clients.insert(at, client.clone());
-        Ok(client)
     }
 
     async fn get(
@@ -147,14 +112,8 @@ impl EtcdLocks {
             }
         };
         // For the connection and the login, during which other requests wait.
-        self.failover.until_moved(self.request(Deadline::after(REQUEST_TIMEOUT), watch)).await
+        self.failover.until_moved(self.request_once(Deadline::after(REQUEST_TIMEOUT), watch)).await
     }
-}
-
-/// A token expires after some time, a JWT also when users or roles are changed.
-fn is_login_expired(error: &LockError) -> bool {
-    let LockError::Trouble(trouble) = error else { return false };
-    trouble.kind == TroubleKind::Unauthenticated || trouble.detail.contains("revision of auth store is old")
 }
 
 /// An error if the server does not watch any more, for example because the revision is compacted.
@@ -454,15 +413,18 @@ impl LockSession for EtcdEntry<'_> {
         })
     }
 
+    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
+        Box::pin(async move { self.confirm_key(deadline).await?.map(drop).ok_or_else(|| self.deleted()) })
+    }
+
     fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
     where
         Self: 'a,
     {
+        // The end of the lease deletes the key.
         Box::pin(async move {
-            // The end of the lease deletes the key: a read before it costs less than a guarded delete.
-            let ours = self.confirm_key(deadline).await;
-            let _ = self.locks.revoke(self.lease, deadline).await;
-            ours?.map(drop).ok_or_else(|| self.deleted())
+            repeat_until_answered(deadline, async |deadline| self.locks.revoke(self.lease, deadline).await)
+                .await
         })
     }
 

@@ -4,6 +4,7 @@ use super::clock::{BootTimer, boot_time};
 use super::deadline::Renewal;
 use super::guard::{GuardProcess, GuardReport, GuardedCommand};
 use super::renew::{SessionNews, keep_lock};
+use super::repeat::{ATTEMPT_TIMEOUT, REPEAT_PAUSE, repeat, repeat_until_answered};
 use super::signals::{CaughtSignals, EndRequests, SignalStep, signal_exit_code, was_sent_to_group};
 use super::{LockError, LockSession};
 use crate::transport::Deadline;
@@ -18,17 +19,35 @@ const GUARD_DELAY: Duration = Duration::from_millis(200);
 /// Before a signal is passed on. By then the guard has it, too, if all processes of the service get it.
 const SIGNAL_DELAY: Duration = Duration::from_millis(50);
 
-/// How long the cluster may take to answer when the lock is given back.
-const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the cluster may take to end a session that has lost its lock.
+const ABANDON_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A cluster that does not answer is waited for as long as the TTL, within these bounds. An election of Consul takes up to 10 s.
+const SHORTEST_PATIENCE: Duration = Duration::from_secs(15);
+const LONGEST_PATIENCE: Duration = Duration::from_secs(60);
 
 const NOT_RUNNING: &str = "quorate was paused for too long";
 
 pub struct HeldLock<'s> {
-    pub(super) session: Box<dyn LockSession + 's>,
+    session: Box<dyn LockSession + 's>,
     /// Larger than that of every earlier holder in the same epoch.
     pub token: u64,
     pub epoch: u64,
-    pub(super) renewal: Renewal,
+    renewal: Renewal,
+    /// Between two renewals, if that is less than a third of the TTL.
+    pub longest_pause: Duration,
+}
+
+/// What the cluster said when a lock was given back.
+#[derive(Debug, Clone, PartialEq)]
+pub enum LockEnd {
+    Released,
+    /// It was taken away before it could expire.
+    Lost(String),
+    /// The cluster did not answer, or only when the lock had had the time to expire.
+    Unconfirmed(LockError),
+    /// It was ours, and stays until it expires.
+    NotReleased(LockError),
 }
 
 /// How a command under a lock ended.
@@ -43,7 +62,11 @@ pub enum CommandEnd {
     NotStarted(String),
 }
 
-impl HeldLock<'_> {
+impl<'s> HeldLock<'s> {
+    pub(super) fn new(session: Box<dyn LockSession + 's>, token: u64, epoch: u64, renewal: Renewal) -> Self {
+        HeldLock { session, token, epoch, renewal, longest_pause: Duration::MAX }
+    }
+
     /// The key or znode that others see.
     pub fn key(&self) -> String {
         self.session.key()
@@ -68,7 +91,7 @@ impl HeldLock<'_> {
         }
         let mut guard = GuardProcess::start(command, self.renewal.stop_by())?;
         let (sender, mut news) = mpsc::unbounded_channel();
-        let keeping = keep_lock(&*self.session, self.renewal, sender);
+        let keeping = keep_lock(&*self.session, self.renewal, self.longest_pause, sender);
         tokio::pin!(keeping);
         let timer = BootTimer::new()?;
         let mut lost = None;
@@ -146,7 +169,7 @@ impl HeldLock<'_> {
     /// Keeps the lock without a command. Returns a reason if it is lost.
     pub async fn hold_until_lost(&mut self) -> String {
         let (sender, mut news) = mpsc::unbounded_channel();
-        let keeping = keep_lock(&*self.session, self.renewal, sender);
+        let keeping = keep_lock(&*self.session, self.renewal, self.longest_pause, sender);
         tokio::pin!(keeping);
         loop {
             tokio::select! {
@@ -162,17 +185,49 @@ impl HeldLock<'_> {
 
     /// Writes a text beside the lock if it is still ours.
     pub async fn write_record(&self, text: &str) -> Result<(), LockError> {
-        self.session.write_record(text, Deadline::after(RELEASE_TIMEOUT)).await
+        repeat_until_answered(self.patience(), async |deadline| {
+            self.session.write_record(text, deadline).await
+        })
+        .await
     }
 
-    /// [`LockError::Lost`] if it was not ours until now.
+    fn patience(&self) -> Deadline {
+        Deadline::after(self.renewal.ttl.clamp(SHORTEST_PATIENCE, LONGEST_PATIENCE))
+    }
+
+    /// Gives the lock back. It is confirmed first: a deletion that is sent twice cannot tell who has deleted the lock.
+    pub async fn give_back(self) -> LockEnd {
+        let deadline = self.patience();
+        let confirm = async || self.session.confirm(deadline.limited_to(ATTEMPT_TIMEOUT)).await;
+        // Also after a refusal: an API server that starts denies requests until it has read the roles.
+        let end = match repeat(deadline, |_| Some(REPEAT_PAUSE), confirm).await {
+            Ok(()) => {
+                let deadline = self.patience();
+                return self
+                    .session
+                    .release(deadline)
+                    .await
+                    .map_or_else(LockEnd::NotReleased, |()| LockEnd::Released);
+            }
+            Err(LockError::Lost(why)) if boot_time() < self.renewal.stop_by() => LockEnd::Lost(why),
+            Err(error) => LockEnd::Unconfirmed(error),
+        };
+        self.abandon().await;
+        end
+    }
+
+    /// An error unless the lock was ours until now.
     pub async fn release(self) -> Result<(), LockError> {
-        self.session.release(Deadline::after(RELEASE_TIMEOUT)).await
+        match self.give_back().await {
+            LockEnd::Released | LockEnd::NotReleased(_) => Ok(()),
+            LockEnd::Lost(why) => Err(LockError::Lost(why)),
+            LockEnd::Unconfirmed(error) => Err(error),
+        }
     }
 
     /// Ends a session that has lost the lock.
     pub async fn abandon(self) {
-        self.session.abandon(Deadline::after(RELEASE_TIMEOUT)).await;
+        self.session.abandon(Deadline::after(ABANDON_TIMEOUT)).await;
     }
 }
 

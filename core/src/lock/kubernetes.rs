@@ -3,6 +3,7 @@
 
 mod access;
 mod kubeconfig;
+mod requests;
 #[cfg(test)]
 mod tests;
 
@@ -10,6 +11,7 @@ pub use access::KubernetesAccess;
 
 use super::clock::boot_time;
 use super::deadline::{BootTime, Renewal};
+use super::repeat::repeat_until_answered;
 use super::{LockError, LockFuture, LockName, LockRequest, LockService, LockSession, QueueEntry};
 use crate::backend::LocalBoxFuture;
 use crate::consent::Consent;
@@ -57,44 +59,6 @@ impl KubernetesLocks {
 
     fn format_now(&self) -> String {
         format!("{:.6}", self.now())
-    }
-
-    fn url(&self, name: &str) -> String {
-        let KubernetesAccess { server, namespace, .. } = &self.access;
-        format!("{server}/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{name}")
-    }
-
-    /// GETs without a body, POSTs a new Lease, PUTs one that has a version. Returns the status, too.
-    async fn request(
-        &self,
-        name: &str,
-        lease: Option<&Value>,
-        deadline: Deadline,
-    ) -> Result<(u16, Value), LockError> {
-        let unreadable =
-            |error: std::io::Error| Trouble::new(TroubleKind::Unauthenticated, error.to_string());
-        let token = self.access.token.as_ref().map(|token| token.header()).transpose().map_err(unreadable)?;
-        let header = token.as_ref().map(|token| ("Authorization", token.expose()));
-        let http = &self.access.http;
-        let answer = match lease {
-            None => http.get_with_header(&self.url(name), header, deadline).await?,
-            Some(lease) if lease["metadata"]["resourceVersion"].is_string() => {
-                http.put(&self.url(name), lease.to_string().as_bytes(), header, deadline).await?
-            }
-            Some(lease) => http.post(&self.url(""), lease.to_string().as_bytes(), header, deadline).await?,
-        };
-        let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-        let message = || body["message"].as_str().unwrap_or("no reason given").to_owned();
-        let kind = match answer.status {
-            // The namespace does not exist.
-            404 if body["details"]["kind"] == "namespaces" => return Err(LockError::Refused(message())),
-            200 | 201 | 404 | 409 => return Ok((answer.status, body)),
-            401 => TroubleKind::Unauthenticated,
-            403 => TroubleKind::PermissionDenied,
-            400 | 422 => return Err(LockError::Refused(message())),
-            _ => TroubleKind::ServerError,
-        };
-        Err(Trouble::new(kind, format!("HTTP status {}: {}", answer.status, message())).into())
     }
 
     async fn read(&self, name: &str, deadline: Deadline) -> Result<Option<Value>, LockError> {
@@ -272,13 +236,40 @@ impl<'a> KubernetesEntry<'a> {
     /// A Lease with our name is written again: an earlier request of ours got no answer, and may have arrived long ago.
     async fn take_if_free(
         &self,
+        mut found: Option<Value>,
+        deadline: Deadline,
+    ) -> Result<Option<(u64, Renewal)>, LockError> {
+        if found.as_ref().is_some_and(|lease| !self.is_ours(lease) && !self.is_free(lease)) {
+            return Ok(None);
+        }
+        for _ in 0..ATTEMPTS {
+            if let Some(taken) = self.write_as_holder(found, deadline).await? {
+                return Ok(Some(taken));
+            }
+            // A write that was repeated conflicts with itself.
+            found = self.read_own(deadline).await?;
+            if found.is_none() {
+                break;
+            }
+        }
+        Ok(None)
+    }
+
+    fn is_ours(&self, lease: &Value) -> bool {
+        read_holder(lease) == self.request.holder
+    }
+
+    /// `None` if the Lease is gone or has another holder.
+    async fn read_own(&self, deadline: Deadline) -> Result<Option<Value>, LockError> {
+        Ok(self.locks.read(self.name(), deadline).await?.filter(|lease| self.is_ours(lease)))
+    }
+
+    /// `None` if the Lease has changed since it was found.
+    async fn write_as_holder(
+        &self,
         found: Option<Value>,
         deadline: Deadline,
     ) -> Result<Option<(u64, Renewal)>, LockError> {
-        let is_ours = |lease: &Value| read_holder(lease) == self.request.holder;
-        if found.as_ref().is_some_and(|lease| !is_ours(lease) && !self.is_free(lease)) {
-            return Ok(None);
-        }
         let mut lease = found.unwrap_or_else(|| {
             json!({ "apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": { "name": self.name() } })
         });
@@ -333,8 +324,7 @@ impl<'a> KubernetesEntry<'a> {
                 self.lease.replace(lease);
                 return Ok(());
             }
-            let found = self.locks.read(self.name(), deadline).await?;
-            let ours = found.filter(|lease| read_holder(lease) == self.request.holder);
+            let ours = self.read_own(deadline).await?;
             self.lease.replace(ours.ok_or_else(|| self.lock_lost_error())?);
         }
         Err(Trouble::new(TroubleKind::ServerError, "other clients keep changing the Lease").into())
@@ -413,9 +403,8 @@ impl LockSession for KubernetesEntry<'_> {
         Box::pin(async move {
             loop {
                 tokio::time::sleep(POLL_INTERVAL).await;
-                let found = self.locks.read(self.name(), Deadline::after(REQUEST_TIMEOUT)).await;
-                if found.is_ok_and(|lease| lease.as_ref().map(read_holder) != Some(&self.request.holder)) {
-                    return self.lock_lost_error().to_string();
+                if let Err(LockError::Lost(why)) = self.confirm(Deadline::after(REQUEST_TIMEOUT)).await {
+                    return why;
                 }
             }
         })
@@ -427,11 +416,24 @@ impl LockSession for KubernetesEntry<'_> {
         )
     }
 
+    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
+        Box::pin(
+            async move { self.read_own(deadline).await?.map(drop).ok_or_else(|| self.lock_lost_error()) },
+        )
+    }
+
     fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
     where
         Self: 'a,
     {
-        Box::pin(async move { self.rewrite(|lease| self.locks.release(lease), deadline).await })
+        Box::pin(async move {
+            let release = async |deadline| self.rewrite(|lease| self.locks.release(lease), deadline).await;
+            match repeat_until_answered(deadline, release).await {
+                // An attempt without an answer has released it.
+                Err(LockError::Lost(_)) => Ok(()),
+                other => other,
+            }
+        })
     }
 
     fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>

@@ -9,11 +9,13 @@ mod consul;
 pub mod deadline;
 mod etcd;
 mod failover;
+mod gateway;
 pub mod guard;
 pub mod held;
 pub mod kubernetes;
 mod name;
 mod renew;
+mod repeat;
 pub mod signals;
 mod zookeeper;
 
@@ -147,8 +149,10 @@ pub trait LockSession {
     /// Writes a text beside the lock if it is still ours.
     fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()>;
 
-    /// Gives the lock back. [`LockError::Lost`] if it was not ours until now. If it was ours and cannot be given back, it expires by
-    /// itself: that is no error.
+    /// Asks a quorum. [`LockError::Lost`] if the lock is not ours any more.
+    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()>;
+
+    /// Gives the lock back if it is still ours, also across an election. After an error it expires by itself.
     fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
     where
         Self: 'a;

@@ -24,10 +24,11 @@ pub(super) enum SessionNews {
     Lost(String),
 }
 
-/// Returns only when the session is certainly gone.
+/// Returns only when the session is certainly gone. `longest_pause` can make renewals more frequent than the TTL requires.
 pub(super) async fn renew_until_lost(
     session: &dyn LockSession,
     mut last: Renewal,
+    longest_pause: Duration,
     news: &UnboundedSender<SessionNews>,
 ) -> String {
     let timer = match BootTimer::new() {
@@ -36,7 +37,8 @@ pub(super) async fn renew_until_lost(
     };
     let mut failing = false;
     loop {
-        timer.wait_until(last.renew_at().before(session.shortest_renewal() * SLOW_RENEWAL_LEAD)).await;
+        let due = last.renew_at().before(session.shortest_renewal() * SLOW_RENEWAL_LEAD);
+        timer.wait_until(due.min(last.sent.after(longest_pause))).await;
         match session.renew(Deadline::after(last.attempt_time())).await {
             Ok(renewal) => {
                 (last, failing) = (renewal, false);
@@ -54,9 +56,14 @@ pub(super) async fn renew_until_lost(
 }
 
 /// Renews the lock and watches it. Never returns; the last news is that the lock is lost.
-pub(super) async fn keep_lock(session: &dyn LockSession, last: Renewal, news: UnboundedSender<SessionNews>) {
+pub(super) async fn keep_lock(
+    session: &dyn LockSession,
+    last: Renewal,
+    longest_pause: Duration,
+    news: UnboundedSender<SessionNews>,
+) {
     let why = tokio::select! {
-        why = renew_until_lost(session, last, &news) => why,
+        why = renew_until_lost(session, last, longest_pause, &news) => why,
         why = session.watch_loss() => why,
     };
     let _ = news.send(SessionNews::Lost(why));

@@ -7,6 +7,7 @@ mod search;
 
 use super::clock::boot_time;
 use super::deadline::Renewal;
+use super::repeat::repeat_until_answered;
 use super::{
     LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
     parse_epoch,
@@ -442,16 +443,29 @@ impl LockSession for ZookeeperEntry<'_> {
         })
     }
 
+    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
+        Box::pin(async move {
+            let own = self.own_nodes();
+            if answer(deadline, self.is_still_ours(&own)).await? { Ok(()) } else { Err(deleted(&own)) }
+        })
+    }
+
     fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
     where
         Self: 'a,
     {
         Box::pin(async move {
             let own = self.own_nodes();
-            let nodes = [own.path.clone(), own.twin.clone()];
-            let ours = answer(deadline, delete_nodes(&self.session.client, &nodes)).await;
+            let nodes = [own.path, own.twin];
+            let client = &self.session.client;
+            let delete = async |deadline| answer(deadline, delete_nodes(client, &nodes)).await;
+            let deleted = repeat_until_answered(deadline, delete).await;
             self.session.close(deadline).await;
-            if ours? { Ok(()) } else { Err(deleted(&own)) }
+            match deleted {
+                Err(error) if error.is_temporary() => Err(error),
+                // The end of the session deletes the nodes, also without the permission for that.
+                Ok(_) | Err(_) => Ok(()),
+            }
         })
     }
 

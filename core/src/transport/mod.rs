@@ -10,6 +10,7 @@ pub mod exchange;
 pub mod four_letter;
 pub mod http;
 pub mod limits;
+pub(crate) mod pem;
 mod probe_random;
 pub mod tls;
 pub mod trouble;

@@ -1,13 +1,12 @@
 //! TLS configurations and the certificate verifier. A capture keeps the chain that a server presented even if it is refused, so that
 //! a check can report its problems.
 
+use super::pem::{check_pair, parse_certificates, parse_key, parse_roots, read_pem};
 use super::probe_random::probe_provider;
-use crate::input::{self, InputPurpose};
 use crate::target::TlsFiles;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{ResolvesClientCert, WebPkiServerVerifier};
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::sign::CertifiedKey;
 use rustls::{
@@ -23,7 +22,7 @@ pub fn install_provider() {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
 }
 
-fn crypto_provider() -> Arc<CryptoProvider> {
+pub(super) fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }
 
@@ -91,17 +90,29 @@ impl std::fmt::Debug for TlsMaterial {
 impl TlsMaterial {
     /// Reads the files of a target. Without a CA file the system's CAs are used, read only when first needed.
     pub fn load(files: &TlsFiles) -> Result<TlsMaterial, TlsFileError> {
-        let roots = files.ca.as_deref().map(load_roots).transpose()?.map(Arc::new);
+        TlsMaterial::load_through(files, read_pem)
+    }
+
+    /// For PEM that is not in files: `read` gets what errors call it, and its name in `files`.
+    pub fn load_through(
+        files: &TlsFiles,
+        read: impl Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError>,
+    ) -> Result<TlsMaterial, TlsFileError> {
+        let roots = match &files.ca {
+            Some(ca) => Some(Arc::new(parse_roots(ca, &read("CA file", ca)?)?)),
+            None => None,
+        };
         let (chain, key, pem) = match (&files.cert, &files.key) {
             (None, None) => (Vec::new(), None, None),
             (Some(_), None) => return Err(TlsFileError::HalfAPair { given: "cert", missing: "key" }),
             (None, Some(_)) => return Err(TlsFileError::HalfAPair { given: "key", missing: "cert" }),
             (Some(cert), Some(key)) => {
-                let chain = load_certificates("client certificate", cert)?;
-                let private = load_key(key)?;
+                let cert_pem = read("client certificate", cert)?;
+                let chain = parse_certificates("client certificate", cert, &cert_pem)?;
+                let key_pem = read("client key", key)?;
+                let private = parse_key(key, &key_pem)?;
                 check_pair(cert, key, &chain, &private)?;
-                let pem = (read_pem("client certificate", cert)?, read_pem("client key", key)?);
-                (chain, Some(private), Some(pem))
+                (chain, Some(private), Some((cert_pem, key_pem)))
             }
         };
         Ok(TlsMaterial {
@@ -264,70 +275,6 @@ fn build_client_config(
 
 fn build_verifier(roots: Arc<RootCertStore>) -> Option<Arc<WebPkiServerVerifier>> {
     WebPkiServerVerifier::builder_with_provider(roots, crypto_provider()).build().ok()
-}
-
-fn load_roots(path: &Path) -> Result<RootCertStore, TlsFileError> {
-    let mut store = RootCertStore::empty();
-    let (added, _) = store.add_parsable_certificates(load_certificates("CA file", path)?);
-    if added == 0 {
-        return Err(TlsFileError::NotPem {
-            what: "CA file",
-            path: path.into(),
-            expected: "usable certificate",
-        });
-    }
-    Ok(store)
-}
-
-fn load_certificates(what: &'static str, path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
-    let pem = read_pem(what, path)?;
-    let certificates: Vec<_> = CertificateDer::pem_slice_iter(&pem).filter_map(Result::ok).collect();
-    if certificates.is_empty() {
-        return Err(TlsFileError::NotPem { what, path: path.into(), expected: "certificate in PEM form" });
-    }
-    Ok(certificates)
-}
-
-fn load_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsFileError> {
-    let pem = read_pem("client key", path)?;
-    if is_encrypted(&pem) {
-        return Err(TlsFileError::Encrypted { path: path.into() });
-    }
-    PrivateKeyDer::from_pem_slice(&pem).map_err(|_| TlsFileError::NotPem {
-        what: "client key",
-        path: path.into(),
-        expected: "private key in PEM form",
-    })
-}
-
-/// PKCS #8 says so in its label, the older forms in a header (RFC 7468 §11, RFC 1421 §4.6.1.1).
-fn is_encrypted(pem: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(pem);
-    text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED")
-}
-
-fn read_pem(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
-    // Certificates and keys are also those that a server's settings name: they are read like the user's own.
-    input::read_input(path, InputPurpose::Pem(what)).map_err(|source| TlsFileError::Unreadable {
-        what,
-        path: path.into(),
-        source,
-    })
-}
-
-fn check_pair(
-    cert: &Path,
-    key: &Path,
-    chain: &[CertificateDer<'static>],
-    private: &PrivateKeyDer<'static>,
-) -> Result<(), TlsFileError> {
-    rustls::sign::CertifiedKey::from_der(chain.to_vec(), private.clone_key(), &crypto_provider())
-        .map(|_| ())
-        .map_err(|error| TlsFileError::Mismatch {
-            key: key.into(),
-            cert: cert.into(),
-            reason: error.to_string(),
-        })
 }
 
 /// Keeps the last chain a server presented, leaf first, in DER.

@@ -4,7 +4,9 @@ use super::record::{RECORD_FORMAT, RunRecord};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
 use crate::cli::lock::errors::{describe_error, diagnose_error};
-use crate::cli::lock::session::{LockOptions, exit_code, finish, run_command, run_with_signals};
+use crate::cli::lock::session::{
+    LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals,
+};
 use crate::cli::lock::{KubernetesArgs, LockCluster, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs};
@@ -21,8 +23,8 @@ use std::time::Duration;
 /// Run a command on one machine of several
 ///
 /// Start it with the same NAME on each machine. One is elected and runs COMMAND; the others wait and take over if it fails or loses the
-/// cluster. Each term has a new FENCE_TOKEN, as with `quorate lock exec`. Without --every, quorate ends when COMMAND ends, with its
-/// exit code, and another machine is elected: let systemd or Kubernetes start it again.
+/// cluster. Each term has a larger pair of FENCE_EPOCH and FENCE_TOKEN, as with `quorate lock exec`. Without --every, quorate ends when
+/// COMMAND ends, with its exit code, and another machine is elected: let systemd or Kubernetes start it again.
 ///
 /// With --every, the leader runs COMMAND once in each period, however often the leader changes. A run that was interrupted is not
 /// repeated before the next period. Signals are passed on to a command that is running. After TERM, INT, HUP or QUIT, quorate
@@ -94,6 +96,7 @@ impl Candidate<'_> {
                     return Err(diagnose_error(error, self.cluster, self.context).await);
                 }
             };
+            apply_renewal_pause(&mut held, self.context);
             notify(&format!("elected: leading {} with token {}", self.request.name, held.token));
             let end = match self.args.every {
                 None => self.run_once(&mut held, signals).await,
@@ -106,7 +109,7 @@ impl Candidate<'_> {
                     notify(&format!("not the leader any more: {why}"));
                     held.abandon().await;
                 }
-                Ok(end) => return Ok(finish(held, end, self.cluster, self.context).await),
+                Ok(end) => return Ok(finish(held, end, self.cluster, signals, self.context).await),
                 Err(failure) => {
                     held.abandon().await;
                     return Err(failure);

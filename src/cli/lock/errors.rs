@@ -64,10 +64,20 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
         TroubleKind::PermissionDenied => failure.hint(
             "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),
-        TroubleKind::NoAnswer | TroubleKind::ServerError if !trouble.detail.contains("quorum") => {
+        _ if suggests_lost_quorum(&trouble) => {
             let message = format!("{}: has the cluster lost its quorum?", failure.message);
             cluster.add_check_hint(Failure { message, ..failure })
         }
         _ => cluster.add_check_hint(failure),
+    }
+}
+
+/// Other errors of a server name their own cause.
+fn suggests_lost_quorum(trouble: &Trouble) -> bool {
+    let mentions = |words: &str| trouble.detail.contains(words);
+    match trouble.kind {
+        TroubleKind::NoAnswer => !mentions("quorum"),
+        TroubleKind::ServerError => (mentions("leader") || mentions("timed out")) && !mentions("quorum"),
+        _ => false,
     }
 }

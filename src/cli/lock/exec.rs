@@ -1,7 +1,7 @@
 //! `quorate lock exec`.
 
 use super::errors::diagnose_error;
-use super::session::{LockOptions, exit_code, finish, run_command, run_with_signals};
+use super::session::{LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals};
 use super::{KubernetesArgs, LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::check::duration;
 use crate::cli::failure::Failure;
@@ -17,14 +17,18 @@ use std::time::Duration;
 
 /// Run a command while holding a lock
 ///
-/// Waits until no other client holds the lock, runs COMMAND, and gives the lock back. COMMAND finds a number in FENCE_TOKEN that is
-/// larger than that of every earlier holder. Send it with each write, so that the database can refuse a holder that was paused and
+/// Waits until no other client holds the lock, runs COMMAND, and gives the lock back. COMMAND finds two numbers in FENCE_EPOCH and
+/// FENCE_TOKEN. The pair is larger than that of every earlier holder: compare the epoch first, because the token alone can fall
+/// after a recovery of the cluster. Send both with each write, so that the database can refuse a holder that was paused and
 /// does not know that its lock has expired: `quorate runbook show fencing`.
 ///
 /// If the lock is lost, COMMAND and all processes that it has started are ended before another client can get it: also if quorate
 /// itself is killed or stopped. After `lock release --force`, they can overlap with the next holder for --grace and the time
 /// until quorate notices. Processes that
 /// COMMAND leaves running are ended too. Passwords and tokens of quorate are not in the environment of COMMAND.
+///
+/// If the cluster does not answer when COMMAND ends, quorate waits for it for one TTL (15s to 60s) to give the lock back. After that
+/// it warns, and still exits with the code of COMMAND.
 ///
 /// Signals are passed on to COMMAND. In the foreground of a terminal, use Ctrl-C or TERM: `kill -INT` is not passed on there.
 ///
@@ -41,7 +45,7 @@ use std::time::Duration;
 #[command(mut_arg("command", keep_last))]
 #[command(after_long_help = "Examples:\n  \
     quorate lock exec prod-etcd deploy -- ./migrate.sh\n  \
-    quorate lock exec zk://10.0.0.1:2181 backup --wait 0 -- sh -c './backup --fence $FENCE_TOKEN'\n\n\
+    quorate lock exec zk://10.0.0.1:2181 backup --wait 0 -- sh -c './backup --fence $FENCE_EPOCH:$FENCE_TOKEN'\n\n\
     Exit codes: that of COMMAND (128+N after signal N, 127 not found) · 123 the lock was lost · \
     124 --wait is over · 125 COMMAND was not started")]
 pub(in crate::cli) struct ExecArgs {
@@ -98,8 +102,9 @@ async fn run_when_free(
         }
         Err(NotAcquired::Failed(error)) => return Err(diagnose_error(error, cluster, context).await),
     };
+    apply_renewal_pause(&mut held, context);
     let end = run_command(&mut held, request, &args.command, args.lock.grace, signals, context).await;
-    Ok(finish(held, end, cluster, context).await)
+    Ok(finish(held, end, cluster, signals, context).await)
 }
 
 async fn report_holder(cluster: &LockCluster, request: &LockRequest, context: &Context) {

@@ -133,7 +133,7 @@ fn open_kubernetes(
         context.var("KUBERNETES_SERVICE_HOST"),
         context.var("KUBERNETES_SERVICE_PORT"),
     ) {
-        ([_, ..], _, _) => KubernetesAccess::from_kubeconfig(&files, namespace),
+        ([_, ..], _, _) => KubernetesAccess::from_kubeconfig(&files, namespace, context.sudo_uid()),
         ([], Some(host), Some(port)) => KubernetesAccess::from_pod(host, port, namespace),
         _ => Err("there is no kubeconfig, and this is not a pod".to_owned()),
     };

@@ -6,12 +6,15 @@ use crate::cli::failure::Failure;
 use crate::cli::{Context, block_on, report_failure};
 use crate::lock::deadline::check_timing;
 use crate::lock::guard::GuardedCommand;
-use crate::lock::held::{CommandEnd, HeldLock};
+use crate::lock::held::{CommandEnd, HeldLock, LockEnd};
 use crate::lock::signals::CaughtSignals;
-use crate::lock::{LockError, LockName, LockRequest};
+use crate::lock::{LockName, LockRequest};
 use clap::Args;
 use std::ffi::OsString;
 use std::time::Duration;
+
+/// Until then a signal does not end the wait for the release: it may have been meant for the command.
+const RELEASE_TIME: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct LockOptions {
@@ -56,6 +59,12 @@ pub(in crate::cli) fn run_with_signals(
     })?
 }
 
+/// Lets a test run the renewals of weeks in minutes. More renewals never endanger a lock.
+pub(in crate::cli) fn apply_renewal_pause(held: &mut HeldLock<'_>, context: &Context) {
+    let pause = context.var("QUORATE_RENEWAL_PAUSE").and_then(|text| humantime::parse_duration(text).ok());
+    held.longest_pause = pause.unwrap_or(held.longest_pause);
+}
+
 /// Unique, and without anything that others must not read.
 fn make_holder() -> Result<String, Failure> {
     let mut random = [0; 8];
@@ -93,22 +102,11 @@ pub(in crate::cli) async fn finish(
     held: HeldLock<'_>,
     end: CommandEnd,
     cluster: &LockCluster,
+    signals: &mut CaughtSignals,
     context: &Context,
 ) -> u8 {
     match end {
-        CommandEnd::Exited(code) => match held.release().await {
-            Ok(()) => code,
-            Err(LockError::Lost(why) | LockError::Refused(why)) => {
-                context.notify(&format!("error: the lock was lost while the command ran: {why}"));
-                LOCK_LOST
-            }
-            Err(LockError::Trouble(trouble)) => {
-                context.notify(&format!(
-                    "error: it is unknown whether the lock was held until the command ended: {trouble}"
-                ));
-                LOCK_LOST
-            }
-        },
+        CommandEnd::Exited(code) => give_back(held, code, signals, context).await,
         CommandEnd::LockLost(why) => {
             held.abandon().await;
             let failure = Failure::failed(format!("the lock was lost and the command was ended: {why}"));
@@ -127,4 +125,30 @@ pub(in crate::cli) async fn finish(
             NOT_STARTED
         }
     }
+}
+
+/// The guard has seen the command end before the lock could expire. So its exit code stands, unless the cluster reports that the
+/// lock was taken away.
+async fn give_back(held: HeldLock<'_>, code: u8, signals: &mut CaughtSignals, context: &Context) -> u8 {
+    let interrupted = async {
+        tokio::time::sleep(RELEASE_TIME).await;
+        context.notify("waiting for the cluster, to give the lock back");
+        signals.next_end_request().await
+    };
+    let warning = tokio::select! {
+        end = held.give_back() => match end {
+            LockEnd::Released => return code,
+            LockEnd::Lost(why) => {
+                context.notify(&format!("error: the lock was lost while the command ran: {why}"));
+                return LOCK_LOST;
+            }
+            LockEnd::Unconfirmed(error) => {
+                format!("the command ended before its lock could expire, but the cluster did not confirm the lock: {error}")
+            }
+            LockEnd::NotReleased(error) => format!("the lock was not given back, and stays until it expires: {error}"),
+        },
+        _ = interrupted => "the lock was not given back, and stays until it expires".to_owned(),
+    };
+    context.notify(&format!("warning: {warning}"));
+    code
 }

@@ -76,10 +76,13 @@ fn a_periodic_job_runs_once_in_each_period() {
     kill(&first, "TERM");
     assert_eq!(first.wait_with_output().expect("it ends").status.code(), Some(143));
     let before = runs().len();
+    // The next run replaces the record at any time.
+    let mut last = Value::Null;
     wait("the other one goes on", || {
-        runs().len() >= before + 2 && show(&cluster)["last_run"]["exit_code"] == 3
+        let has_run = runs().len() >= before + 2;
+        last = show(&cluster)["last_run"].take();
+        has_run && last["exit_code"] == 3
     });
-    let last = show(&cluster)["last_run"].clone();
     assert_eq!((&last["exit_code"], last["epoch"].as_u64()), (&3.into(), Some(0)), "{last}");
     let other = candidates.pop().expect("the other one");
     assert!(last["leader"].as_str().expect("a name").contains(&other.id().to_string()), "{last}");

@@ -91,7 +91,7 @@ fn a_lease_is_a_lock() {
 fn no_update_is_lost_in_any_order() {
     let (_cluster, path) = start_api_server();
     quorate::transport::tls::install_provider();
-    let access = KubernetesAccess::from_kubeconfig(&[path], "default").expect("the lab's kubeconfig");
+    let access = KubernetesAccess::from_kubeconfig(&[path], "default", None).expect("the lab's kubeconfig");
     interleave(&KubernetesLocks::new(access, jiff::Timestamp::now()), "kubernetes");
 }
 

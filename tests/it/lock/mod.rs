@@ -5,8 +5,12 @@ mod ctrl_c;
 mod elections;
 mod faults;
 mod fencing;
+mod gateways;
 mod interleavings;
 mod kubernetes;
+mod leader_change;
+mod long_runs;
+mod mock_servers;
 mod other_clients;
 mod other_data;
 mod runbook_examples;
@@ -160,6 +164,7 @@ async fn wake_one_of_many(cluster: &Cluster, backend: BackendKind) {
         before = now;
         assert!(tokio::time::timeout(pause, waiting.next()).await.is_err(), "the lock is held");
     }
+    holder.confirm(Deadline::after(PATIENCE)).await.expect("it holds the lock");
     holder.release(Deadline::after(PATIENCE)).await.expect("released");
     waiting.next().await.expect("a client").expect("its turn");
     assert!(tokio::time::timeout(pause, waiting.next()).await.is_err(), "one has the lock");

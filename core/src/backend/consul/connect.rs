@@ -178,6 +178,11 @@ pub(super) fn is_token_refusal(trouble: &Trouble) -> bool {
 }
 
 /// Every answer of Consul has such a header.
-pub(super) fn is_consul_response(answer: &HttpResponse) -> bool {
+pub(crate) fn is_consul_response(answer: &HttpResponse) -> bool {
     answer.headers.keys().any(|name| name.as_str().starts_with("x-consul-"))
+}
+
+/// A gateway in front of Consul can answer 404 too, which says nothing about the key.
+pub(crate) fn is_missing_key(answer: &HttpResponse) -> bool {
+    answer.status == 404 && answer.body.is_empty() && is_consul_response(answer)
 }

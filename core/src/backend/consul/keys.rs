@@ -89,8 +89,7 @@ impl KeyClient {
         deadline: Deadline,
     ) -> Result<BTreeMap<String, Vec<u8>>, Trouble> {
         let answer = self.server.api().get(&format!("kv/{prefix}?recurse&{mode}"), deadline).await?;
-        // Without a key, the status is 404 and the body is empty.
-        if answer.status == 404 && answer.body.is_empty() {
+        if super::is_missing_key(&answer) {
             return Ok(BTreeMap::new());
         }
         let keys: Vec<StoredKey> = parse_json(&require_success(answer)?.body, "the keys")?;

@@ -45,6 +45,7 @@ impl Consul {
                 server.api().get(&format!("kv/{LOCK_EPOCH_KEY}?stale&raw"), deadline).await.ok()?;
             let can_repeat_tokens = match response.status {
                 200 => Some(true),
+                404 if !super::is_missing_key(&response) => return None,
                 404 if settings.acls_enabled == Some(false) => Some(false),
                 404 => has_job_policy(&server, settings.acl_default_policy.as_deref(), deadline).await,
                 _ => return None,

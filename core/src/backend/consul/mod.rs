@@ -25,7 +25,7 @@ mod snapshots;
 mod unlisted;
 mod zones;
 
-pub(crate) use connect::{ServerConnection, require_success};
+pub(crate) use connect::{ServerConnection, is_consul_response, is_missing_key, require_success};
 pub use keys::KeyClient;
 pub use lock_use::LockUse;
 pub(crate) use parse::parse_json;

@@ -4,7 +4,6 @@
 
 use super::{ConsulLocks, LockError, LockService};
 use crate::backend::LOCK_EPOCH_KEY;
-use crate::backend::consul::ServerConnection;
 use crate::facts::TroubleKind;
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -25,7 +24,10 @@ impl ConsulLocks {
             return Ok(found);
         }
         let first = (jiff::Timestamp::now().as_second() - FIRST_EPOCH_OFFSET_S).max(1);
-        match self.put(&format!("kv/{LOCK_EPOCH_KEY}?cas=0"), first.to_string().as_bytes(), deadline).await {
+        match self
+            .put::<bool>(&format!("kv/{LOCK_EPOCH_KEY}?cas=0"), first.to_string().as_bytes(), deadline)
+            .await
+        {
             Ok(_) => self.read_epoch(deadline).await,
             Err(LockError::Trouble(trouble)) if trouble.kind == TroubleKind::PermissionDenied => Ok(0),
             Err(error) => Err(error),
@@ -34,12 +36,8 @@ impl ConsulLocks {
 
     /// Consul holds other requests until it has a leader, and their answers do not show that.
     pub(super) async fn wait_out_outage(&self, deadline: Deadline) -> Result<(), LockError> {
-        let find_leader = async |at: usize, deadline| {
-            let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
-            Ok(server.api().get_json::<String>("status/leader", deadline).await?)
-        };
-        let had_outage = self.had_outage.replace(true);
-        if self.failover.run(deadline, find_leader).await?.is_empty() || had_outage {
+        if !self.has_leader(deadline).await? || self.had_outage.get() {
+            self.had_outage.set(true);
             self.read_epoch(deadline).await?;
             tokio::time::sleep(RECOVERY_PAUSE).await;
         }

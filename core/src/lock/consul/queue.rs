@@ -15,7 +15,10 @@ impl ConsulEntry<'_> {
     pub(super) async fn enter_queue(&self) -> bool {
         self.is_queued.set(true);
         let path = format!("kv/{}?acquire={}", self.queue_key(&self.session), self.session);
-        self.locks.put(&path, self.request.holder.as_bytes(), Deadline::after(REQUEST_TIMEOUT)).await.is_ok()
+        self.locks
+            .put::<bool>(&path, self.request.holder.as_bytes(), Deadline::after(REQUEST_TIMEOUT))
+            .await
+            .is_ok()
     }
 
     pub(super) async fn leave_queue(&self, deadline: Deadline) {
@@ -56,7 +59,8 @@ impl ConsulEntry<'_> {
     async fn find_predecessor(&self) -> Result<Option<StoredKey>, LockError> {
         let prefix = self.queue_key("");
         let deadline = Deadline::after(REQUEST_TIMEOUT);
-        let (mut keys, _) = self.locks.get(&format!("kv/{prefix}?recurse&consistent"), deadline).await?;
+        let (mut keys, _) =
+            self.locks.get::<StoredKey>(&format!("kv/{prefix}?recurse&consistent"), deadline).await?;
         let is_session = |id: &str| id.len() == 36 && id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
         keys.retain(|found| found.key.strip_prefix(&prefix).is_some_and(is_session));
         let (waiting, ended): (Vec<_>, Vec<_>) = keys.into_iter().partition(StoredKey::is_held);
@@ -71,7 +75,6 @@ impl ConsulEntry<'_> {
     }
 
     async fn delete_key(&self, key: &str, deadline: Deadline) -> bool {
-        let body = json!([{ "KV": { "Verb": "delete", "Key": key } }]).to_string();
-        self.locks.put("txn", body.as_bytes(), deadline).await.is_ok()
+        self.locks.transact(json!([{ "KV": { "Verb": "delete", "Key": key } }]), deadline).await == Ok(true)
     }
 }

@@ -5,10 +5,11 @@ use crate::format::base64::decode_base64;
 use crate::input::{InputPurpose, read_input};
 use crate::target::{Secret, TlsFiles};
 use crate::transport::http::HttpClient;
+use crate::transport::pem::read_pem;
 use crate::transport::tls::TlsMaterial;
 use crate::trust;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use tempfile::TempDir;
 
 /// Where the kubelet puts the credentials of a pod.
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -43,9 +44,14 @@ impl ApiToken {
 
 impl KubernetesAccess {
     /// The current context of kubeconfig files. An empty namespace means that of the context. The error says what is wrong.
-    pub fn from_kubeconfig(paths: &[PathBuf], namespace: &str) -> Result<KubernetesAccess, String> {
+    /// `sudo_uid`: the user who called `sudo`, whose files are trusted too.
+    pub fn from_kubeconfig(
+        paths: &[PathBuf],
+        namespace: &str,
+        sudo_uid: Option<u32>,
+    ) -> Result<KubernetesAccess, String> {
         let wrong = |why: &str| format!("{}: {why}", join_paths(paths));
-        let CurrentContext { cluster, user, namespace: default } = read_current_context(paths)?;
+        let CurrentContext { cluster, user, namespace: default } = read_current_context(paths, sudo_uid)?;
         if user.exec.is_some() || user.auth_provider.is_some() {
             return Err(wrong(
                 "its user logs in with another program, which quorate does not run: use a kubeconfig with a client \
@@ -55,14 +61,14 @@ impl KubernetesAccess {
         if user.impersonated.as_ref().is_some_and(|name| !name.is_empty()) {
             return Err(wrong("its user impersonates another one (`as`), which quorate does not do"));
         }
-        let files = write_tls_files(&cluster, &user).map_err(|error| wrong(&error.to_string()))?;
+        let tls = load_tls(&cluster, &user).map_err(|why| wrong(&why))?;
         let token = match (user.token, user.token_file) {
             (_, Some(file)) => Some(ApiToken::File(file)),
             (Some(token), None) => Some(ApiToken::Fixed(Secret::new(token))),
             (None, None) => None,
         };
         let namespace = if namespace.is_empty() { default } else { namespace.to_owned() };
-        KubernetesAccess::open(&cluster.server, &files.0, token, namespace).map_err(|why| wrong(&why))
+        KubernetesAccess::open(&cluster.server, &tls, token, namespace).map_err(|why| wrong(&why))
     }
 
     /// As a pod: `host` and `port` are in its environment.
@@ -75,37 +81,34 @@ impl KubernetesAccess {
             given => given.to_owned(),
         };
         let tls = TlsFiles { ca: Some(dir.join("ca.crt")), ..TlsFiles::default() };
+        let tls = TlsMaterial::load(&tls).map_err(|error| error.to_string())?;
         let token = Some(ApiToken::File(dir.join("token")));
         KubernetesAccess::open(&format!("https://{host}:{port}"), &tls, token, namespace.trim().to_owned())
     }
 
     fn open(
         server: &str,
-        tls: &TlsFiles,
+        tls: &TlsMaterial,
         token: Option<ApiToken>,
         namespace: String,
     ) -> Result<KubernetesAccess, String> {
         if token.is_some() && !server.starts_with("https://") {
             return Err(format!("no token is sent to {server}: it is not encrypted"));
         }
-        let material = TlsMaterial::load(tls).map_err(|error| error.to_string())?;
-        let http = HttpClient::new(&material).map_err(|trouble| trouble.to_string())?;
+        let http = HttpClient::new(tls).map_err(|trouble| trouble.to_string())?;
         Ok(KubernetesAccess { http, server: server.trim_end_matches('/').to_owned(), token, namespace })
     }
 }
 
-/// Certificates and keys are read from files: those in the kubeconfig itself are there until the directory is dropped.
-fn write_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> std::io::Result<(TlsFiles, TempDir)> {
-    let dir = tempfile::tempdir()?;
-    let file = |name: &str, data: &Option<String>, path: &Option<PathBuf>| match (data, path) {
-        (Some(data), _) => {
-            let path = dir.path().join(name);
-            let pem =
-                decode_base64(data).ok_or_else(|| std::io::Error::other(format!("{name} is not base64")))?;
-            std::fs::write(&path, pem)?;
-            Ok::<_, std::io::Error>(Some(path))
-        }
-        (None, path) => Ok(path.clone()),
+/// Certificates and keys in the kubeconfig itself stay in memory. Errors call them by their key.
+fn load_tls(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsMaterial, String> {
+    let mut inline = BTreeMap::new();
+    let mut file = |name: &str, data: &Option<String>, path: &Option<PathBuf>| {
+        let Some(data) = data else { return Ok::<_, String>(path.clone()) };
+        let pem = decode_base64(data).ok_or_else(|| format!("{name} is not base64"))?;
+        let label = PathBuf::from(format!("in {name}"));
+        inline.insert(label.clone(), pem);
+        Ok(Some(label))
     };
     let files = TlsFiles {
         ca: file(
@@ -118,7 +121,8 @@ fn write_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> std::io::Result<
         server_name: cluster.tls_server_name.clone(),
         insecure_skip_verify: cluster.insecure_skip_tls_verify,
     };
-    Ok((files, dir))
+    let read = |what, path: &Path| inline.get(path).cloned().map_or_else(|| read_pem(what, path), Ok);
+    TlsMaterial::load_through(&files, read).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -136,7 +140,7 @@ mod tests {
              users: [{{name: u, user: {user}}}]\n"
         );
         std::fs::write(&path, text).expect("written");
-        KubernetesAccess::from_kubeconfig(&[path], "")
+        KubernetesAccess::from_kubeconfig(&[path], "", None)
     }
 
     #[test]
@@ -173,7 +177,7 @@ mod tests {
         ];
         let paths = ["a", "b", "c"].map(|name| dir.path().join(name));
         paths.iter().zip(texts).for_each(|(path, text)| std::fs::write(path, text).expect("written"));
-        let context = read_current_context(&paths).expect("a context");
+        let context = read_current_context(&paths, None).expect("a context");
         assert_eq!(context.cluster.server, "https://k");
         assert_eq!(context.user.token_file, Some(dir.path().join("token")));
     }

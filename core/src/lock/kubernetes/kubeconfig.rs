@@ -1,7 +1,8 @@
 //! Kubeconfig files, merged as kubectl does it: the first file that has a name or the current context decides.
 
 use crate::format::yaml::describe_yaml_error;
-use crate::trust;
+use crate::quote::shell_join;
+use crate::trust::{self, ConfigError};
 use serde::Deserialize;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -65,8 +66,11 @@ pub(super) struct CurrentContext {
 }
 
 /// An error begins with the file or files that it is about.
-pub(super) fn read_current_context(paths: &[PathBuf]) -> Result<CurrentContext, String> {
-    let read = |path: &PathBuf| read_file(path).map_err(|why| format!("{}: {why}", path.display()));
+pub(super) fn read_current_context(
+    paths: &[PathBuf],
+    sudo_uid: Option<u32>,
+) -> Result<CurrentContext, String> {
+    let read = |path: &PathBuf| read_file(path, sudo_uid).map_err(|why| format!("{}: {why}", path.display()));
     let files: Vec<Kubeconfig> = paths.iter().map(read).collect::<Result<_, _>>()?;
     let wrong = |why: &str| format!("{}: {why}", join_paths(paths));
     let current = files.iter().find_map(|file| file.current_context.as_ref().filter(|name| !name.is_empty()));
@@ -90,8 +94,16 @@ fn find_entry<T: Clone + Default>(list: Option<&[NamedEntry<T>]>, name: &str) ->
     list?.iter().find(|named| named.name == name).map(|named| named.entry.clone().unwrap_or_default())
 }
 
-fn read_file(path: &Path) -> Result<Kubeconfig, String> {
-    let text = trust::read_text(path).map_err(|error| error.to_string())?;
+/// A kubeconfig names a server, and files that are sent to it: no other user may have written it.
+fn read_file(path: &Path, sudo_uid: Option<u32>) -> Result<Kubeconfig, String> {
+    let text = trust::read_config(path, sudo_uid).map_err(|error| match error {
+        ConfigError::Unreadable(error) => error.to_string(),
+        ConfigError::Foreign(writer) => format!(
+            "it is not used, because another user could have written it: {writer}. Read the file; if it is yours, run `{} {}`",
+            writer.repair_command(),
+            shell_join(&[writer.path().display().to_string()])
+        ),
+    })?;
     let parsed: Option<Kubeconfig> =
         serde_saphyr::from_str(&text).map_err(|error| describe_yaml_error(&error))?;
     let mut config = parsed.unwrap_or_default();

@@ -56,13 +56,13 @@ async fn a_lease_with_our_name_counts_from_another_write() {
 
 #[tokio::test]
 async fn no_command_is_started_under_a_lease_that_another_client_has() {
-    let (locks, requests) = serve(vec![(409, json!({})), (200, lease("another", "9"))]);
+    let (locks, requests) = serve(vec![(409, json!({ "kind": "Status" })), (200, lease("another", "9"))]);
     let request = request();
     let entry = KubernetesEntry::new(&locks, &request);
     entry.store_held_lease(lease("us", "7")).expect("a version");
     // So old that it is renewed before a command.
     let renewal = Renewal { sent: boot_time().before(TTL / 2), ttl: TTL };
-    let mut held = HeldLock { session: Box::new(entry), token: 7, epoch: 0, renewal };
+    let mut held = HeldLock::new(Box::new(entry), 7, 0, renewal);
     let renewed = held.renew_before_start(Duration::ZERO).await;
     assert!(matches!(renewed, Err(LockError::Lost(_))), "{renewed:?}");
     assert_eq!(requests.join().expect("no panic"), ["PUT", "GET"]);

@@ -1,0 +1,97 @@
+//! Requests to the API server. An answer counts only if it is a Lease or a Status object: a gateway can answer with any status.
+
+use super::{KubernetesAccess, KubernetesLocks, LockError};
+use crate::facts::{Trouble, TroubleKind};
+use crate::lock::gateway::{RetryAfter, describe_gateway_answer, describe_rate_limit};
+use crate::lock::repeat::repeat;
+use crate::transport::Deadline;
+use crate::transport::http::HttpResponse;
+use serde_json::Value;
+
+impl KubernetesLocks {
+    fn url(&self, name: &str) -> String {
+        let KubernetesAccess { server, namespace, .. } = &self.access;
+        format!("{server}/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{name}")
+    }
+
+    /// GETs without a body, POSTs a new Lease, PUTs one that has a version. Returns the status, too.
+    pub(super) async fn request(
+        &self,
+        name: &str,
+        lease: Option<&Value>,
+        deadline: Deadline,
+    ) -> Result<(u16, Value), LockError> {
+        let retry = RetryAfter::default();
+        let attempt = async || {
+            let answer = self.send(name, lease, deadline).await?;
+            retry.note(&answer);
+            read_answer(&answer)
+        };
+        repeat(deadline, |trouble| retry.pause_after(trouble), attempt).await
+    }
+
+    async fn send(
+        &self,
+        name: &str,
+        lease: Option<&Value>,
+        deadline: Deadline,
+    ) -> Result<HttpResponse, Trouble> {
+        let unreadable =
+            |error: std::io::Error| Trouble::new(TroubleKind::Unauthenticated, error.to_string());
+        let token = self.access.token.as_ref().map(|token| token.header()).transpose().map_err(unreadable)?;
+        let header = token.as_ref().map(|token| ("Authorization", token.expose()));
+        let http = &self.access.http;
+        match lease {
+            None => http.get_with_header(&self.url(name), header, deadline).await,
+            Some(lease) if lease["metadata"]["resourceVersion"].is_string() => {
+                http.put(&self.url(name), lease.to_string().as_bytes(), header, deadline).await
+            }
+            Some(lease) => http.post(&self.url(""), lease.to_string().as_bytes(), header, deadline).await,
+        }
+    }
+}
+
+fn read_answer(answer: &HttpResponse) -> Result<(u16, Value), LockError> {
+    let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+    let is_lease = body["metadata"]["resourceVersion"].is_string() || body["kind"] == "LeaseList";
+    let message = body["message"].as_str().unwrap_or("no reason given").to_owned();
+    let kind = match answer.status {
+        200 | 201 if is_lease => return Ok((answer.status, body)),
+        401 => TroubleKind::Unauthenticated,
+        403 => TroubleKind::PermissionDenied,
+        429 if body.is_object() => return Err(describe_rate_limit(&message).into()),
+        429 => return Err(describe_rate_limit(&String::from_utf8_lossy(&answer.body)).into()),
+        _ if body["kind"] != "Status" => return Err(describe_gateway_answer(answer, "the API server").into()),
+        404 if body["details"]["kind"] == "namespaces" => return Err(LockError::Refused(message)),
+        // A gateway for several clusters can report in the same form that it misses the cluster.
+        404 if body["details"]["kind"] == "leases" => return Ok((answer.status, body)),
+        409 => return Ok((answer.status, body)),
+        400 | 422 => return Err(LockError::Refused(message)),
+        _ => TroubleKind::ServerError,
+    };
+    Err(Trouble::new(kind, format!("HTTP status {}: {message}", answer.status)).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::lock::gateway::tests::answer;
+
+    #[test]
+    fn only_the_api_server_says_that_a_lease_is_gone() {
+        let missing = |kind: &str| format!(r#"{{"kind": "Status", "details": {{"kind": "{kind}"}}}}"#);
+        assert!(matches!(read_answer(&answer(404, &[], &missing("leases"))), Ok((404, _))));
+        assert!(
+            read_answer(&answer(404, &[], &missing("clusters"))).is_err_and(|error| error.is_temporary())
+        );
+        for status in [200, 302, 400, 404, 409, 429, 500, 502, 503, 504] {
+            for body in ["", "default backend - 404", "<html>", "{}"] {
+                let error = read_answer(&answer(status, &[], body)).expect_err("it says nothing");
+                assert!(
+                    error.is_temporary() && error.to_string().contains(&format!("HTTP status {status}")),
+                    "{error}"
+                );
+            }
+        }
+    }
+}
