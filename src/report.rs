@@ -3,6 +3,7 @@
 
 pub mod membership;
 pub mod status;
+pub mod waivers;
 
 use crate::checks::{self, ClusterVerdict};
 use crate::facts::{BackendKind, EtcdFacts, Facts, Member, NativeFacts, Role, TroubleKind};

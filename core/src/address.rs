@@ -12,6 +12,36 @@ pub fn redact_credentials(text: &str) -> Cow<'_, str> {
     Cow::Owned(if plain { format!("{scheme}://…@{host}") } else { format!("…@{host}") })
 }
 
+/// [`redact_credentials`] for each URL in a message.
+pub fn redact_urls(text: &str) -> String {
+    let mut redacted = String::with_capacity(text.len());
+    for word in text.split_inclusive(char::is_whitespace) {
+        match word.split_once("://") {
+            Some((scheme, rest)) => redacted.extend([scheme, "://", &redact_credentials(rest)]),
+            None => redacted.push_str(word),
+        }
+    }
+    redacted
+}
+
+/// A user name to show: etcdctl takes `NAME:PASSWORD` in its place.
+pub fn redact_user(user: &str) -> Cow<'_, str> {
+    match user.split_once(':') {
+        Some((name, _)) => Cow::Owned(format!("{name}:…")),
+        None => Cow::Borrowed(user),
+    }
+}
+
+/// An argument that was not understood, without what may be a password: it can be a URL, or a login in the wrong place.
+pub fn redact_argument(text: &str) -> Cow<'_, str> {
+    let is_address = text.split(',').all(|one| Address::parse(one.trim(), false, 1).is_ok());
+    match text {
+        _ if !text.contains(':') || is_address && !text.contains('@') => Cow::Borrowed(text),
+        _ if text.contains('@') || text.contains("://") => redact_credentials(text),
+        _ => redact_user(text),
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Address {
     /// Whether the scheme is https.
@@ -149,6 +179,15 @@ mod tests {
             ("u:p://q@a", "…@a"),
         ] {
             assert_eq!(redact_credentials(text), shown);
+        }
+        assert_eq!(
+            redact_urls("`etcd://u:p@a:1`: ask root@b or http://c"),
+            "`etcd://…@a:1`: ask root@b or http://c"
+        );
+        for (text, shown) in
+            [("root:pw", "root:…"), ("a:1,[::1]:2", "a:1,[::1]:2"), ("zk://u:p w@a", "zk://…@a")]
+        {
+            assert_eq!(redact_argument(text), shown);
         }
     }
 }

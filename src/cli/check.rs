@@ -15,6 +15,7 @@ use crate::finding::{Finding, Severity};
 use crate::host;
 use crate::quote;
 use crate::render::{self, Page, Style};
+use crate::report::waivers::note_expired_waivers;
 use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster};
 use crate::snapshot;
 use crate::target::Target;
@@ -259,10 +260,11 @@ impl<'a> CheckRun<'a> {
     /// `target` is the cluster as it was named; recorded facts have none.
     fn judge(&mut self, index: usize, facts: Facts, target: Option<&Target>) -> Result<(), Failure> {
         let config = self.config;
-        let findings = match &self.args.before_restart {
+        let mut findings = match &self.args.before_restart {
             Some(member) => check_before_restart(member, &facts, config)?,
             None => checks::evaluate_checks(&facts, &config.policy, &config.waivers, self.selection),
         };
+        note_expired_waivers(&mut findings, &facts, &config.waivers);
         self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began));
         self.taken_at = Some(self.taken_at.map_or(facts.taken_at, |first| first.min(facts.taken_at)));
         let declared_at = find_declaration(config, &facts.cluster);
@@ -282,7 +284,8 @@ impl<'a> CheckRun<'a> {
     /// The report, and the result of saving the facts.
     fn finish(self) -> (CheckReport, Result<(), Failure>) {
         let clusters: Vec<Facts> = self.to_save.into_values().collect();
-        let saved = self.args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters));
+        let saved =
+            self.args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, self.context));
         let reports = self.reports.into_values().collect();
         (
             CheckReport::new(
@@ -330,7 +333,9 @@ fn check_file(
         .hint(format!("see details with `{details}`")));
     }
     let facts = Facts::from_files(&files, now);
-    let findings = checks::evaluate_file_checks(&files, &facts, &config.policy, &config.waivers, selection);
+    let mut findings =
+        checks::evaluate_file_checks(&files, &facts, &config.policy, &config.waivers, selection);
+    note_expired_waivers(&mut findings, &facts, &config.waivers);
     Ok(JudgedCluster { facts, findings, declared_at: None })
 }
 
@@ -343,7 +348,8 @@ fn write_outputs(
     context: &Context,
 ) -> Result<u8, Failure> {
     let report = CheckReport { replayed: args.facts.is_some(), ..report };
-    let written = saved.and_then(|()| outputs.reports.iter().try_for_each(|output| output.write(&report)));
+    let written =
+        saved.and_then(|()| outputs.reports.iter().try_for_each(|output| output.write(&report, context)));
     let plugin = args.output == NAGIOS;
     if plugin {
         // A monitor reads one line: either the result or the reason why there is none.
@@ -430,10 +436,10 @@ struct ReportFile {
 }
 
 impl ReportFile {
-    fn write(&self, report: &CheckReport) -> Result<(), Failure> {
+    fn write(&self, report: &CheckReport, context: &Context) -> Result<(), Failure> {
         let style = Style { verbose: self.verbose, ..Style::FILE };
         let bytes = Page::draw(style, |page| (self.format.write)(report, page))?;
-        super::files::replace_file(&self.path, &bytes)
+        super::files::replace_file(&self.path, &bytes, context)
             .map_err(|error| write_failure("--report: cannot write the report", &self.path, &error))
     }
 }

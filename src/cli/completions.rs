@@ -31,10 +31,15 @@ pub(super) fn run(args: &CompletionsArgs, context: &Context) -> Result<u8, Failu
     }
     if let Some(dir) = &args.all {
         let wrong = |error| Failure::failed(format!("cannot write to {}: {error}", dir.display()));
+        files::check_destination(dir, context)?;
         std::fs::create_dir_all(dir).map_err(wrong)?;
         for shell in Shell::value_variants() {
-            files::replace_file(&dir.join(shell.file_name("quorate")), &generate_completions(*shell))
-                .map_err(wrong)?;
+            files::replace_file(
+                &dir.join(shell.file_name("quorate")),
+                &generate_completions(*shell),
+                context,
+            )
+            .map_err(wrong)?;
         }
     }
     Ok(0)

@@ -78,8 +78,8 @@ pub fn config_schema() -> schemars::Schema {
     schema
 }
 
-/// Reads and checks a file that no other user can have written. `today` decides whether a waiver has expired.
-pub fn read_config(path: &Path, today: jiff::civil::Date, sudo_uid: Option<u32>) -> Result<Config, Failure> {
+/// Reads and checks a file that no other user can have written.
+pub fn read_config(path: &Path, sudo_uid: Option<u32>) -> Result<Config, Failure> {
     let text = trust::read_config(path, sudo_uid).map_err(|error| match error {
         ConfigError::Unreadable(error) => {
             Failure::usage(format!("cannot read the config file {}: {error}", path.display()))
@@ -87,7 +87,7 @@ pub fn read_config(path: &Path, today: jiff::civil::Date, sudo_uid: Option<u32>)
         }
         ConfigError::Foreign(writer) => foreign_writer_failure(path, &writer),
     })?;
-    parse_config(&text, path, today)
+    parse_config(&text, path)
 }
 
 /// A config file names commands that quorate runs, and files that it sends to servers.
@@ -102,8 +102,8 @@ fn foreign_writer_failure(path: &Path, writer: &ForeignWriter) -> Failure {
     .hint("or run quorate in another directory, or give a file that only you can change with --config")
 }
 
-/// Checks the text of a config file at `path`.
-pub fn parse_config(text: &str, path: &Path, today: jiff::civil::Date) -> Result<Config, Failure> {
+/// Checks the text of a config file at `path`. The date has no part in it: a file that is valid stays valid.
+pub fn parse_config(text: &str, path: &Path) -> Result<Config, Failure> {
     let at = ConfigSource { text, path };
     CONFIG_FORMAT
         .check_header(&toml::from_str(text).unwrap_or_default())
@@ -119,7 +119,7 @@ pub fn parse_config(text: &str, path: &Path, today: jiff::civil::Date) -> Result
     }
     validate::check_threshold_order(&config.policy)?;
     for waiver in raw.waivers {
-        config.waivers.push(at.parse_waiver(waiver, today, &config.clusters)?);
+        config.waivers.push(at.parse_waiver(waiver, &config.clusters)?);
     }
     Ok(config)
 }
@@ -146,7 +146,7 @@ impl ConfigSource<'_> {
     fn syntax_failure(&self, error: &toml::de::Error) -> Failure {
         let place =
             error.span().map_or_else(|| self.path.display().to_string(), |span| self.format_location(span));
-        let message = error.message().replace("unknown field", "unknown key");
+        let message = validate::remove_quoted_value(error.message()).replace("unknown field", "unknown key");
         let message = match error.span() {
             Some(span) => validate::add_key_to_message(message, self.text, span),
             None => message,
@@ -360,7 +360,6 @@ impl ConfigSource<'_> {
     fn parse_waiver(
         &self,
         raw: Spanned<RawWaiver>,
-        today: jiff::civil::Date,
         clusters: &BTreeMap<String, ClusterConfig>,
     ) -> Result<Waiver, Failure> {
         let span = raw.span();
@@ -383,14 +382,8 @@ impl ConfigSource<'_> {
         };
         let until: jiff::civil::Date = text.parse().map_err(|_| {
             self.failure_at(span.clone(), format!("waivers.until: `{text}` is not a date"))
-                .hint("write until = 2027-01-31")
+                .hint("write its last day as YYYY-MM-DD")
         })?;
-        if until < today {
-            let message = format!("waivers.until: the waiver of `{}` expired on {until}", raw.check);
-            return Err(self
-                .failure_at(span, message)
-                .hint("remove the waiver, or write a later date with its reason"));
-        }
         if raw.reason.trim().is_empty() {
             return Err(self
                 .failure_at(span, "waivers.reason: empty")

@@ -4,6 +4,7 @@
 use super::failure::Failure;
 use super::suggest::complete_commands;
 use super::{ColorChoice, GlobalArgs, OutputFormat};
+use crate::address::redact_urls;
 use crate::render::{Page, Style, escape_lines};
 use crate::target::Target;
 use jiff::Timestamp;
@@ -152,9 +153,10 @@ impl Context {
         out.write_all(data).and_then(|()| out.flush())
     }
 
-    /// Writes a message to stderr. Text from servers and files is escaped here; only line ends are kept.
+    /// Writes a message to stderr. Text from servers and files is escaped here; only line ends are kept. Credentials in
+    /// URLs are removed.
     pub fn notify(&self, text: &str) {
-        let text = complete_commands(text, None, self.options.config.as_deref());
+        let text = complete_commands(&redact_urls(text), None, self.options.config.as_deref());
         let _ = writeln!(io::stderr().lock(), "{}", escape_lines(&text));
     }
 

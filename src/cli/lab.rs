@@ -267,6 +267,9 @@ fn start_lab(args: &UpArgs, home: &LabHome<'_>, context: &Context) -> Result<u8,
     if args.with_apiserver && kind != BackendKind::Etcd {
         return Err(Failure::usage("--with-apiserver needs etcd: Kubernetes stores its objects there"));
     }
+    if let Some(dir) = &args.dir {
+        super::files::check_destination(dir, context)?;
+    }
     let request = UpRequest {
         name: args.name.clone(),
         dir: args.dir.as_deref().map(|dir| absolute_path(dir, context)),

@@ -29,8 +29,9 @@ pub(super) fn run(args: &ManArgs, context: &Context) -> Result<u8, Failure> {
     tree.build();
     if let Some(dir) = &args.dir {
         let wrong = |error| Failure::failed(format!("cannot write to {}: {error}", dir.display()));
+        files::check_destination(dir, context)?;
         std::fs::create_dir_all(dir).map_err(wrong)?;
-        write_pages(&tree, dir).map_err(wrong)?;
+        write_pages(&tree, dir, context).map_err(wrong)?;
     } else {
         let mut command = &tree;
         for word in &args.command {
@@ -52,11 +53,11 @@ fn find_subcommand<'a>(command: &'a Command, word: &str) -> Result<&'a Command, 
     })
 }
 
-fn write_pages(command: &Command, dir: &Path) -> io::Result<()> {
+fn write_pages(command: &Command, dir: &Path, context: &Context) -> io::Result<()> {
     for below in command.get_subcommands() {
-        write_pages(below, dir)?;
+        write_pages(below, dir, context)?;
     }
-    files::replace_file(&dir.join(Man::new(command.clone()).get_filename()), &render_page(command)?)
+    files::replace_file(&dir.join(Man::new(command.clone()).get_filename()), &render_page(command)?, context)
 }
 
 fn render_page(command: &Command) -> io::Result<Vec<u8>> {

@@ -32,10 +32,11 @@ mod tests;
 pub use context::Context;
 pub use settings::TargetArgs;
 
-use crate::address::redact_credentials;
+use crate::address::{redact_argument, redact_credentials, redact_urls};
 use crate::backend::fleet::{max_observations, observe_fleet};
 use crate::backend::{Backend, ObserveOptions};
 use crate::facts::Facts;
+use clap::error::ContextValue;
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 use failure::{Failure, FailureKind};
 use std::ffi::OsString;
@@ -219,7 +220,7 @@ fn print_version(context: &Context) -> u8 {
 /// What a monitoring plugin says when it has no result: one line on stdout, exit code 3.
 fn print_plugin_unknown(message: &str, context: &Context) -> u8 {
     let line = message.lines().next().unwrap_or_default().trim_start_matches("error: ");
-    let line = crate::render::escape(line).replace('|', "\\x7c");
+    let line = crate::render::escape(&redact_urls(line)).replace('|', "\\x7c");
     if let Err(error) = context.print(format!("QUORATE UNKNOWN - {line}\n").as_bytes()) {
         context.notify(&format!("error: {line}: {error}"));
     }
@@ -273,7 +274,13 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
 
 /// What clap says of wrong arguments. It repeats them, and there may be a password in one.
 fn describe_clap_error(error: &clap::Error) -> String {
-    let text = error.to_string();
+    let mut text = error.to_string();
+    for (_, value) in error.context() {
+        if let ContextValue::String(argument) = value {
+            text = text.replace(argument, &redact_argument(argument));
+        }
+    }
+    // The parser of a value can repeat it in another form.
     let words = text.split_inclusive(char::is_whitespace);
     words.map(|word| if word.contains(':') { redact_credentials(word) } else { word.into() }).collect()
 }

@@ -6,7 +6,7 @@ mod local;
 use super::Context;
 use super::config::{self, ClusterConfig, Config, closest_match};
 use super::failure::Failure;
-use crate::address::{Address, redact_credentials};
+use crate::address::{Address, redact_argument, redact_credentials};
 use crate::backend::{self, Backend, OpenError};
 use crate::facts::BackendKind;
 use crate::lock::{self, LockService};
@@ -16,7 +16,6 @@ use crate::transport::four_letter;
 use crate::transport::tls::TlsFileError;
 use clap::builder::Resettable;
 use clap::{Arg, Args};
-use jiff::tz::TimeZone;
 use std::path::{Path, PathBuf};
 
 /// Heading of the options that most people set in the config file.
@@ -85,7 +84,10 @@ pub(super) fn split_operand(args: &TargetArgs, what: &str) -> Result<(TargetArgs
     }
     match rest.targets.pop() {
         Some(operand) if !operand.contains("://") => Ok((rest, operand)),
-        Some(target) => Err(Failure::usage(format!("after the target {target} a {what} is missing"))),
+        Some(target) => Err(Failure::usage(format!(
+            "after the target {} a {what} is missing",
+            redact_credentials(&target)
+        ))),
         None => Err(Failure::usage(format!("a {what} is missing"))),
     }
 }
@@ -149,9 +151,8 @@ impl Settings {
 
 /// The config file in force: `--config` or `QUORATE_CONFIG` (must exist), `./quorate.toml`, then the user's.
 pub(crate) fn load_config(context: &Context) -> Result<Config, Failure> {
-    let today = context.now().to_zoned(TimeZone::UTC).date();
     match find_config_file(context) {
-        Some(path) => config::read_config(&path, today, context.sudo_uid()),
+        Some(path) => config::read_config(&path, context.sudo_uid()),
         None => Ok(Config::default()),
     }
 }
@@ -182,7 +183,7 @@ pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Sett
 
 /// The cluster with this name in the config file of a lab.
 pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<Target, Failure> {
-    let config = config::read_config(path, context.now().to_zoned(TimeZone::UTC).date(), context.sudo_uid())?;
+    let config = config::read_config(path, context.sudo_uid())?;
     let cluster = config
         .clusters
         .get(name)
@@ -255,11 +256,9 @@ fn parse_target(
     }
     let Some((scheme, rest)) = text.split_once("://") else {
         if text.contains(':') {
-            return Err(Failure::usage(format!(
-                "`{}` does not say which backend runs there",
-                redact_credentials(text)
-            ))
-            .hint(format!("write etcd://{}", redact_credentials(text))));
+            let shown = redact_argument(text);
+            return Err(Failure::usage(format!("`{shown}` does not say which backend runs there"))
+                .hint(format!("write etcd://{shown}")));
         }
         let known: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
         let file = config

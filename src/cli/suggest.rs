@@ -3,6 +3,7 @@
 
 use super::command_tree;
 use super::settings::ad_hoc_name;
+use crate::address::redact_user;
 use crate::facts::BackendKind;
 use crate::quote;
 use crate::target::{Auth, Target};
@@ -34,7 +35,9 @@ fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
 fn connection_options(target: &Target) -> Vec<String> {
     let tls = &target.tls;
     let (user, password, token) = match &target.auth {
-        Some(Auth::Password { user, file, .. }) => (Some(user), file.as_ref(), None),
+        Some(Auth::Password { user, file, .. }) => {
+            (Some(redact_user(user).into_owned()), file.as_ref(), None)
+        }
         Some(Auth::Token { file, .. }) => (None, None, file.as_ref()),
         None => (None, None, None),
     };
@@ -46,7 +49,7 @@ fn connection_options(target: &Target) -> Vec<String> {
         ("--token-file", token),
     ];
     let files = files.into_iter().filter_map(|(flag, file)| Some(format!("{flag}={}", file?.display())));
-    let names = [("--server-name", tls.server_name.as_ref()), ("--user", user)];
+    let names = [("--server-name", tls.server_name.as_ref()), ("--user", user.as_ref())];
     let names = names.into_iter().filter_map(|(flag, name)| Some(format!("{flag}={}", name?)));
     let unverified = tls.insecure_skip_verify.then(|| "--insecure-skip-tls-verify".to_owned());
     files.chain(names).chain(unverified).collect()

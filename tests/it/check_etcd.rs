@@ -212,11 +212,6 @@ fn bad_configuration_names_file_key_and_cure() {
         ("missing CA", cluster("tls = { ca = \"no-ca.pem\" }"), &["no-ca.pem", "hint: check the path"]),
         ("half a pair", cluster("tls = { cert = \"c.pem\" }"), &["go together", "tls.key"]),
         (
-            "expired waiver",
-            cluster("[[waivers]]\ncheck = \"quorum-margin\"\nuntil = 2020-01-31\nreason = \"x\""),
-            &["bad.toml:4", "waivers.until", "expired on 2020-01-31", "later date"],
-        ),
-        (
             "waiver of nothing",
             cluster("[[waivers]]\ncheck = \"quorum-margn\"\nuntil = 2999-01-31\nreason = \"x\""),
             &["bad.toml:4", "quorum-margn", "write `quorum-margin` instead"],

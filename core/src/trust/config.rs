@@ -42,11 +42,7 @@ pub fn may_run(program: &Path) -> bool {
 }
 
 fn resolve_and_check(path: &Path, sudo_uid: Option<u32>) -> io::Result<(PathBuf, Option<ForeignWriter>)> {
-    let own = rustix::process::geteuid().as_raw();
-    let mut users = TrustedUsers::root_and_user(own);
-    if let (0, Some(caller)) = (own, sudo_uid) {
-        users = users.with_user(caller);
-    }
+    let mut users = TrustedUsers::of_this_process(sudo_uid);
     let (real, entries) = resolve_path(path)?;
     let accounts = SystemAccounts::read_accounts();
     for entry in &entries {
@@ -92,7 +88,7 @@ fn resolve_path(path: &Path) -> io::Result<(PathBuf, Vec<PathEntry>)> {
     Ok((at, entries))
 }
 
-fn path_components(path: &Path) -> VecDeque<OsString> {
+pub(super) fn path_components(path: &Path) -> VecDeque<OsString> {
     let parts = path.components().filter(|part| matches!(part, Component::Normal(_) | Component::ParentDir));
     parts.map(|part| part.as_os_str().to_owned()).collect()
 }

@@ -2,12 +2,14 @@
 //! what other programs learn from us. The borders that hold on every host are in `host::trusted`.
 
 mod config;
+mod destination;
 mod environment;
 mod files;
 mod ownership;
 mod secrets;
 
 pub use config::{ConfigError, SystemAccounts, find_foreign_writer, may_run, read_config};
+pub use destination::Destination;
 pub use environment::{async_command, command};
 pub use files::{
     RECORD_LIMIT, SETTINGS_LIMIT, open_directory, open_regular, parse_utf8, read_given, read_limited,

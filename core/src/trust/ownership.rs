@@ -34,6 +34,15 @@ impl TrustedUsers {
         TrustedUsers { uids: vec![0, uid], gids: vec![0] }
     }
 
+    /// Root and the user of this process. Root also trusts the user who called `sudo`.
+    pub(super) fn of_this_process(sudo_uid: Option<u32>) -> TrustedUsers {
+        let own = rustix::process::geteuid().as_raw();
+        match (own, sudo_uid) {
+            (0, Some(caller)) => TrustedUsers::root_and_user(caller),
+            _ => TrustedUsers::root_and_user(own),
+        }
+    }
+
     pub fn with_user(mut self, uid: u32) -> TrustedUsers {
         self.uids.push(uid);
         self

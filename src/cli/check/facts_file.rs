@@ -1,6 +1,6 @@
 //! The file that `--save-facts` writes, and that a later check judges again.
 
-use super::{Failure, write_failure};
+use super::{Context, Failure, write_failure};
 use crate::facts::{FACTS_FORMAT, Facts};
 use crate::render::{Page, Style};
 use crate::stored::StoredFormat;
@@ -26,13 +26,13 @@ pub(super) fn read_facts(path: &Path) -> Result<Vec<Facts>, Failure> {
     Ok(facts)
 }
 
-pub(super) fn save_facts(path: &Path, clusters: &[Facts]) -> Result<(), Failure> {
+pub(super) fn save_facts(path: &Path, clusters: &[Facts], context: &Context) -> Result<(), Failure> {
     // Opening a pipe to read would wake up its writer or reader.
     let old = if path.is_file() { trust::read_record(path).unwrap_or_default() } else { Vec::new() };
     FILE_FORMAT.check_version(&old).map_err(|newer| {
         Failure::usage(format!("--save-facts {}: {newer}", path.display())).hint("give another file name")
     })?;
     let bytes = Page::draw(Style::FILE, |page| page.json(&clusters))?;
-    crate::cli::files::replace_private_file(path, &bytes)
+    crate::cli::files::replace_private_file(path, &bytes, context)
         .map_err(|error| write_failure("--save-facts: cannot write the facts file", path, &error))
 }

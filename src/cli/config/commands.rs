@@ -4,6 +4,7 @@ mod check;
 mod init;
 mod machines;
 mod show;
+mod toml_text;
 
 use crate::cli::Context;
 use crate::cli::failure::Failure;

@@ -3,7 +3,7 @@ use super::*;
 const VALID_CLUSTER: &str = "[clusters.prod]\nbackend = \"etcd\"\nendpoints = [\"https://a:2379\"]\n";
 
 fn parse_text(text: &str) -> Result<Config, Failure> {
-    parse_config(text, Path::new("/etc/q.toml"), jiff::civil::date(2026, 11, 24))
+    parse_config(text, Path::new("/etc/q.toml"))
 }
 
 #[track_caller]
@@ -60,13 +60,6 @@ fn errors_name_file_line_key_and_cure() {
         ),
         "q.toml:5: waivers.check",
         "quorum-lost",
-    );
-    assert_refused(
-        &format!(
-            "{VALID_CLUSTER}\n[[waivers]]\ncheck = \"quorum-lost\"\nuntil = 2026-01-31\nreason = \"x\"\n"
-        ),
-        "expired on 2026-01-31",
-        "later date",
     );
     let member = |lines: &str| format!("{VALID_CLUSTER}[clusters.prod.members.n1]\n{lines}");
     assert_refused(

@@ -20,6 +20,16 @@ pub(super) fn add_key_to_message(message: String, text: &str, span: Range<usize>
     }
 }
 
+/// The reader repeats a string that has the wrong type. It can be a password: `auth = "root:PASSWORD"`.
+pub(super) fn remove_quoted_value(message: &str) -> String {
+    match (message.split_once('"'), message.rsplit_once('"')) {
+        (Some((before, _)), Some((_, after))) if before.ends_with(": string ") => {
+            format!("{}{after}", before.trim_end())
+        }
+        _ => message.to_owned(),
+    }
+}
+
 /// What to write for a value that is no table, as people first write it: `host = "local"`.
 pub(super) fn expected_shape(message: &str) -> Option<&'static str> {
     let (key, problem) = message.split_once(": ")?;
@@ -53,7 +63,8 @@ fn key_before_value(text: &str, value: usize) -> Option<&str> {
     let line = text.get(..value)?.rsplit('\n').next()?;
     let (before, _) = line.rsplit_once('=')?;
     let key = before.rsplit(['{', ',']).next()?.trim();
-    (!key.is_empty()).then_some(key)
+    // An `=` can also be part of an earlier string.
+    (!key.is_empty() && !key.contains(['"', '\'', ':'])).then_some(key)
 }
 
 /// Refuses a warning that lies beyond its critical limit: it could never be given. Which way is worse is what the

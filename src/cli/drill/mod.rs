@@ -39,6 +39,11 @@ struct EvidenceArgs {
 impl EvidenceArgs {
     fn open_evidence(&self, context: &Context) -> Result<EvidenceStore, Failure> {
         let given = self.evidence.as_ref().map(|dir| context.cwd.join(dir));
+        if let Some(dir) =
+            self.evidence.clone().or_else(|| context.var("QUORATE_EVIDENCE").map(PathBuf::from))
+        {
+            super::files::check_destination(&dir, context)?;
+        }
         given.or_else(|| default_evidence_dir(context)).map(EvidenceStore::new).ok_or_else(|| {
             Failure::usage("there is no directory for the evidence")
                 .hint("give --evidence DIR, or set HOME or XDG_STATE_HOME")

@@ -155,7 +155,7 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     context.print_page(|page| (format.write)(&record, page))?;
     for (format, path) in &reports {
         let bytes = Page::draw(Style::FILE, |page| (format.write)(&record, page))?;
-        files::replace_file(path, &bytes)
+        files::replace_file(path, &bytes, context)
             .map_err(|error| Failure::usage(format!("--report: cannot write {}: {error}", path.display())))?;
     }
     context.notify(&format!("evidence: {}", evidence.dir().display()));

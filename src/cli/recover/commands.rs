@@ -21,7 +21,7 @@ pub(super) fn build_etcdctl_call(target: &Target, context: &Context) -> Vec<Stri
     let tls = &target.tls;
     let path = |file: &Option<PathBuf>| Some(context.cwd.join(file.as_ref()?).display().to_string());
     let user = match &target.auth {
-        Some(Auth::Password { user, .. }) => Some(user.clone()),
+        Some(Auth::Password { user, .. }) => Some(crate::address::redact_user(user).into_owned()),
         Some(Auth::Token { .. }) | None => None,
     };
     let options = [

@@ -30,6 +30,7 @@ pub(super) fn write_scripts(made: &PlannedRecovery, dir: &Path, context: &Contex
     let all = make_scripts(made)?;
     let plan = Page::draw(Style::FILE, |page| page.json(&made.plan))?;
     let shown = Page::draw(Style::FILE, |page| render::recover::write_plan_markdown(&made.plan, page))?;
+    crate::cli::files::check_destination(dir, context)?;
     private::create_private_dir(dir)?;
     let said = render_order(&made.plan, &all);
     let files: Vec<(&str, u32, &[u8])> = all

@@ -2,6 +2,7 @@
 //! never from an argument.
 
 use super::TargetArgs;
+use crate::address::redact_user;
 use crate::cli::Context;
 use crate::cli::config::ClusterConfig;
 use crate::cli::failure::Failure;
@@ -190,12 +191,17 @@ fn password_auth(
     let password = match (file, password) {
         (Some(path), _) => read_secret(path, InputPurpose::Password)?,
         (None, Some(password)) if password.expose().is_empty() => {
-            return Err(Failure::usage(format!("the password of user `{user}` is empty"))
+            return Err(Failure::usage(format!("the password of user `{}` is empty", redact_user(&user)))
                 .hint("set ETCDCTL_PASSWORD, or write ETCDCTL_USER as NAME:PASSWORD"));
         }
         (None, Some(password)) => password,
         (None, None) => {
-            return Err(Failure::usage(format!("user `{user}` has no password"))
+            let why = if user.contains(':') {
+                ": quorate does not take NAME:PASSWORD here, because others could read it"
+            } else {
+                ""
+            };
+            return Err(Failure::usage(format!("user `{}` has no password{why}", redact_user(&user)))
                 .hint("give --password-file FILE (- for stdin), or auth.password_file in the config file, or ETCDCTL_PASSWORD"));
         }
     };

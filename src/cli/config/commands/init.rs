@@ -3,13 +3,18 @@
 use super::machines::{
     MachineAnswer, find_machine_name, inspect_machines, observe_cluster, replace_loopback_endpoints,
 };
+use super::toml_text::{quote_key, quote_path, quote_string};
+use crate::address::redact_user;
+use crate::cli::config::parse_config;
 use crate::cli::failure::Failure;
-use crate::cli::settings::{hide_argument, load_settings};
+use crate::cli::files::check_destination;
+use crate::cli::settings::{hide_argument, load_settings, parse_endpoint};
 use crate::cli::{Context, TargetArgs};
 use crate::facts::{Facts, Member};
+use crate::render::escape;
 use crate::target::{Auth, DeclaredHost, DeclaredMember, DeclaredService, Target};
 use clap::Args;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -48,6 +53,9 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
         return Err(Failure::refused(format!("{} exists", args.to.display()))
             .hint("write it elsewhere with --to FILE, or to stdout with --to -"));
     }
+    if !to_stdout {
+        check_destination(&args.to, context)?;
+    }
     let settings = load_settings(&args.target, context)?;
     let [target] = settings.targets.as_slice() else {
         return Err(Failure::usage("config init writes one cluster at a time").hint("give one target"));
@@ -65,6 +73,10 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
         &machines,
         &context.now().strftime("%Y-%m-%d").to_string(),
     );
+    // A file that does not load would stop every later command in this directory.
+    parse_config(&text, &args.to).map_err(|invalid| {
+        Failure::failed(format!("nothing was written, because the file would be invalid: {invalid}"))
+    })?;
     if to_stdout {
         context.print(text.as_bytes())?;
         return Ok(0);
@@ -114,22 +126,27 @@ fn draw_config(
 ) -> String {
     let mut members: Vec<&Member> = facts.common.members.iter().collect();
     members.sort_by_key(|member| member.label());
-    let own: Vec<String> = members.iter().filter_map(|member| client_url(member)).collect();
+    // Several members can advertise the address of one load balancer.
+    let mut listed = BTreeSet::new();
+    let mut own: Vec<String> = members.iter().filter_map(|member| client_url(member, target)).collect();
+    own.retain(|url| listed.insert(url.clone()));
     let endpoints = if own.is_empty() { &target.endpoints } else { &own };
     let mut text = format!(
         "# Written by `quorate config init` on {today}. `quorate config check` finds what is no longer true.\n\
          # Keep a copy on each machine from which you may have to recover this cluster.\n\n\
          [clusters.{}]\nbackend = {}\nendpoints = [{}]\n",
         quote_key(name),
-        quote_value(target.backend.name()),
-        endpoints.iter().map(|url| quote_value(url)).collect::<Vec<_>>().join(", ")
+        quote_string(target.backend.name()),
+        endpoints.iter().map(|url| quote_string(url)).collect::<Vec<_>>().join(", ")
     );
     text.push_str(&draw_credentials(target));
-    for member in members {
-        let label = member.label();
+    for member in &members {
+        // etcd allows several members with one name. What was found under that name may belong to any of them.
+        let is_unique = members.iter().filter(|other| other.label() == member.label()).count() == 1;
+        let label = if is_unique { member.label() } else { format!("{}-{}", member.label(), member.id) };
         let _ = writeln!(text, "\n[clusters.{}.members.{}]", quote_key(name), quote_key(&label));
-        if let Some(url) = client_url(member) {
-            let _ = writeln!(text, "endpoint = {}", quote_value(&url));
+        if let Some(url) = client_url(member, target) {
+            let _ = writeln!(text, "endpoint = {}", quote_string(&url));
         }
         text.push_str("# zone = \"…\"   # its failure domain, such as the data centre or the rack\n");
         text.push_str(&draw_machine(member, hosts.get(&label), machines.get(&label)));
@@ -138,8 +155,13 @@ fn draw_config(
 }
 
 /// The address that was asked, else the one that the member reports.
-fn client_url(member: &Member) -> Option<String> {
-    member.endpoint.clone().or_else(|| member.client_urls.first().cloned())
+fn client_url(member: &Member, target: &Target) -> Option<String> {
+    member
+        .endpoint
+        .iter()
+        .chain(&member.client_urls)
+        .find(|url| parse_endpoint(target.backend, url).is_ok())
+        .cloned()
 }
 
 fn draw_credentials(target: &Target) -> String {
@@ -155,7 +177,11 @@ fn draw_credentials(target: &Target) -> String {
     let _ = match &target.auth {
         None => Ok(()),
         Some(Auth::Password { user, .. }) => {
-            writeln!(text, "# auth = {{ user = {}, password_file = \"…\" }}", quote_value(user))
+            writeln!(
+                text,
+                "# auth = {{ user = {}, password_file = \"…\" }}",
+                quote_string(&redact_user(user))
+            )
         }
         Some(Auth::Token { file: Some(file), .. }) => {
             writeln!(text, "auth = {{ token_file = {} }}", quote_path(file))
@@ -175,7 +201,7 @@ fn draw_machine(member: &Member, host: Option<&DeclaredHost>, found: Option<&Mac
     };
     let example = DeclaredHost::Ssh(format!("root@{}", machine.as_deref().unwrap_or("HOST")));
     let example = draw_host(&example);
-    format!("# {why}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n")
+    format!("# {}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n", escape(why))
 }
 
 fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&str>) -> String {
@@ -196,7 +222,7 @@ fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&st
     let is_near =
         |url: &&String| *host == DeclaredHost::Local || !url.contains("://127.") && !url.contains("://[::1]");
     if let Some(url) = server.metrics.as_ref().filter(is_near) {
-        let _ = writeln!(text, "metrics = {}", quote_value(url));
+        let _ = writeln!(text, "metrics = {}", quote_string(url));
     }
     let _ = match &server.service {
         Some(service) => writeln!(text, "service = {}", draw_service(service)),
@@ -211,36 +237,49 @@ fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&st
 fn draw_host(host: &DeclaredHost) -> String {
     match host {
         DeclaredHost::Local => "{ local = true }".to_owned(),
-        DeclaredHost::Ssh(destination) => format!("{{ ssh = {} }}", quote_value(destination)),
+        DeclaredHost::Ssh(destination) => format!("{{ ssh = {} }}", quote_string(destination)),
     }
 }
 
 pub(super) fn draw_service(service: &DeclaredService) -> String {
     match service {
-        DeclaredService::Systemd(unit) => format!("{{ systemd = {} }}", quote_value(unit)),
+        DeclaredService::Systemd(unit) => format!("{{ systemd = {} }}", quote_string(unit)),
         DeclaredService::StaticPod(manifest) => format!("{{ static_pod = {} }}", quote_path(manifest)),
         DeclaredService::Commands { start, stop, status } => format!(
             "{{ start = {}, stop = {}, status = {} }}",
-            quote_value(start),
-            quote_value(stop),
-            quote_value(status)
+            quote_string(start),
+            quote_string(stop),
+            quote_string(status)
         ),
     }
 }
 
-fn quote_path(path: &Path) -> String {
-    quote_value(&path.display().to_string())
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::testing::etcd_cluster;
 
-fn quote_value(text: &str) -> String {
-    toml::Value::String(text.to_owned()).to_string()
-}
-
-/// A key without quotes has only these characters.
-fn quote_key(text: &str) -> String {
-    if !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
-        text.to_owned()
-    } else {
-        quote_value(text)
+    #[test]
+    fn members_with_one_name_and_one_address_give_a_file_that_loads() {
+        let mut facts = etcd_cluster(3).0;
+        for member in &mut facts.common.members {
+            member.name = "same".into();
+            member.endpoint = None;
+            member.client_urls = vec!["unix://etcd".into(), "http://balancer:2379".into()];
+        }
+        let target = Target {
+            name: "test".into(),
+            backend: facts.common.backend,
+            endpoints: Vec::new(),
+            tls: Default::default(),
+            auth: None,
+            kubernetes_prefix: None,
+            snapshots: None,
+            members: BTreeMap::new(),
+            found_here: false,
+        };
+        let text = draw_config("c", &target, &facts, &BTreeMap::new(), &BTreeMap::new(), "2026-01-01");
+        let config = parse_config(&text, Path::new("quorate.toml")).expect(&text);
+        assert_eq!((config.clusters["c"].members.len(), config.clusters["c"].endpoints.len()), (3, 1));
     }
 }

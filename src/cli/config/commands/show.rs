@@ -1,5 +1,7 @@
 //! `quorate config show`.
 
+use super::toml_text::quote_string;
+use crate::address::{redact_urls, redact_user};
 use crate::checks;
 use crate::cli::explain::format_limit;
 use crate::cli::failure::Failure;
@@ -118,7 +120,10 @@ impl FileSource<'_> {
             _ => {
                 let span = value.span();
                 let line = self.text[..span.start].matches('\n').count() + 1;
-                let value = self.text[span].trim().to_owned();
+                let value = match value.get_ref() {
+                    DeValue::String(user) if key.ends_with(".auth.user") => quote_string(&redact_user(user)),
+                    _ => redact_urls(self.text[span].trim()),
+                };
                 into.push(SettingReport { key, value, source: format!("{}:{line}", self.path.display()) });
             }
         }
