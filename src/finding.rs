@@ -1,10 +1,12 @@
 //! Checks and their results. The checks contain the messages; values stay typed until a renderer turns them into text.
 
 mod check;
+mod hazard;
 mod tally;
 
 pub use crate::value::{Value, format_bytes, format_millis};
 pub use check::{Check, Remedy, Rule};
+pub use hazard::Hazard;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
 pub use tally::{Subject, Tally, each_member};
@@ -111,12 +113,22 @@ pub struct Problem {
     pub remedy: Option<&'static str>,
     /// Instead of what the source of the member list implies.
     pub basis: Option<Basis>,
+    /// What must not be done while it lasts.
+    pub hazards: Vec<Hazard>,
 }
 
 impl Problem {
     /// A problem about the whole cluster.
     pub fn new(severity: Severity, message: &'static str) -> Self {
-        Problem { severity, member: None, message, values: Vec::new(), remedy: None, basis: None }
+        Problem {
+            severity,
+            member: None,
+            message,
+            values: Vec::new(),
+            remedy: None,
+            basis: None,
+            hazards: Vec::new(),
+        }
     }
 
     /// Adds a value.
@@ -152,6 +164,18 @@ impl Problem {
     pub fn with_basis(mut self, basis: Basis) -> Self {
         self.basis = Some(basis);
         self
+    }
+
+    /// Declares what must not be done while it lasts.
+    #[must_use]
+    pub fn with_hazards(mut self, hazards: impl IntoIterator<Item = Hazard>) -> Self {
+        self.hazards.extend(hazards);
+        self
+    }
+
+    /// Whether it is about this member, alone or with others, or about the whole cluster.
+    pub fn is_about(&self, label: &str) -> bool {
+        self.member.as_deref().is_none_or(|all| all == label || all.split(", ").any(|one| one == label))
     }
 
     /// The sentence with its values filled in. Not yet escaped.
@@ -194,6 +218,14 @@ pub struct Gap {
     /// The highest severity that the check could have reported with this datum. If it is at or above `--fail-on`, the
     /// exit code is 3.
     pub at_worst: Severity,
+    /// Whether the datum decides if its member comes back from a restart.
+    pub decides_restart: bool,
+}
+
+impl Gap {
+    pub fn new(member: Option<String>, missing: impl Into<String>, at_worst: Severity) -> Gap {
+        Gap { member, missing: missing.into(), at_worst, decides_restart: false }
+    }
 }
 
 /// What came of one check.
@@ -222,10 +254,7 @@ impl Outcome {
 
     /// Not decidable for the whole cluster.
     pub fn unknown(missing: impl Into<String>, at_worst: Severity) -> Outcome {
-        Outcome::Judged {
-            problems: Vec::new(),
-            gaps: vec![Gap { member: None, missing: missing.into(), at_worst }],
-        }
+        Outcome::Judged { problems: Vec::new(), gaps: vec![Gap::new(None, missing, at_worst)] }
     }
 
     /// Adds a problem.

@@ -9,6 +9,7 @@ mod consul_pools;
 mod consul_helpers;
 mod consul_snapshot;
 mod disk;
+mod hazards;
 mod membership;
 mod quorum;
 mod remedies_without_quorum;
@@ -26,6 +27,7 @@ use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, NO_LEADER_SI
 use crate::finding::{Basis, Check, Family, Finding, Gap, Outcome, Problem, Severity, Status, Value, Waiver};
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
+pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
 
@@ -148,7 +150,7 @@ fn drop_gaps_of_forming_cluster(outcome: Outcome, facts: &Facts) -> Outcome {
 }
 
 /// Judges whether a member can be restarted now. `None` if no member has this name, id or address. If the
-/// membership is not known, that is a finding.
+/// membership is not known, that is a finding. The findings of other checks that forbid the restart follow.
 pub fn check_restart(
     facts: &Facts,
     member: &str,
@@ -156,9 +158,15 @@ pub fn check_restart(
     waivers: &[Waiver],
 ) -> Option<Vec<Finding>> {
     use quorum::before_restart;
+    let hazards = Hazards::find(facts, policy);
+    let mut causes = Vec::new();
     let outcome = match before_restart::find_members(facts, member).as_slice() {
-        [member] => before_restart::judge_restart(facts, member, policy),
-        [_, _, ..] => before_restart::judge_uncertain_restart(facts, member, policy),
+        [member] => {
+            let judged = before_restart::judge_restart(facts, member, &hazards, policy);
+            causes = judged.causes;
+            judged.outcome
+        }
+        [_, _, ..] => before_restart::judge_uncertain_restart(facts, member, &hazards, policy),
         [] if facts.common.members.is_empty() => {
             let why = facts.common.membership.reason().unwrap_or("the member list is empty");
             Outcome::unknown(format!("the members: {why}"), Severity::Critical)
@@ -167,7 +175,11 @@ pub fn check_restart(
     };
     let check = &before_restart::CHECK;
     let outcome = outcome.with_remedy(check.remedy(facts.common.backend));
-    Some(findings_from_outcome(check, outcome, facts, waivers))
+    let mut findings = findings_from_outcome(check, outcome, facts, waivers);
+    for cause in causes {
+        findings.push(finding_from_problem(cause.check, cause.problem.clone(), facts, waivers));
+    }
+    Some(findings)
 }
 
 /// Runs the selected checks that can judge a file. `facts` holds only the file's name and the time, nothing
@@ -220,7 +232,7 @@ fn passed_finding(check: &'static Check, evidence: Vec<(&'static str, Value)>, f
 
 /// Critical, because nothing limits what a check that did not run could have found.
 fn finding_without_judgement(check: &'static Check, why: &str) -> Finding {
-    let gap = Gap { member: None, missing: String::new(), at_worst: Severity::Critical };
+    let gap = Gap::new(None, "", Severity::Critical);
     Finding { summary: format!("not evaluated: {why}"), ..finding_from_gap(check, gap) }
 }
 

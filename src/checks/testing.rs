@@ -8,7 +8,7 @@ pub(crate) use consul::{consul_cluster, metric_sample};
 pub(crate) use zookeeper::{damaged_snapshot_files, zookeeper_ensemble};
 
 use crate::facts::*;
-use crate::finding::{Check, Outcome, Severity};
+use crate::finding::{Check, Hazard, Outcome, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -357,10 +357,16 @@ impl TestFacts {
     pub(crate) fn run_check(&self, check: &Check) -> Outcome {
         check.run(&self.0, &Policy::default())
     }
+
+    /// The hazards of all problems that a check finds.
+    pub(crate) fn hazards_of(&self, check: &Check) -> Vec<Hazard> {
+        let Outcome::Judged { problems, .. } = self.run_check(check) else { return Vec::new() };
+        problems.into_iter().flat_map(|problem| problem.hazards).collect()
+    }
 }
 
-/// One row of a table test: expects problems with these severities, in this order, no gaps, and no unfilled
-/// placeholder.
+/// One row of a table test: expects problems with these severities, in this order, no gaps, no unfilled
+/// placeholder, and a hazard wherever the remedy forbids a change of members.
 #[track_caller]
 pub(crate) fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity]) {
     let (problems, gaps) = match sample.run_check(check) {
@@ -369,6 +375,9 @@ pub(crate) fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Sev
     };
     for problem in &problems {
         assert!(!problem.sentence().contains('{'), "unfilled placeholder: {}", problem.sentence());
+        let remedy = problem.remedy.unwrap_or_default().to_lowercase();
+        let forbids = ["do not add", "do not remove"].iter().any(|words| remedy.contains(words));
+        assert!(!forbids || !problem.hazards.is_empty(), "{}: no hazard enforces `{remedy}`", check.slug);
     }
     assert!(gaps.is_empty(), "{}: unexpected gaps {gaps:?}", check.slug);
     let severities: Vec<Severity> = problems.iter().map(|h| h.severity).collect();

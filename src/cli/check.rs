@@ -94,7 +94,8 @@ pub(super) struct CheckArgs {
     deep: bool,
     /// Check if this member may restart now
     ///
-    /// Give its name, id or address. Exit code 4 means that it must not be restarted.
+    /// Give its name, id or address. Exit code 4 means that it must not be restarted: it may not come back, or the
+    /// other voters would have no quorum or could not elect a leader.
     #[arg(long, value_name = "MEMBER", conflicts_with_all = ["only", "skip", "snapshot", "all"])]
     before_restart: Option<String>,
     /// Save all data that was read, to check it again with --facts

@@ -102,12 +102,12 @@ impl Tally {
 
     /// Records what could not be read.
     pub fn add_gap(&mut self, missing: impl Into<String>, at_worst: Severity) {
-        self.gaps.push(Gap { member: self.member.clone(), missing: missing.into(), at_worst });
+        self.gaps.push(Gap::new(self.member.clone(), missing, at_worst));
     }
 
     /// Records what could not be read from this member.
     pub fn add_gap_on(&mut self, member: impl Into<String>, missing: impl Into<String>, at_worst: Severity) {
-        self.gaps.push(Gap { member: Some(member.into()), missing: missing.into(), at_worst });
+        self.gaps.push(Gap::new(Some(member.into()), missing, at_worst));
     }
 
     /// The value, if it is known. If not, records a gap: `what`, such as "its counters", and the reason.
@@ -124,6 +124,15 @@ impl Tally {
                 None
             }
         }
+    }
+
+    /// Like [`Tally::need`], for a datum without which a restart of the member cannot be allowed.
+    pub fn need_for_restart<'a, T>(&mut self, what: &str, observed: &'a Observed<T>) -> Option<&'a T> {
+        if let Observed::Unknown(why) = observed {
+            let gap = Gap::new(self.member.clone(), format!("{what}: {why}"), Severity::Critical);
+            self.gaps.push(Gap { decides_restart: true, ..gap });
+        }
+        observed.known()
     }
 
     /// Keeps a value to show when no problem is found.

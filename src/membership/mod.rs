@@ -1,8 +1,10 @@
 //! Effect of a membership change on the quorum, computed before the change. Every command that changes the membership
 //! uses this guard.
 
+mod findings;
 mod guard;
 
+pub use findings::{ForbiddingFinding, find_forbidding_finding};
 pub use guard::forecast_change;
 
 use crate::facts::{CommonFacts, Member, Observed, Role};

@@ -201,6 +201,10 @@ fn what_a_server_was_started_with() {
     ] {
         assert!(said.contains(words), "{words}: {said}");
     }
+    for member in ["n2", "n3"] {
+        let refused = cluster.check(&["--before-restart", member]).exits(4).json();
+        assert_eq!(found(&refused, "tls-files"), ["critical"], "{refused:#}");
+    }
     assert_eq!(found(&report, "gossip-encryption"), ["warning", "warning"], "{report:#}");
     assert!(says(&report, "gossip-encryption").contains("Consul ignores `encrypt`"), "{report:#}");
     assert!(!report.to_string().contains("AAAAAAAA"), "the key is told");

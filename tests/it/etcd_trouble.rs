@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 /// A member that no lab started; killed when dropped.
-struct Process(Child);
+pub(crate) struct Process(Child);
 
 impl Process {
-    fn start(command: &mut Command) -> Process {
+    pub(crate) fn start(command: &mut Command) -> Process {
         let command = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         Process(command.spawn().expect("etcd starts"))
     }
@@ -213,6 +213,9 @@ fn a_peer_url_where_nothing_listens_is_reported() {
     assert!(wrong["status"] == "fail" && wrong["member"] == "n3", "{wrong}");
     let add = ["member", "add", "n4", "--peer-urls", &url(), "--dry-run"];
     cluster.run(&add).exits(4).says(&["n3 answers", "etcdctl member update"]);
+    let refused = cluster.check(&["--before-restart", "n3"]).exits(4).json()["clusters"][0].take();
+    assert_eq!(finding(&refused, "peer-urls")["member"], "n3", "{refused:#}");
+    cluster.run(&["member", "remove", "n1", "--yes"]).exits(4).says(&["peer-urls forbids"]);
     let id = report["members"][2]["id"].as_str().expect("an id");
     etcdctl(&cluster, &["member", "update", id, &format!("--peer-urls={moved}")]);
     wait("the new URL works", || {

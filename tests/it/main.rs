@@ -32,6 +32,7 @@ mod line;
 mod lock;
 mod inspect;
 mod local_servers;
+mod hazards;
 mod hints;
 mod host;
 mod kubernetes;

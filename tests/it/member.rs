@@ -94,7 +94,7 @@ fn a_cluster_lives(version: &str) {
 
     // The lab has just started: the server wants its members connected for five seconds, and is waited for.
     let added = member(&cluster, &["add", "n4", "--peer-urls", &peer, "--yes"]).exits(0);
-    let waited = added.json()["steps"][0]["took_ms"].as_f64() > Some(1000.0);
+    let waited = added.stderr.contains("waiting:");
     assert!(!waited || added.stderr.contains("waiting: etcdserver: unhealthy cluster"), "{}", added.stderr);
     let added = added.json();
     assert_eq!(outcomes(&added), [("add", "done")]);

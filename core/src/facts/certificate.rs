@@ -32,6 +32,12 @@ pub struct Certificate {
     pub fingerprint: String,
 }
 
+impl Certificate {
+    pub fn is_valid_at(&self, now: Timestamp) -> bool {
+        (self.not_before..=self.not_after).contains(&now)
+    }
+}
+
 /// Our own client certificate, which can expire like any other.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct OwnCertificate {

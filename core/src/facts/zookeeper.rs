@@ -125,6 +125,9 @@ pub struct ZookeeperKeyStore {
     pub path: String,
     /// SHA-256 of its first certificate, in hex.
     pub fingerprint: String,
+    /// Whether that certificate had expired, or was not valid yet, when it was read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub outside_validity: bool,
 }
 
 /// A directory of a server.

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
 const LICENCE_WARN: Threshold = Threshold {
@@ -45,7 +45,8 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         _ if days < policy.value(&LICENCE_WARN) => Severity::Warning,
         _ => return Outcome::Clear(vec![("left", left)]),
     };
-    Outcome::from_problem(Problem::new(severity, "the licence expires in {left}").with_value("left", left))
+    let problem = Problem::new(severity, "the licence expires in {left}").with_value("left", left);
+    Outcome::from_problem(problem.with_hazards((days <= 0.0).then_some(Hazard::AnyRestart)))
 }
 
 /// Why a server may have a licence that it does not report; `None` for the Community edition, which has none.
@@ -74,6 +75,8 @@ mod tests {
         assert_problems(&CHECK, &with(15.0), &[]);
         assert_problems(&CHECK, &with(13.0), &[Severity::Warning]);
         assert_problems(&CHECK, &with(3.0), &[Severity::Critical]);
+        assert_eq!(with(3.0).hazards_of(&CHECK), []);
+        assert_eq!(with(-1.0).hazards_of(&CHECK), [Hazard::AnyRestart]);
     }
 
     #[test]

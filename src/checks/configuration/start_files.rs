@@ -1,7 +1,7 @@
 use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember, ZookeeperStartFiles};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::offline::zookeeper::{
     find_old_election, find_several_addresses, find_start_refusals, is_observer,
 };
@@ -129,6 +129,8 @@ impl StartFiles<'_> {
         };
         if ids.iter().filter(|other| **other == text).count() > 1 {
             warn(tally, "more than one server has myid {subject}", text);
+        } else if self.member.id.parse::<u64>().is_ok_and(|running| running != id) {
+            warn(tally, "myid was changed to {subject}: the server will start as another member", text);
         }
         let extended = self.value("extendedTypesEnabled").is_some_and(|v| v.eq_ignore_ascii_case("true"));
         if extended && id > MAX_EXTENDED_ID {
@@ -156,8 +158,10 @@ fn server_lines(lines: &ConfigLines) -> impl Iterator<Item = (u64, &String)> {
     lines.iter().filter_map(|(key, line)| Some((key.strip_prefix("server.")?.parse().ok()?, line)))
 }
 
+/// Reports what goes wrong at the next start.
 fn warn(tally: &mut Tally, message: &'static str, subject: &str) {
-    tally.add_problem(Problem::new(Severity::Warning, message).with_value("subject", subject));
+    let problem = Problem::new(Severity::Warning, message).with_value("subject", subject);
+    tally.add_problem(problem.with_hazards([Hazard::Restart]));
 }
 
 #[cfg(test)]
@@ -217,6 +221,9 @@ mod tests {
         let mut twice = zookeeper_ensemble(3);
         twice.zookeeper_local_mut("n1").start.myid = Some("2".into());
         assert_problems(&CHECK, &twice, &[Warning, Warning]);
+        // The server that has this id is on another machine.
+        twice.zookeeper_member_mut("n2").here = Observed::unknown("elsewhere");
+        assert_eq!(twice.hazards_of(&CHECK), [Hazard::Restart]);
         let mut dynamic = zookeeper_ensemble(3);
         let start = &mut dynamic.zookeeper_local_mut("n1").start;
         let lines = [("server.1", "a:1:2:participant"), ("version", "100000000")];
@@ -247,6 +254,7 @@ mod tests {
         assert_problems(&CHECK, &with(&[("server.2", "b:1:2"), ("reconfigEnabled", "true")]), &[Info]);
         let mut large = with(&[("server.255", "b:1:2;3"), ("extendedTypesEnabled", "true")]);
         large.zookeeper_local_mut("n1").start.myid = Some("255".into());
+        large.zookeeper_member_mut("n1").id = "255".into();
         assert_problems(&CHECK, &large, &[Warning]);
     }
 }

@@ -3,7 +3,7 @@ mod zookeeper;
 
 use super::need_settings;
 use crate::facts::{CommonFacts, EtcdFacts, EtcdVars, etcd_variable};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -45,6 +45,10 @@ struct UnsafeFlag {
     wrong: UnsafeValue,
     severity: Severity,
     because: &'static str,
+    /// Whether the harm comes with the next start.
+    spoils_restart: bool,
+    /// Where it is not enough, or not safe, to remove the flag.
+    remedy: Option<&'static str>,
 }
 
 /// Which value is wrong.
@@ -60,17 +64,25 @@ const fn unsafe_flag(
     severity: Severity,
     because: &'static str,
 ) -> UnsafeFlag {
-    UnsafeFlag { name, wrong, severity, because }
+    UnsafeFlag { name, wrong, severity, because, spoils_restart: false, remedy: None }
 }
+
+const LEAVE_V2: &str = "Keep the flag while clients use the v2 API: without it they get 404, and their keys stay. First \
+                        move these clients and their keys to the v3 API, and delete the v2 keys. Then remove the flag. \
+                        Before the upgrade, check the data of each member: `quorate check --snapshot DATA_DIR --only \
+                        upgrade-gate`.";
 
 /// Only flags that were given: a default is never a finding.
 const UNSAFE_FLAGS: &[UnsafeFlag] = &[
-    unsafe_flag(
-        "force-new-cluster",
-        UnsafeValue::Set,
-        Severity::Critical,
-        "at its next restart the member removes all other members and continues alone",
-    ),
+    UnsafeFlag {
+        spoils_restart: true,
+        ..unsafe_flag(
+            "force-new-cluster",
+            UnsafeValue::Set,
+            Severity::Critical,
+            "at its next restart the member removes all other members and continues alone",
+        )
+    },
     unsafe_flag(
         "unsafe-no-fsync",
         UnsafeValue::Set,
@@ -113,12 +125,15 @@ const UNSAFE_FLAGS: &[UnsafeFlag] = &[
         Severity::Warning,
         "it slows the server down and writes keys and requests to the log",
     ),
-    unsafe_flag(
-        "enable-v2",
-        UnsafeValue::Set,
-        Severity::Warning,
-        "the upgrade to 3.6 fails if there is v2 data, because 3.6 has no v2 store",
-    ),
+    UnsafeFlag {
+        remedy: Some(LEAVE_V2),
+        ..unsafe_flag(
+            "enable-v2",
+            UnsafeValue::Set,
+            Severity::Warning,
+            "the upgrade to 3.6 fails if there is v2 data, because 3.6 has no v2 store",
+        )
+    },
 ];
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
@@ -159,12 +174,12 @@ fn report_unsafe_flag(unsafe_flag: &UnsafeFlag, arguments: &[(String, &EtcdVars)
         members.entry(flag).or_default().push(member.clone());
     }
     for (flag, members) in members {
-        tally.add_problem(
-            Problem::new(unsafe_flag.severity, "started with {flag}: {because}")
-                .with_value("flag", flag)
-                .with_value("because", unsafe_flag.because)
-                .on_member(members.join(", ")),
-        );
+        let problem = Problem::new(unsafe_flag.severity, "started with {flag}: {because}")
+            .with_value("flag", flag)
+            .with_value("because", unsafe_flag.because)
+            .with_hazards(unsafe_flag.spoils_restart.then_some(Hazard::Restart))
+            .on_member(members.join(", "));
+        tally.add_problem(Problem { remedy: unsafe_flag.remedy, ..problem });
     }
 }
 
@@ -321,5 +336,17 @@ mod tests {
         undecided(&unread, Severity::Critical);
         row(&with_flags(&["--force-new-cluster"]).stop_member("n2"), &[]);
         undecided(&etcd_cluster(1).stop_member("n1"), Severity::Critical);
+    }
+
+    #[test]
+    fn clients_of_the_v2_api_move_before_its_flag_is_removed() {
+        let Outcome::Judged { problems, .. } = with_flags(&["--enable-v2"]).run_check(&CHECK) else {
+            unreachable!("found")
+        };
+        let remedy = problems[0].remedy.expect("a remedy");
+        assert!(
+            remedy.starts_with("Keep the flag while clients") && remedy.contains("upgrade-gate"),
+            "{remedy}"
+        );
     }
 }

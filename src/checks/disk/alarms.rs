@@ -1,10 +1,11 @@
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
 const REMEDY: &str = "NOSPACE: compact, defragment one member at a time (the leader last), then `etcdctl alarm \
-                      disarm`. CORRUPT: replace the member whose data is different, then disarm.";
+                      disarm`. CORRUPT: the member that the alarm names may have the only right data. Replace \
+                      no member before you have compared them (`quorate runbook show etcd-data-divergence`), then disarm.";
 
 pub(super) const CHECK: Check = Check {
     slug: "alarms",
@@ -84,7 +85,9 @@ fn alarm_problem(id: &str, kind: String, common: &CommonFacts) -> Problem {
     };
     let listed = common.find_member(id).map(Member::label);
     let problem = match &listed {
-        Some(member) => Problem::new(Severity::Critical, "{alarm} alarm for this member: {means}").on_member(member.clone()),
+        Some(member) => Problem::new(Severity::Critical, "{alarm} alarm for this member: {means}")
+            .on_member(member.clone())
+            .with_hazards((kind == "CORRUPT").then_some(Hazard::Restart)),
         None if id.is_empty() => Problem::new(Severity::Critical, "{alarm} alarm without a member id: {means}"),
         // Without a member list no id can be matched.
         None if common.members.is_empty() => {

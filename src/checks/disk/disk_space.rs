@@ -1,6 +1,6 @@
 use crate::checks::NO_LOCAL_DISK;
 use crate::facts::{CommonFacts, DataDir, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -14,6 +14,10 @@ const CRITICAL: Threshold = Threshold {
     default: Limit::Percent(3.0),
     source: "prometheus/node_exporter node-mixin: NodeFilesystemAlmostOutOfSpace is critical below 3 %",
 };
+
+/// All three systems allocate a file of this size for their log. At its start a member may also write or receive a
+/// snapshot.
+const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
 const REMEDY: &str = "Delete files outside the data directory: old log files, packages, core dumps. Never delete \
                       files in the data directory. Or move the data to a larger disk, one member at a time.";
@@ -80,7 +84,9 @@ fn low_space_problem(dir: &DataDir, policy: &Policy) -> Option<Problem> {
     } else {
         return None;
     };
-    Some(Problem::new(severity, message).with_values(disk_values(dir)))
+    let has_no_room = severity == Severity::Critical && dir.free_bytes < dir.used_bytes + LOG_SEGMENT_BYTES;
+    let problem = Problem::new(severity, message).with_values(disk_values(dir));
+    Some(problem.with_hazards(has_no_room.then_some(Hazard::Restart)))
 }
 
 fn free_percent(dir: &DataDir) -> f64 {

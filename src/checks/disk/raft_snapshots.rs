@@ -1,5 +1,6 @@
+use crate::checks::consul_helpers::recreate_if_others_serve;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, Observed, RaftSnapshot, RaftSnapshotsDir};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
 const OVERDUE_FACTOR: Threshold = Threshold {
@@ -29,23 +30,23 @@ pub(super) const CHECK: Check = Check {
         "consul issues 6991, 318: a bad snapshot on disk and a server that does not start",
         "files are read on members with host = { local = true } in the config file; large ones with --deep",
     ],
-    rules: &[Rule::Consul {
-        judge,
-        remedy: "Save a backup from the leader first (`quorate snapshot save`). Then, while the other servers are \
-                 healthy, stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a \
-                 voter without its log must not vote). Move its whole raft directory away, not only part of it. \
-                 Then start the server: it joins again.",
-    }],
+    rules: &[Rule::Consul { judge, remedy: RECREATE }],
 };
 
+const RECREATE: &str = "Save a backup from the leader first (`quorate snapshot save`). Then, while the other servers are \
+                        healthy, stop this server and remove it from raft: `consul operator raft remove-peer -id ID` (a \
+                        voter without its log must not vote). Move its whole raft directory away, not only part of it. \
+                        Then start the server: it joins again.";
+
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
-    let tally = each_member(consul.responding_members(facts), Severity::Critical, |(_, native), tally| {
-        tally.add_problems(overdue_problem(native, policy));
-        let Some(local) = native.here.known() else { return };
-        if let Some(dir) = tally.need("its snapshots", &local.snapshots, Severity::Critical) {
-            judge_snapshots_dir(dir, policy, tally);
-        }
-    });
+    let tally =
+        each_member(consul.responding_members(facts), Severity::Critical, |(member, native), tally| {
+            tally.add_problems(overdue_problem(native, policy));
+            let Some(local) = native.here.known() else { return };
+            if let Some(dir) = tally.need("its snapshots", &local.snapshots, Severity::Critical) {
+                judge_snapshots_dir(dir, recreate_if_others_serve(facts, member, RECREATE), policy, tally);
+            }
+        });
     tally.into_outcome()
 }
 
@@ -68,11 +69,14 @@ fn overdue_problem(native: &ConsulMember, policy: &Policy) -> Option<Problem> {
     ))
 }
 
-fn judge_snapshots_dir(dir: &RaftSnapshotsDir, policy: &Policy, tally: &mut Tally) {
+/// `repair`: the remedy for a damaged newest snapshot.
+fn judge_snapshots_dir(dir: &RaftSnapshotsDir, repair: &'static str, policy: &Policy, tally: &mut Tally) {
     for (at, snapshot) in dir.finished.iter().enumerate() {
         match &snapshot.damage {
             Observed::Known(None) => {}
-            Observed::Known(Some(damage)) => tally.add_problem(damaged_problem(snapshot, damage, at == 0)),
+            Observed::Known(Some(damage)) => {
+                tally.add_problem(damaged_problem(snapshot, damage, at == 0, repair))
+            }
             // A snapshot that was not checked is neither damaged nor undamaged.
             Observed::Unknown(why) if at == 0 => {
                 let missing = format!("whether its newest snapshot {} is undamaged: {why}", snapshot.name);
@@ -104,7 +108,7 @@ fn judge_snapshots_dir(dir: &RaftSnapshotsDir, policy: &Policy, tally: &mut Tall
     }
 }
 
-fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool) -> Problem {
+fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool, repair: &'static str) -> Problem {
     let (severity, message) = match newest {
         true => (
             Severity::Critical,
@@ -118,7 +122,7 @@ fn damaged_problem(snapshot: &RaftSnapshot, damage: &str, newest: bool) -> Probl
         .with_value("damage", damage)
         .with_value("bytes", Value::Bytes(snapshot.bytes));
     if newest {
-        return problem;
+        return problem.with_remedy(repair).with_hazards([Hazard::Restart]);
     }
     problem.with_remedy(
         "No action is needed for this file: raft deletes it after the next snapshots and starts from the newest one. \
@@ -192,5 +196,17 @@ mod tests {
         };
         assert_problems(&CHECK, &applied(65_635), &[]);
         assert_problems(&CHECK, &applied(65_636), &[Severity::Warning]);
+    }
+
+    #[test]
+    fn a_log_is_given_up_only_if_the_others_serve_without_it() {
+        let damaged = snapshots_with(|dir| dir.finished[0].damage = Observed::Known(Some("bad CRC".into())));
+        assert_eq!(damaged.hazards_of(&CHECK), [Hazard::Restart]);
+        let remedy = |sample: &TestFacts| match sample.run_check(&CHECK) {
+            Outcome::Judged { problems, .. } => problems[0].remedy,
+            _ => None,
+        };
+        assert_eq!(remedy(&damaged), Some(RECREATE));
+        assert!(remedy(&damaged.stop_member("n3")).is_some_and(|remedy| remedy.starts_with("Do not stop")));
     }
 }

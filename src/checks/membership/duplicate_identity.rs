@@ -2,7 +2,7 @@ use crate::checks::consul_pools::NEW_NODE_ID;
 use crate::facts::{
     CommonFacts, ConsulFacts, EtcdFacts, EtcdMember, GossipServer, ProcessComparison, compare_processes,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,7 +80,8 @@ fn duplicate_member(id: &str, a: &EtcdMember, b: &EtcdMember, how: String) -> Pr
         .with_value("id", id)
         .with_value("a", a.endpoint.as_str())
         .with_value("b", b.endpoint.as_str())
-        .with_value("how", how);
+        .with_value("how", how)
+        .with_hazards([Hazard::MemberChange]);
     problem.on_member(a.label())
 }
 
@@ -103,7 +104,8 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
                     copied";
         let problem = Problem::new(Severity::Critical, message)
             .with_value("id", id)
-            .with_value("servers", servers.into_iter().collect::<Vec<_>>());
+            .with_value("servers", servers.into_iter().collect::<Vec<_>>())
+            .with_hazards([Hazard::MemberChange]);
         tally.add_problem(problem);
     }
     tally.into_outcome()

@@ -1,6 +1,6 @@
 use crate::checks::consul_pools::{find_separated, separation_problems};
 use crate::facts::{CommonFacts, ConsulFacts, ConsulMember, GossipServer, Member, Role};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use crate::quorum;
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         differences.compare(facts, pool, &member.label());
     });
     tally.add_problems(separation_problems(&find_separated(consul, facts), serving));
-    tally.add_problems(differences.into_problems(serving));
+    tally.add_problems(differences.into_problems(facts, serving));
     tally.add_evidence("servers_asked", asked);
     tally.into_outcome()
 }
@@ -56,12 +56,12 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 /// Differences between raft and gossip, each with the servers that report it.
 #[derive(Default)]
 struct GossipDifferences {
-    /// Voters in raft that gossip does not know, and whether they are known to be down.
-    unknown: BTreeMap<(String, bool), Vec<String>>,
+    /// Voters in raft that gossip does not know, by id.
+    unknown: BTreeMap<String, Vec<String>>,
     /// Servers in gossip that raft does not count.
     uncounted: BTreeMap<String, Vec<String>>,
-    /// Servers with another address in raft than in gossip.
-    moved: BTreeMap<String, (String, String)>,
+    /// Servers with another address in raft than in gossip, by name: the id, and both addresses.
+    moved: BTreeMap<String, (String, String, String)>,
 }
 
 impl GossipDifferences {
@@ -69,33 +69,37 @@ impl GossipDifferences {
         // A voter that answers is not gone: it is in another pool.
         let silent = facts.voters().filter(|voter| !voter.reachable);
         for voter in silent.filter(|voter| !pool.iter().any(|server| server.id == voter.id)) {
-            let down = voter.trouble.as_ref().is_some_and(|trouble| trouble.kind.proves_down());
-            self.unknown.entry((label_with_address(voter), down)).or_default().push(reporter.to_owned());
+            self.unknown.entry(voter.id.clone()).or_default().push(reporter.to_owned());
         }
         for server in pool.iter().filter(|server| server.status == GossipServer::ALIVE) {
             match facts.find_member(&server.id) {
                 None => self.uncounted.entry(server.name.clone()).or_default().push(reporter.to_owned()),
                 Some(listed) if !listed.peer_urls.contains(&server.address) => {
-                    let addresses = (listed.peer_urls.join(", "), server.address.clone());
-                    self.moved.insert(server.name.clone(), addresses);
+                    let moved = (server.id.clone(), listed.peer_urls.join(", "), server.address.clone());
+                    self.moved.insert(server.name.clone(), moved);
                 }
                 Some(_) => {}
             }
         }
     }
 
-    fn into_problems(self, serving: bool) -> Vec<Problem> {
+    fn into_problems(self, facts: &CommonFacts, serving: bool) -> Vec<Problem> {
         let mut problems = Vec::new();
-        for ((voter, down), by) in self.unknown {
+        for (id, by) in self.unknown {
+            let Some(voter) = facts.find_member(&id) else { continue };
             let message =
                 "raft counts the voter {voter}, but it does not answer, and gossip on {by} does not know it";
-            let problem = Problem::new(Severity::Critical, message).with_value("voter", voter);
-            let remedy = match (down, serving) {
-                (false, _) => JOIN_IT,
-                (true, false) => START_IT,
-                (true, true) => START_OR_REMOVE,
-            };
-            problems.push(problem.with_value("by", by).with_remedy(remedy));
+            let problem =
+                Problem::new(Severity::Critical, message).with_value("voter", label_with_address(voter));
+            let problem = problem.with_value("by", by);
+            // A machine that is gone for good never refuses a connection.
+            let may_be_gone =
+                voter.trouble.as_ref().is_some_and(|t| t.kind.proves_down() || t.kind.means_out_of_reach());
+            problems.push(match (may_be_gone, serving) {
+                (false, _) => problem.with_remedy(JOIN_IT).with_hazards([Hazard::Removal(id)]),
+                (true, false) => problem.with_remedy(START_IT),
+                (true, true) => problem.with_remedy(START_OR_REMOVE),
+            });
         }
         for (server, by) in self.uncounted {
             let message =
@@ -104,10 +108,13 @@ impl GossipDifferences {
             let remedy = if serving { WAIT_FOR_LEADER } else { NEEDS_LEADER };
             problems.push(problem.with_value("by", by).with_remedy(remedy));
         }
-        for (server, (raft, gossip)) in self.moved {
+        for (server, (id, raft, gossip)) in self.moved {
             let message = "the address of {server} has changed: {raft} in raft, {gossip} in gossip";
             let problem = Problem::new(Severity::Info, message).with_value("server", server);
-            let problem = problem.with_value("raft", raft).with_value("gossip", gossip);
+            let problem = problem
+                .with_value("raft", raft)
+                .with_value("gossip", gossip)
+                .with_hazards([Hazard::Removal(id)]);
             problems.push(problem.with_remedy(
                 "Do not remove the server: it keeps its vote. The leader writes the new address into raft's \
                  configuration.",

@@ -3,7 +3,7 @@ use crate::facts::{
     BackendKind, CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
     MembershipView, Observed,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,8 @@ pub(super) const CHECK: Check = Check {
             remedy: Remedy {
                 etcd: REMEDY,
                 zookeeper: "Make the server.N lines the same in every zoo.cfg, and restart the servers that differ, \
-                            one at a time. If you use reconfiguration, look for a leftover zoo.cfg.dynamic.next.",
+                            one at a time. A server's own line may keep 0.0.0.0: never copy that address to the \
+                            others. If you use reconfiguration, look for a leftover zoo.cfg.dynamic.next.",
                 consul: "Check again in a minute: a membership change may be in progress. If the difference stays, \
                          compare `consul operator raft list-peers -stale` on each server. Do not add or remove \
                          servers until then.",
@@ -69,6 +70,11 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             let problem = Problem::new(Severity::Warning, message)
                 .with_value("interface", view.interface.as_str())
                 .with_value("difference", difference);
+            let is_voter = facts.find_member(&view.source).is_some_and(|member| member.voter);
+            let problem = match is_voter {
+                true => problem.with_hazards([Hazard::MemberChange]),
+                false => problem.with_remedy(LEARNER_CATCHES_UP),
+            };
             tally.add_problem(problem.on_member(member_label(facts, &view.source)));
         }
     }
@@ -78,6 +84,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     tally.add_evidence("lists_compared", views.len());
     tally.into_outcome()
 }
+
+const LEARNER_CATCHES_UP: &str = "Check again in a minute: a member without a vote reports old lists while it catches up. If \
+                                  the difference stays, see the runbook.";
 
 const STOP_UNLISTED_SERVER: &str = "If it was removed, stop it and remove its address from the clients' configuration. \
                         If it should be a member, check its log to see why it does not join.";
@@ -215,7 +224,9 @@ fn compare_raft_members(
     };
     let problem = Problem::new(Severity::Critical, message)
         .with_value("ghosts", ghosts)
-        .with_value("uncounted", uncounted);
+        .with_value("uncounted", uncounted)
+        // The quorum is not the one that the member list shows.
+        .with_hazards([Hazard::MemberChange, Hazard::AnyRestart]);
     Some(problem.on_member(member_label(facts, &raft.source)))
 }
 

@@ -1,6 +1,6 @@
 use crate::address::Address;
 use crate::facts::{CommonFacts, Member, TroubleKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -55,7 +55,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             "its peer URL {url} is not an address that members can connect to"
         };
         let problem = Problem::new(Severity::Critical, message).with_value("url", address.url());
-        tally.add_problem(problem.on_member(member.label()));
+        tally.add_problem(problem.with_hazards([Hazard::NewConnections]).on_member(member.label()));
     }
     facts.reachable_members().for_each(|member| check_connections(member, &mut tally));
     check_mixed_schemes(&listed, &mut tally);
@@ -70,6 +70,9 @@ fn check_connections(member: &Member, tally: &mut Tally) {
             let message = "no process listens at its peer URL {url}, although the member answers its clients: other members \
                            cannot open new connections to it";
             let problem = Problem::new(Severity::Warning, message).with_value("url", url.as_str());
+            // Seen from another machine, a loopback URL is not the member's.
+            let was_own_machine = is_loopback(url) && !member.endpoint.as_deref().is_some_and(is_loopback);
+            let problem = problem.with_hazards((!was_own_machine).then_some(Hazard::NewConnections));
             tally.add_problem(problem.on_member(member.label()));
         } else {
             let missing =
@@ -77,6 +80,10 @@ fn check_connections(member: &Member, tally: &mut Tally) {
             tally.add_gap_on(member.label(), missing, Severity::Info);
         }
     }
+}
+
+fn is_loopback(url: &str) -> bool {
+    Address::parse(url, false, 2380).is_ok_and(|address| address.is_loopback())
 }
 
 fn check_duplicate_addresses(listed: &[(&Member, Address)], tally: &mut Tally) {

@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulFiles, ConsulPeersFile};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 const REMEDY: &str = "Read the file, keep a copy elsewhere, and remove it from raft/ before that server starts \
@@ -30,7 +30,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         if !add_list_problems(peers, tally) && exists {
             let message = "raft/peers.json is in its data directory: its next start forces that member list and drops \
                            servers that have joined since";
-            tally.add_problem(Problem::new(Severity::Critical, message));
+            tally.add_problem(Problem::new(Severity::Critical, message).with_hazards([Hazard::Restart]));
         }
     });
     tally.add_evidence("directories", judged);
@@ -44,7 +44,8 @@ fn add_list_problems(peers: Option<&ConsulPeersFile>, tally: &mut Tally) -> bool
     let problems = peers.map_or(&[][..], |peers| &peers.problems);
     for problem in problems {
         let message = "raft/peers.json does not work at the next start: {what}";
-        tally.add_problem(Problem::new(Severity::Critical, message).with_value("what", problem.as_str()));
+        let problem = Problem::new(Severity::Critical, message).with_value("what", problem.as_str());
+        tally.add_problem(problem.with_hazards([Hazard::Restart]));
     }
     !problems.is_empty()
 }

@@ -2,7 +2,7 @@ mod consul;
 mod zookeeper;
 
 use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -66,7 +66,8 @@ fn find_clusters_with_one_id(facts: &CommonFacts) -> Option<Problem> {
         .filter_map(|server| server.endpoint.clone())
         .collect();
     let message = "each server at {apart} leads a cluster of its own, but reports the id of this one";
-    (!apart.is_empty()).then(|| Problem::new(Severity::Critical, message).with_value("apart", apart))
+    let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
+    (!apart.is_empty()).then(|| problem.with_value("apart", apart))
 }
 
 fn group_addresses(facts: &CommonFacts) -> AddressesByCluster {

@@ -1,8 +1,10 @@
+use crate::checks::{HazardousProblem, Hazards};
 use crate::facts::{BackendKind, CommonFacts, Facts, Member, NativeFacts, Observed, Role};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, Quorum, QuorumState};
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 
 const MAX_LAG: Threshold = Threshold {
     key: "restart_lag_most",
@@ -16,7 +18,8 @@ pub(in crate::checks) const CHECK: Check = Check {
     question: "Is it safe to restart this member now?",
     why: "During the restart one voter is missing. If the other voters are not a majority, or are too far \
           behind, all writes stop. In a rolling restart, wait until each member has caught up before you \
-          restart the next one.",
+          restart the next one. Other checks show whether the member can start and connect again, and whether \
+          the others can elect a leader.",
     runbook: Some("rolling-upgrade"),
     thresholds: &[MAX_LAG],
     sources: &["runs with `quorate check --before-restart MEMBER`; exit code 4 means: do not restart the \
@@ -68,9 +71,14 @@ fn describe_candidate(server: &Member, name: &str) -> String {
 }
 
 /// Judges the restart of a member that may be any of several servers: it is safe only if it is safe for each of them.
-pub(in crate::checks) fn judge_uncertain_restart(facts: &Facts, name: &str, policy: &Policy) -> Outcome {
+pub(in crate::checks) fn judge_uncertain_restart(
+    facts: &Facts,
+    name: &str,
+    hazards: &Hazards,
+    policy: &Policy,
+) -> Outcome {
     let servers = find_members(facts, name);
-    let is_safe = |server: &&Member| match judge_restart(facts, server, policy) {
+    let is_safe = |server: &&Member| match judge_restart(facts, server, hazards, policy).outcome {
         Outcome::Judged { problems, gaps } => {
             gaps.is_empty() && problems.iter().all(|problem| problem.severity < Severity::Critical)
         }
@@ -96,8 +104,64 @@ pub(in crate::checks) fn judge_uncertain_restart(facts: &Facts, name: &str, poli
     )
 }
 
+pub(in crate::checks) struct RestartJudgement<'a> {
+    pub(in crate::checks) outcome: Outcome,
+    /// The problems of other checks that forbid the restart.
+    pub(in crate::checks) causes: Vec<&'a HazardousProblem>,
+}
+
+/// A running server still shows a flag or a certificate that was replaced in its files.
+const CORRECT_CAUSE: &str = "Correct the cause first: see the other findings. If you have corrected it in a file that the \
+                             server reads only at its start, this check cannot see that.";
+
 /// Judges the restart of one member. A critical finding forbids it; a warning allows it with care.
-pub(in crate::checks) fn judge_restart(facts: &Facts, member: &Member, policy: &Policy) -> Outcome {
+pub(in crate::checks) fn judge_restart<'a>(
+    facts: &Facts,
+    member: &Member,
+    hazards: &'a Hazards,
+    policy: &Policy,
+) -> RestartJudgement<'a> {
+    let outcome = judge_quorum_during_restart(facts, member, policy);
+    let (mut problems, mut gaps) = match &outcome {
+        Outcome::Judged { problems, gaps } => (problems.clone(), gaps.clone()),
+        _ => Default::default(),
+    };
+    // A member that does not serve loses nothing if it does not come back.
+    if !member.reachable || problems.iter().any(|problem| problem.severity == Severity::Critical) {
+        return RestartJudgement { outcome, causes: Vec::new() };
+    }
+    let (message, causes) = find_causes(facts, member, hazards, policy);
+    if !causes.is_empty() {
+        let slugs: BTreeSet<String> = causes.iter().map(|cause| cause.check.slug.to_owned()).collect();
+        let problem = Problem::new(Severity::Critical, message).with_value("causes", Vec::from_iter(slugs));
+        problems = vec![problem.with_remedy(CORRECT_CAUSE).on_member(member.label())];
+    }
+    gaps.extend(hazards.gaps_of_restart(member));
+    let is_clear = problems.is_empty() && gaps.is_empty();
+    RestartJudgement { outcome: if is_clear { outcome } else { Outcome::Judged { problems, gaps } }, causes }
+}
+
+/// The problems that keep the member from coming back, else those that keep the others from electing a leader.
+fn find_causes<'a>(
+    facts: &Facts,
+    member: &Member,
+    hazards: &'a Hazards,
+    policy: &Policy,
+) -> (&'static str, Vec<&'a HazardousProblem>) {
+    let quorum = quorum::assess_quorum(&facts.common);
+    let leader = quorum.leader.as_deref().and_then(|id| facts.common.find_member(id));
+    let own = hazards.against_restart(member, leader);
+    if !own.is_empty() || !member.voter {
+        return ("a restart may harm this member or the cluster: see {causes}", own);
+    }
+    let others = OtherVoters::find(facts, member, &quorum, policy).in_step;
+    let connecting = others.iter().copied().filter(|voter| hazards.against_election(&[voter]).is_empty());
+    let can_elect = quorum::have_quorum(&facts.common, connecting);
+    let causes = if can_elect { Vec::new() } else { hazards.against_election(&others) };
+    ("without this member too few voters can connect to each other to elect a leader: see {causes}", causes)
+}
+
+fn judge_quorum_during_restart(facts: &Facts, member: &Member, policy: &Policy) -> Outcome {
     if member.role == Role::Unlisted {
         return judge_unlisted_server(facts, member);
     }
@@ -252,131 +316,4 @@ fn entries_behind(facts: &Facts, member: &Member) -> Option<u64> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
-    use crate::facts::{MembershipSource, QuorumRead, TroubleKind};
-
-    fn restart_severity(sample: &TestFacts, name: &str) -> Option<Severity> {
-        let members = find_members(&sample.0, name);
-        let [member] = members.as_slice() else { unreachable!("{name} is one member") };
-        match judge_restart(&sample.0, member, &Policy::default()) {
-            Outcome::Judged { problems, gaps } => problems
-                .iter()
-                .map(|h| h.severity)
-                .max()
-                .or_else(|| gaps.iter().map(|_| Severity::Info).max()),
-            _ => None,
-        }
-    }
-
-    #[test]
-    fn a_follower_can_restart_and_a_leader_with_a_warning() {
-        for sample in [etcd_cluster(3), zookeeper_ensemble(3), consul_cluster(3)] {
-            assert_eq!(restart_severity(&sample, "n2"), None);
-            assert_eq!(restart_severity(&sample, "n1"), Some(Severity::Warning), "the leader");
-        }
-    }
-
-    #[test]
-    fn with_one_voter_down_only_that_voter_can_restart() {
-        for sample in [
-            etcd_cluster(3).stop_member("n3"),
-            zookeeper_ensemble(3).stop_member("n3"),
-            consul_cluster(3).stop_member("n3"),
-        ] {
-            assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Critical));
-            assert_eq!(restart_severity(&sample, "n3"), None);
-        }
-        assert_eq!(restart_severity(&etcd_cluster(5).stop_member("n3"), "n2"), None, "five tolerate two");
-        assert_eq!(restart_severity(&etcd_cluster(2), "n2"), Some(Severity::Critical));
-        assert_eq!(restart_severity(&zookeeper_ensemble(1), "n1"), Some(Severity::Critical));
-    }
-
-    #[test]
-    fn a_name_that_several_servers_may_have_is_safe_only_if_each_may_restart() {
-        let uncertain = |mut sample: TestFacts| {
-            for member in &mut sample.0.common.members {
-                member.possible_names = vec!["server.1".into(), "server.2".into(), "server.3".into()];
-            }
-            judge_uncertain_restart(&sample.0, "server.3", &Policy::default())
-        };
-        assert!(matches!(uncertain(zookeeper_ensemble(3)), Outcome::Clear(_)), "each of them may restart");
-        let Outcome::Judged { problems, gaps } = uncertain(zookeeper_ensemble(3).stop_member("n1")) else {
-            unreachable!("it may be one of the two that serve")
-        };
-        assert!(problems.is_empty() && gaps[0].missing.contains("n2 or n3"), "{gaps:?}");
-    }
-
-    #[test]
-    fn an_unlisted_zookeeper_server_may_not_start_again() {
-        for (mut sample, forbidden) in
-            [(zookeeper_ensemble(3), Some(Severity::Critical)), (consul_cluster(3), None)]
-        {
-            let third = sample.0.common.members.pop().expect("a member");
-            sample.0.common.unlisted = vec![Member { voter: false, role: Role::Unlisted, ..third }];
-            assert_eq!(restart_severity(&sample, "n3"), forbidden);
-        }
-    }
-
-    #[test]
-    fn a_voter_that_only_this_machine_cannot_reach_may_be_needed() {
-        let silent = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::ConnectTimeout);
-        assert_eq!(restart_severity(&silent(zookeeper_ensemble(3), "n3"), "n3"), None, "two others serve");
-        let mut sample = silent(silent(zookeeper_ensemble(3), "n3"), "n2");
-        sample.member_mut("n1").quorum_read = Observed::Known(QuorumRead::Served { ms: 1.0 });
-        assert_eq!(
-            restart_severity(&sample, "n3"),
-            Some(Severity::Info),
-            "unknown: n1 and n3 may be the quorum"
-        );
-    }
-
-    #[test]
-    fn a_silent_voter_is_needed_unless_the_others_are_in_step() {
-        let silent = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::ConnectTimeout);
-        // This machine may be on the side of n1, and n2 and n3 may serve each other.
-        let split = silent(silent(etcd_cluster(3), "n2"), "n3");
-        assert_eq!(quorum::assess_quorum(&split.0.common).state, QuorumState::Lost);
-        assert_eq!(restart_severity(&split, "n2"), Some(Severity::Info), "unknown");
-        let mut sample = silent(etcd_cluster(3), "n2");
-        assert_eq!(restart_severity(&sample, "n2"), None);
-        sample.member_mut("n3").leader = Observed::Known(None);
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Info), "n3 does not follow n1");
-        let mut sample = silent(etcd_cluster(3), "n2");
-        sample.status_mut("n3").raft_applied -= 1050;
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Info), "n3 is behind");
-        let mut sample = silent(etcd_cluster(3), "n2");
-        sample.0.common.membership = Observed::Known(MembershipSource::Given);
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Info), "there may be more voters");
-    }
-
-    #[test]
-    fn of_two_members_with_one_name_the_living_one_may_be_meant() {
-        let mut sample = etcd_cluster(3).stop_member("n2");
-        for name in ["n2", "n3"] {
-            sample.member_mut(name).name = "default".into();
-        }
-        assert_eq!(find_members(&sample.0, "default").len(), 2);
-        let outcome = judge_uncertain_restart(&sample.0, "default", &Policy::default());
-        let Outcome::Judged { problems, gaps } = outcome else { unreachable!("n3 is needed") };
-        assert!(problems.is_empty() && gaps[0].missing.contains("https://10.0.0.3:2379 (id 3)"), "{gaps:?}");
-        assert!(!gaps[0].missing.contains("10.0.0.2"), "{gaps:?}");
-    }
-
-    #[test]
-    fn a_voter_that_is_behind_does_not_count() {
-        let mut sample = zookeeper_ensemble(3);
-        let zxid = sample.srvr_mut("n3").zxid - 5000;
-        sample.zookeeper_member_mut("n3").zxid = Observed::Known(zxid);
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Critical));
-        let mut sample = consul_cluster(3);
-        if let Observed::Known(health) = &mut sample.consul_facts_mut().health {
-            health.servers.get_mut("3").expect("is there").healthy = false;
-        }
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Critical), "autopilot does not trust n3");
-        let mut sample = etcd_cluster(3);
-        sample.status_mut("n3").raft_applied -= 1050;
-        assert_eq!(restart_severity(&sample, "n2"), Some(Severity::Critical));
-    }
-}
+mod tests;

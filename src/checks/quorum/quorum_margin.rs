@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, Observed};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use jiff::Timestamp;
@@ -66,8 +66,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .with_value("why", quorum.why)
         .with_value("missing", missing)
         .with_value("margin", quorum.failures_until_stuck.unwrap_or(0));
-    let all_run = facts.voters().all(|voter| voter.reachable);
-    Outcome::from_problem(if all_run { problem.with_remedy(MISSING_VOTER_RUNS) } else { problem })
+    if facts.voters().any(|voter| !voter.reachable) {
+        return Outcome::from_problem(problem);
+    }
+    let cut_off = facts.voters().filter(|voter| voter.leader == Observed::Known(None));
+    let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
+    Outcome::from_problem(problem.with_remedy(MISSING_VOTER_RUNS).with_hazards(hazards))
 }
 
 const MISSING_VOTER_RUNS: &str = "The missing voter is running: do not remove it, and do not empty its data directory. Check \

@@ -1,10 +1,11 @@
+use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
 use crate::checks::NEEDS_DEEP;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, need_metric};
 use crate::facts::{
     ASKED_ONLY_BY_DEEP, CommonFacts, DIGEST_MISMATCHES, EtcdFacts, HashComparison, MemberHash, Observed,
-    ZookeeperFacts, ZookeeperMember,
+    ZookeeperFacts, ZookeeperMember, ZookeeperSrvr,
 };
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -23,15 +24,12 @@ pub(super) const CHECK: Check = Check {
          revision",
     ],
     rules: &[
-        Rule::Etcd {
-            judge,
-            remedy: "Take a snapshot of every member, then replace the member that differs from the majority: \
-                     remove it, empty its data directory, and add it again as a learner.",
-        },
+        Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES },
         Rule::Zookeeper {
             judge: judge_zookeeper,
-            remedy: "Keep a copy of the server's data, then start it with a data directory that contains only its \
-                     myid while the others serve: it receives a full snapshot from the leader.",
+            remedy: "Copy the data directories of this server and of the leader, and compare their nodes: the majority \
+                     may be wrong. Only if the leader has all that you need, start this server with a data directory \
+                     that contains only its myid, while the others serve: see the runbook.",
         },
     ],
 };
@@ -49,10 +47,10 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if facts.voters().count() == 1 {
         return Outcome::NothingToCheck("there is only one voter: nothing to compare".into());
     }
-    compare_hashes(comparison, facts)
+    compare_hashes(comparison, etcd, facts)
 }
 
-fn compare_hashes(comparison: &HashComparison, facts: &CommonFacts) -> Outcome {
+fn compare_hashes(comparison: &HashComparison, etcd: &EtcdFacts, facts: &CommonFacts) -> Outcome {
     let mut tally = Tally::new();
     let mut known: Vec<(String, MemberHash)> = Vec::new();
     let mut unread = false;
@@ -82,14 +80,18 @@ fn compare_hashes(comparison: &HashComparison, facts: &CommonFacts) -> Outcome {
         tally.add_gap(missing, Severity::Critical);
     }
     for group in groups.values() {
-        tally.add_problems(difference_problem(group, comparison.revision, facts.voters().count()));
+        let Some(problem) = difference_problem(group, comparison.revision, facts.voters().count()) else {
+            continue;
+        };
+        let copies = etcd.members_with_status(facts).map(|(_, native, status)| describe_copy(native, status));
+        tally.add_problem(problem.with_value("copies", join_copies(copies)));
     }
     tally.add_evidence("revision", comparison.revision);
     tally.add_evidence("members_compared", known.len());
     tally.into_outcome()
 }
 
-/// A member is wrong only if a majority of all voters has the same, different hash.
+/// It is about the members that differ from a majority of all voters. That does not show which side is right.
 fn difference_problem(group: &[(&str, u32)], revision: u64, voters: usize) -> Option<Problem> {
     let mut holders: BTreeMap<u32, Vec<&str>> = BTreeMap::new();
     for (label, hash) in group {
@@ -100,26 +102,24 @@ fn difference_problem(group: &[(&str, u32)], revision: u64, voters: usize) -> Op
     }
     let claims: Vec<String> =
         holders.iter().map(|(hash, who)| format!("{} {hash:08x}", who.join(" and "))).collect();
-    let right = holders
+    let most_common = holders
         .iter()
         .find(|(_, who)| who.len() >= crate::quorum::majority_size(voters))
         .map(|(hash, _)| *hash);
-    let Some(right) = right else {
-        let message = "the members hold different data at revision {revision} ({claims}), and no majority \
-                    agrees";
-        let problem = Problem::new(Severity::Critical, message).with_value("revision", revision);
-        return Some(problem.with_value("claims", claims).with_remedy(
-            "First take a snapshot of every member. Compare the snapshots with `quorate snapshot diff`, then decide \
-             which data to keep.",
-        ));
+    let message = match most_common {
+        Some(_) => "holds different data than the majority at revision {revision} ({claims}). {copies}",
+        None => {
+            "the members hold different data at revision {revision} ({claims}), and no majority agrees. {copies}"
+        }
     };
-    let wrong: Vec<String> =
-        group.iter().filter(|(_, hash)| *hash != right).map(|(label, _)| (*label).to_owned()).collect();
-    let message = "holds different data than the majority at revision {revision} ({claims})";
     let problem = Problem::new(Severity::Critical, message)
         .with_value("revision", revision)
-        .with_value("claims", claims);
-    Some(problem.on_member(wrong.join(", ")))
+        .with_value("claims", claims)
+        .with_hazards(KEEP_COPIES);
+    let Some(common) = most_common else { return Some(problem) };
+    let others: Vec<&str> =
+        group.iter().filter(|(_, hash)| *hash != common).map(|(label, _)| *label).collect();
+    Some(problem.on_member(others.join(", ")))
 }
 
 fn member_label(facts: &CommonFacts, id: &str) -> String {
@@ -139,12 +139,30 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
         } else {
             let problem = Problem::new(
                 Severity::Critical,
-                "its data differed from the leader's after {count} transactions",
+                "its data differed from the leader's after {count} transactions. {copies}",
             );
-            if others_agree { problem } else { problem.with_remedy(KEEP_ALL_COPIES) }
+            let copies = zookeeper.serving_members().map(|(server, srvr)| describe_tree(server, srvr));
+            let problem =
+                problem.with_value("copies", join_copies(copies)).with_hazards([Hazard::MemberChange]);
+            if others_agree && leader_has_as_many_nodes(member, zookeeper) {
+                problem
+            } else {
+                problem.with_remedy(KEEP_ALL_COPIES)
+            }
         };
         tally.add_problem(problem.with_value("count", count as u64));
     })
+}
+
+fn describe_tree(server: &ZookeeperMember, srvr: &ZookeeperSrvr) -> String {
+    let nodes = srvr.nodes.map(|nodes| format!("{nodes} nodes, ")).unwrap_or_default();
+    format!("{} ({}): {nodes}zxid {:#x}", server.label(), srvr.mode, srvr.zxid)
+}
+
+/// Servers that started without their data agree with each other, and have fewer nodes.
+fn leader_has_as_many_nodes(member: &ZookeeperMember, zookeeper: &ZookeeperFacts) -> bool {
+    let own = member.srvr.known().and_then(|srvr| srvr.nodes);
+    own.is_some() && zookeeper.serving_members().any(|(_, srvr)| srvr.mode == "leader" && srvr.nodes >= own)
 }
 
 /// A leader, and a server that is alone, compare their digests with their own: only followers can show that they are right.
@@ -171,8 +189,8 @@ const NO_REPAIR: &str = "No repair is needed. This can happen when a server rece
 
 /// The leader itself may be wrong.
 const KEEP_ALL_COPIES: &str = "Copy the data of all servers before you change anything, and start no server without its data. \
-                               This server may have the right data: the leader, or too many servers, report differences \
-                               too. Ask the owners of the data which copy is right.";
+                               This server may have the right data: it has more nodes than the leader, or the leader or \
+                               too many servers report differences too. Ask the owners of the data which copy is right.";
 
 /// Whether a majority of the servers that serve, the leader among them, has seen no difference.
 fn leader_and_majority_agree(zookeeper: &ZookeeperFacts) -> bool {
@@ -290,5 +308,25 @@ mod tests {
         assert_eq!(remedy(3, &["n2", "n3"]), Some(KEEP_ALL_COPIES));
         assert_eq!(remedy(3, &["n1"]), Some(KEEP_ALL_COPIES), "the leader");
         assert_eq!(remedy(1, &["n1"]), Some(KEEP_ALL_COPIES));
+    }
+
+    #[test]
+    fn the_only_complete_copy_is_not_given_up() {
+        let mut sample = cluster_with_hashes(&[Some((7, 5)), Some((7, 5)), Some((8, 5))]);
+        sample.metrics_mut("n3").keys = Some(2500.0);
+        let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { unreachable!("a problem") };
+        let sentence = problems[0].sentence();
+        assert!(
+            sentence.contains("n1: 100 keys, 8 MiB, revision 1000") && sentence.contains("n3: 2500 keys"),
+            "{sentence}"
+        );
+        assert!(problems[0].remedy.is_some_and(|remedy| remedy.starts_with("Keep the data of every member")));
+
+        let mut sample = zookeeper_ensemble(3);
+        sample.zookeeper_metrics_mut("n3").insert(DIGEST_MISMATCHES.into(), 2.0);
+        sample.srvr_mut("n3").nodes = Some(900_000);
+        let Outcome::Judged { problems, .. } = sample.run_check(&CHECK) else { unreachable!("a problem") };
+        assert!(problems[0].sentence().contains("n3 (follower): 900000 nodes"), "{}", problems[0].sentence());
+        assert_eq!(problems[0].remedy, Some(KEEP_ALL_COPIES));
     }
 }

@@ -1,5 +1,6 @@
 //! Replication lag, different data, changes of leader.
 
+mod copies;
 mod data_divergence;
 mod election_time;
 mod heartbeats;

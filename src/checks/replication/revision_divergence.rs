@@ -1,3 +1,4 @@
+use super::copies::{COMPARE_ETCD_COPIES, KEEP_COPIES, describe_copy, join_copies};
 use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Member};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
@@ -22,11 +23,7 @@ pub(super) const CHECK: Check = Check {
         "https://etcd.io/docs/v3.6/op-guide/data_corruption/",
         "etcd CHANGELOG-3.5: 3.5.0 to 3.5.5 could diverge after a crash",
     ],
-    rules: &[Rule::Etcd {
-        judge,
-        remedy: "If you can, stop writing to this cluster. Compare the data (`quorate check --deep`), take a \
-                 snapshot of every member, then replace the member that differs.",
-    }],
+    rules: &[Rule::Etcd { judge, remedy: COMPARE_ETCD_COPIES }],
 };
 
 /// Applied index and revision of one member, from one reading.
@@ -53,7 +50,8 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let compared = compare_idle_members(&answered, &mut tally);
     if compared < answered.len() {
         let slack = policy.value(&REVISION_SLACK);
-        tally.add_problems(contradiction_problem(&reliable_readings(&answered, slack), slack));
+        let problem = contradiction_problem(&reliable_readings(&answered, slack), slack);
+        tally.add_problems(problem.map(|problem| with_copies(problem, &answered)));
     }
     tally.add_evidence("members_compared", compared);
     match tally.into_outcome() {
@@ -63,6 +61,11 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
 }
 
 type AnsweredMember<'a> = (&'a Member, &'a EtcdMember, &'a EtcdStatus);
+
+fn with_copies(problem: Problem, answered: &[AnsweredMember]) -> Problem {
+    let copies = answered.iter().map(|(_, native, status)| describe_copy(native, status));
+    problem.with_value("copies", join_copies(copies)).with_hazards(KEEP_COPIES)
+}
 
 /// Compares idle members that have applied the same log. Returns how many could be compared.
 fn compare_idle_members(answered: &[AnsweredMember], tally: &mut Tally) -> usize {
@@ -74,7 +77,7 @@ fn compare_idle_members(answered: &[AnsweredMember], tally: &mut Tally) -> usize
     let mut compared = 0;
     for same in group_by_applied(&at_rest).into_values().filter(|same| same.len() > 1) {
         compared += same.len();
-        tally.add_problems(difference_problem(&same));
+        tally.add_problems(difference_problem(&same).map(|problem| with_copies(problem, answered)));
     }
     compared
 }
@@ -144,7 +147,7 @@ fn difference_problem(same: &[&Reading]) -> Option<Problem> {
     let claims: Vec<String> = same.iter().map(|p| format!("{} at {}", p.member, p.revision)).collect();
     let problem = Problem::new(
         Severity::Critical,
-        "members that applied the same log up to entry {applied} are at different revisions: {claims}",
+        "members that applied the same log up to entry {applied} are at different revisions: {claims}. {copies}",
     );
     Some(problem.with_value("applied", first.applied).with_value("claims", claims))
 }
@@ -159,7 +162,7 @@ fn contradiction_problem(readings: &[Reading], slack: f64) -> Option<Problem> {
     let problem = Problem::new(
         Severity::Critical,
         "{a} applied the log up to entry {a_applied} and is at revision {a_revision}, but {b} applied it up \
-         to entry {b_applied} and is at revision {b_revision}: the same log cannot produce both",
+         to entry {b_applied} and is at revision {b_revision}: the same log cannot produce both. {copies}",
     );
     Some(
         problem

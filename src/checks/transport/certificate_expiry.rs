@@ -1,6 +1,6 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
-use crate::facts::{Certificate, CommonFacts, ListenerKind, Member, TroubleKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
+use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, TroubleKind};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -66,7 +66,11 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     tally.judge_each(members_with_certificates(facts), |member, tally| {
         for listener in member.listeners.iter().filter(|_| member.reachable) {
             let what = format!("the certificate of its {} listener", listener.kind.name());
-            tally.need(&what, &listener.chain, Severity::Critical);
+            if is_tls_peer_listener(member, listener) {
+                tally.need_for_restart(&what, &listener.chain);
+            } else {
+                tally.need(&what, &listener.chain, Severity::Critical);
+            }
         }
         for served in served_certificates(member) {
             ends.push(served.certificate.not_after);
@@ -75,7 +79,10 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
             }
             let (messages, warn) = if served.leaf { (LEAF_MESSAGES, &WARN) } else { (CA_MESSAGES, &CA_WARN) };
             let problem = check_expiry(served.certificate, messages, warn, policy, now);
+            let is_refused =
+                served.kinds.contains(&ListenerKind::Peer.name()) && !served.certificate.is_valid_at(now);
             tally.add_problems(problem.map(|problem| {
+                let problem = problem.with_hazards(is_refused.then_some(Hazard::NewConnections));
                 let problem = problem.with_value("listener", served.kinds.join(" and "));
                 problem.with_value("addresses", served.addresses)
             }));
@@ -86,6 +93,12 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_evidence("first_to_expire", Value::Time(*first));
     }
     tally.into_outcome().clear_only_if(first.is_some(), "no listener uses TLS")
+}
+
+/// A peer port behind a firewall is not known to have a certificate, unless its URL says so.
+fn is_tls_peer_listener(member: &Member, listener: &Listener) -> bool {
+    let has_tls_url = member.peer_urls.iter().any(|url| url.starts_with("https://"));
+    listener.kind == ListenerKind::Peer && (has_tls_url || listener.plaintext.known() == Some(&false))
 }
 
 /// Consul's own CA issues certificates for three days. An agent renews them before 90 % of that time has passed

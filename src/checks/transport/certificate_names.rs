@@ -1,6 +1,8 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
-use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
+use crate::facts::{
+    BackendKind, Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind,
+};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
 
@@ -50,7 +52,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
             };
             let Some(leaf) = chain.and_then(|chain| chain.first()) else { continue };
             certificates += 1;
-            for problem in find_faults(member, listener, leaf, policy) {
+            for problem in find_faults(facts.backend, member, listener, leaf, policy) {
                 let problem = problem.with_value("listener", listener.kind.name());
                 tally.add_problem(problem.with_value("address", listener.address.clone()));
             }
@@ -67,8 +69,15 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     tally.into_outcome().clear_only_if(certificates > 0, "no listener uses TLS")
 }
 
-fn find_faults(member: &Member, listener: &Listener, leaf: &Certificate, policy: &Policy) -> Vec<Problem> {
+fn find_faults(
+    backend: BackendKind,
+    member: &Member,
+    listener: &Listener,
+    leaf: &Certificate,
+    policy: &Policy,
+) -> Vec<Problem> {
     let mut problems = Vec::new();
+    let refused_by_peers = (listener.kind == ListenerKind::Peer).then_some(Hazard::NewConnections);
     // No client verifies an auto-TLS certificate; the check auto-tls reports it.
     let auto_tls = leaf.subject == leaf.issuer && leaf.subject == "O=etcd";
     let mismatch = matches!(listener.name_mismatch, Observed::Known(Some(_)));
@@ -77,12 +86,14 @@ fn find_faults(member: &Member, listener: &Listener, leaf: &Certificate, policy:
         let message =
             "the {listener} certificate does not contain the advertised {host}; its names are: {names}";
         let problem = Problem::new(Severity::Critical, message).with_value("names", names);
+        // ZooKeeper verifies the names of its peers only with some settings.
+        let problem = problem.with_hazards(refused_by_peers.clone().filter(|_| backend == BackendKind::Etcd));
         problems.push(problem.with_value("host", strip_port(&listener.address)));
     }
     if !leaf.server_auth {
         let message =
             "the {listener} certificate is not valid for servers: its extended key usage lacks serverAuth";
-        problems.push(Problem::new(Severity::Critical, message));
+        problems.push(Problem::new(Severity::Critical, message).with_hazards(refused_by_peers));
     }
     if listener.kind == ListenerKind::Peer && !leaf.client_auth && !auto_tls {
         let message = "the peer certificate is not valid for clients: its extended key usage lacks clientAuth, but each \

@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_settings, is_true, need_property};
 use crate::facts::{CommonFacts, ListenerKind, Member, ZookeeperFacts, ZookeeperMember};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -92,7 +92,20 @@ fn check_stale_certificates(
         let served =
             listed.listeners.iter().filter(|l| l.kind == kind).find_map(|l| l.chain.known()?.first());
         let (Some(served), Some(store)) = (served, local.stores.get(prefix)) else { continue };
-        if served.fingerprint != store.fingerprint {
+        if served.fingerprint == store.fingerprint {
+            continue;
+        }
+        if store.outside_validity {
+            let message = "{path} was changed to a certificate that is not valid now: after a restart its {kind} port \
+                           is refused";
+            let problem = Problem::new(Severity::Critical, message)
+                .with_value("kind", kind.name())
+                .with_value("path", store.path.as_str())
+                .with_remedy(
+                    "Put a valid certificate into the key store. Keep the server running until then.",
+                );
+            tally.add_problem(problem.with_hazards([Hazard::Restart]));
+        } else {
             let message =
                 "its {kind} port uses an old certificate: {path} was renewed, but the server has not read it";
             let problem = Problem::new(Severity::Warning, message)
@@ -127,9 +140,18 @@ mod tests {
         sample.set_property("n1", "client.certReload", None);
         assert_problems(&CHECK, &sample, &[Severity::Info]);
         let mut sample = zookeeper_ensemble(1);
-        let store = crate::facts::ZookeeperKeyStore { path: "/etc/zk.pem".into(), fingerprint: "new".into() };
-        sample.zookeeper_local_mut("n1").stores.insert("ssl.quorum".into(), store);
+        let store = crate::facts::ZookeeperKeyStore {
+            path: "/etc/zk.pem".into(),
+            fingerprint: "new".into(),
+            outside_validity: false,
+        };
+        sample.zookeeper_local_mut("n1").stores.insert("ssl.quorum".into(), store.clone());
         assert_problems(&CHECK, &sample, &[Severity::Warning]);
+        assert_eq!(sample.hazards_of(&CHECK), [], "the restart loads the renewed certificate");
+        let expired = crate::facts::ZookeeperKeyStore { outside_validity: true, ..store };
+        sample.zookeeper_local_mut("n1").stores.insert("ssl.quorum".into(), expired);
+        assert_problems(&CHECK, &sample, &[Severity::Critical]);
+        assert_eq!(sample.hazards_of(&CHECK), [Hazard::Restart]);
         let mut sample = zookeeper_ensemble(1);
         sample.set_file_setting("n1", "sslQuorumReloadCertFiles", Some("false"));
         assert_problems(&CHECK, &sample, &[Severity::Info]);

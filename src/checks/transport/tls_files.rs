@@ -1,5 +1,5 @@
 use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, ListenerKind, Member, TlsKeyPair};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::Policy;
 
 pub(super) const CHECK: Check = Check {
@@ -49,10 +49,10 @@ fn serves_certificate(member: &Member) -> bool {
 
 fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettings>, tally: &mut Tally) {
     let what = format!("whether it can start with the TLS files for {}", pair.of);
-    if let Some(Some(why)) = tally.need(&what, &pair.unfit, Severity::Critical) {
+    if let Some(Some(why)) = tally.need_for_restart(&what, &pair.unfit) {
         let message = "it cannot start with the TLS files for {of}: {why}";
         let problem = Problem::new(Severity::Critical, message).with_value("of", pair.of.as_str());
-        return tally.add_problem(problem.with_value("why", why.as_str()));
+        return tally.add_problem(problem.with_value("why", why.as_str()).with_hazards([Hazard::Restart]));
     }
     let Some(leaf) = pair.leaf.known() else { return };
     let required = settings.filter(|s| s.verify_server_hostname == Some(true)).map(|s| &s.server_name);
@@ -61,11 +61,19 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
         let message = "the certificate {file} does not contain the name {name}: after a reload or restart the other \
                        servers refuse this server";
         let problem = Problem::new(Severity::Critical, message).with_value("file", pair.cert_file.as_str());
-        tally.add_problem(problem.with_value("name", name.as_str()));
+        tally.add_problem(problem.with_value("name", name.as_str()).with_hazards([Hazard::Restart]));
     }
     let listeners = member.listeners.iter().filter(|listener| is_used_by(pair, listener.kind));
     let mut served = listeners.filter_map(|l| l.chain.known()?.first());
     if let Some(served) = served.find(|served| served.fingerprint != leaf.fingerprint) {
+        if pair.outside_validity {
+            let message = "{file} was changed to a certificate that is not valid now (it expires {held}): after a \
+                           reload or restart the server is refused";
+            let problem =
+                Problem::new(Severity::Critical, message).with_value("file", pair.cert_file.as_str());
+            let problem = problem.with_value("held", Value::Time(leaf.not_after));
+            return tally.add_problem(problem.with_hazards([Hazard::Restart]));
+        }
         let message = "it uses an old certificate (expires {served}): {file} was changed (expires {held}), but the \
                        server has not read it";
         let problem = Problem::new(Severity::Warning, message)
@@ -101,6 +109,7 @@ mod tests {
             key_file: "/etc/consul.d/n2-key.pem".into(),
             leaf: Observed::from_option(leaf, "none"),
             unfit: Observed::Known(None),
+            outside_validity: false,
         };
         change(&mut pair);
         let files = ConsulConfigFiles { pairs: vec![pair], ..ConsulConfigFiles::default() };
@@ -147,5 +156,15 @@ mod tests {
         let mut unseen = consul_cluster(3);
         unseen.consul_local_mut("n2").config = Observed::unknown("no process");
         assert_unknown(&CHECK, &unseen, Severity::Critical);
+    }
+
+    #[test]
+    fn an_expired_certificate_on_disk_is_not_to_be_loaded() {
+        let sample = with_tls_pair(|pair| {
+            change_leaf(pair, |leaf| leaf.fingerprint = "new".into());
+            pair.outside_validity = true;
+        });
+        assert_problems(&CHECK, &sample, &[Severity::Critical]);
+        assert_eq!(sample.hazards_of(&CHECK), [Hazard::Restart]);
     }
 }

@@ -22,9 +22,10 @@ pub(super) const CHECK: Check = Check {
     }],
 };
 
-const REMOVE_V2_KEYS: &str = "Start the member with 3.5 and --enable-v2, delete the keys with `ETCDCTL_API=2 etcdctl rm`, and let \
-                              it write a snapshot (--snapshot-count) before the upgrade. A new member that joins with an empty \
-                              data directory does not have them either.";
+const REMOVE_V2_KEYS: &str = "Stay on 3.5. Move the clients of the v2 API and their keys to the v3 API. Then, with --enable-v2, \
+                              delete the v2 keys (`ETCDCTL_API=2 etcdctl rm --recursive /KEY`), let every member write a \
+                              snapshot (--snapshot-count), and check again. Do not replace the member instead: a new member \
+                              receives the keys from the leader.";
 
 fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
     let before = database.cluster_version.as_deref().is_some_and(|version| version.starts_with("3.5."));
@@ -129,5 +130,19 @@ mod tests {
         assert_eq!(find_gap(|files| files.kind = EtcdFilesKind::Database), Some(Severity::Warning));
         let unread = |files: &mut EtcdFiles| files.add_unread("the write-ahead log", "permission denied");
         assert_eq!(find_gap(unread), Some(Severity::Critical));
+    }
+
+    #[test]
+    fn a_new_member_is_no_cure_for_v2_keys() {
+        let note = crate::facts::FileNote {
+            kind: "v2-keys".into(),
+            weight: crate::facts::NoteSeverity::Warning,
+            says: "1 keys were written through the v2 API".into(),
+        };
+        let Outcome::Judged { problems, .. } = judge_changed(|_, files| files.notes.push(note)) else {
+            unreachable!("found")
+        };
+        let remedy = problems[0].remedy.expect("a remedy");
+        assert!(remedy.contains("Move the clients") && remedy.contains("receives the keys"), "{remedy}");
     }
 }

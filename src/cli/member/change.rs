@@ -18,7 +18,7 @@ use std::time::Duration;
 pub(super) struct ChangeOptions {
     /// Do not ask for confirmation
     ///
-    /// A change that would stop the cluster is refused anyway.
+    /// A change that would stop the cluster, or that a finding of `quorate check` forbids, is refused anyway.
     #[arg(long)]
     pub(super) yes: bool,
     /// Show the effect on the quorum only

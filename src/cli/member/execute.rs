@@ -3,18 +3,18 @@
 //! made.
 
 use super::change::ChangeOptions;
+use super::plan::plan_changes;
+use super::wait_notice::WaitNotice;
 use super::{OBSERVE_TIMEOUT, ObservedCluster, observe_options};
 use crate::backend::choose_voter;
-use crate::backend::membership::{
-    ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
-};
+use crate::backend::membership::{JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Role, Trouble, TroubleKind};
 use crate::interrupt;
-use crate::membership::{self, ChangeVerdict, MembershipChange, PlannedChange};
+use crate::membership::{self, ChangeVerdict, MembershipChange};
 use crate::quote;
 use crate::render::{self, escape};
 use crate::report::membership::{ChangeOutcome, ChangeReport, ChangeStepReport, StartReport};
@@ -35,9 +35,6 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Between two questions to a server that is not ready.
 pub(super) const RETRY_INTERVAL: Duration = Duration::from_millis(300);
 
-/// Minimum interval between progress lines with the same reason.
-const REMINDER_INTERVAL: Duration = Duration::from_secs(5);
-
 /// For how long a change without an answer is looked for.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -54,8 +51,7 @@ pub(super) fn execute_changes(
         return Err(Failure::usage(format!("quorate cannot change the membership of {name}")));
     };
     let facts = &subject.facts;
-    let mut planned = membership::plan_changes(&facts.common, order.changes);
-    planned.iter_mut().for_each(|step| refuse_impossible_change(api, facts, step));
+    let planned = block_on(plan_changes(subject, api, order.changes, context))?;
     let mut report = ChangeReport::new(facts.taken_at, facts, &planned, order.how.dry_run);
     report.advice_mut().for_each(|advice| context.complete_advice(advice, &subject.target));
     let allowed = report.first_refusal().is_none();
@@ -116,24 +112,6 @@ fn is_addition(step: &ChangeStepReport) -> bool {
     matches!(step.change, MembershipChange::Add { .. })
 }
 
-/// The guard knows the quorum; the backend knows what its servers can do.
-fn refuse_impossible_change(api: &dyn Membership, facts: &Facts, step: &mut PlannedChange) {
-    let proposed = match &step.change {
-        MembershipChange::Add { peer_urls, learner, .. } => {
-            ProposedChange::Add(NewMember { peer_urls, learner: *learner })
-        }
-        MembershipChange::Remove { id } => ProposedChange::Remove(id),
-        MembershipChange::Promote { id } => ProposedChange::Promote(id),
-        MembershipChange::MoveLeader { .. } => ProposedChange::MoveLeader,
-    };
-    if let (ChangeVerdict::Allowed { .. }, Some(obstacle)) =
-        (&step.forecast.verdict, api.find_obstacle(facts, proposed))
-    {
-        let ChangeObstacle { why, instead } = obstacle;
-        step.forecast.verdict = ChangeVerdict::Refused { why, instead };
-    }
-}
-
 fn start_instructions(
     api: &dyn Membership,
     changes: &[MembershipChange],
@@ -180,13 +158,14 @@ impl StepFailure {
 impl ChangeExecution<'_> {
     async fn run_steps(&self, report: &mut ChangeReport) -> Result<(), Failure> {
         let mut changed = false;
+        let changes: Vec<MembershipChange> = report.steps.iter().map(|step| step.change.clone()).collect();
         for at in 0..report.steps.len() {
             let began = Deadline::after(Duration::ZERO);
             let step = &mut report.steps[at];
             if is_settled(step.outcome) {
                 continue;
             }
-            match self.run_step(step).await {
+            match self.run_step(step, &changes[at..]).await {
                 Ok(members) => {
                     step.took_ms = Some(began.elapsed_ms());
                     changed |= step.outcome == ChangeOutcome::Done
@@ -224,8 +203,12 @@ impl ChangeExecution<'_> {
         .hint(format!("continue with `{}`", add))
     }
 
-    /// Asks until it is done; then who is a member.
-    async fn run_step(&self, step: &mut ChangeStepReport) -> Result<ListedMembers, StepFailure> {
+    /// Asks until it is done; then who is a member. `remaining`: this change and those after it.
+    async fn run_step(
+        &self,
+        step: &mut ChangeStepReport,
+        remaining: &[MembershipChange],
+    ) -> Result<ListedMembers, StepFailure> {
         let deadline = Deadline::after(self.timeout);
         let mut waiting = WaitNotice::default();
         loop {
@@ -254,6 +237,13 @@ impl ChangeExecution<'_> {
                         Failure::refused(why).hint(instead),
                     ));
                 }
+            }
+            if let Some(finding) =
+                membership::find_forbidding_finding(&facts, &self.subject.policy, remaining)
+            {
+                waiting.show_reason(&finding.why, None, self.context);
+                self.wait_before_retry(deadline, &finding.why).await?;
+                continue;
             }
             let through = self.choose_endpoint(&facts, &step.change)?;
             let setback = match self.request_change(&step.change, &through).await {
@@ -472,23 +462,6 @@ fn required_login(backend: BackendKind) -> &'static str {
 
 fn is_credentials_error(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
-}
-
-/// Tells people why nothing happens: at once when the reason changes, else now and then.
-#[derive(Default)]
-struct WaitNotice {
-    last: Option<(String, Deadline)>,
-}
-
-impl WaitNotice {
-    fn show_reason(&mut self, why: &str, progress: Option<String>, context: &Context) {
-        if self.last.as_ref().is_some_and(|(last, until)| last == why && !until.remaining().is_zero()) {
-            return;
-        }
-        let progress = progress.map_or_else(String::new, |progress| format!("; {progress}"));
-        context.notify(&format!("waiting: {}", escape(&format!("{why}{progress}"))));
-        self.last = Some((why.to_owned(), Deadline::after(REMINDER_INTERVAL)));
-    }
 }
 
 #[cfg(test)]

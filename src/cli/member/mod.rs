@@ -3,7 +3,9 @@
 mod execute;
 mod change;
 mod list;
+mod plan;
 mod replace;
+mod wait_notice;
 
 use super::failure::{Failure, check_hint};
 use super::nearest::closest_match;
@@ -12,6 +14,7 @@ use super::{Context, TargetArgs, block_on};
 use crate::backend::{self, Backend, ObserveOptions};
 use crate::facts::{EndpointOrigin, Facts, Member};
 use crate::membership;
+use crate::policy::Policy;
 use crate::quorum;
 use crate::target::Target;
 use clap::builder::Resettable;
@@ -49,12 +52,13 @@ struct ObservedCluster {
     target: Target,
     backend: Box<dyn Backend>,
     facts: Facts,
+    policy: Policy,
 }
 
 impl ObservedCluster {
     /// Looks at the one target.
     fn observe(args: &TargetArgs, context: &Context) -> Result<ObservedCluster, Failure> {
-        let Settings { mut targets, .. } = load_settings(args, context)?;
+        let Settings { mut targets, config, .. } = load_settings(args, context)?;
         if targets.len() > 1 {
             return Err(
                 Failure::usage("member commands work on one cluster at a time").hint("name one target")
@@ -63,7 +67,7 @@ impl ObservedCluster {
         let Some(target) = targets.pop() else { return Err(Failure::usage("no target")) };
         let backend = backend::open_backend(&target)?;
         let facts = block_on(backend.observe(&observe_options(context)))?;
-        Ok(ObservedCluster { target, backend, facts })
+        Ok(ObservedCluster { target, backend, facts, policy: config.policy })
     }
 
     /// The same for a change: refused where it is not clear which cluster would be changed, or who is in it.

@@ -217,7 +217,7 @@ impl ServerProcess {
                 exposed: self.exposed_files(&settings),
                 swapped_bytes: read_swapped_bytes(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
-                stores: read_key_stores(&settings),
+                stores: read_key_stores(&settings, now),
                 files: None,
             }),
             file: Observed::Known(settings),
@@ -277,15 +277,19 @@ fn find_newest_snapshot(dir: &Path, now: Timestamp) -> Option<ZookeeperSnapshot>
 }
 
 /// The certificates that are in the files now. JKS and PKCS12 stores are not opened.
-fn read_key_stores(settings: &Settings) -> BTreeMap<String, ZookeeperKeyStore> {
+fn read_key_stores(settings: &Settings, now: Timestamp) -> BTreeMap<String, ZookeeperKeyStore> {
     let store = |prefix: &str| {
         let path = settings.get(&format!("{prefix}.keyStore.location"))?;
         let leaf = CertificateDer::from_pem_slice(
             &trust::read_limited(Path::new(path), trust::SETTINGS_LIMIT).ok()?,
         )
         .ok()?;
-        let fingerprint = certificate::parse_certificate(&leaf).ok()?.fingerprint;
-        Some((prefix.to_owned(), ZookeeperKeyStore { path: path.clone(), fingerprint }))
+        let leaf = certificate::parse_certificate(&leaf).ok()?;
+        let outside_validity = !leaf.is_valid_at(now);
+        Some((
+            prefix.to_owned(),
+            ZookeeperKeyStore { path: path.clone(), fingerprint: leaf.fingerprint, outside_validity },
+        ))
     };
     ["ssl", "ssl.quorum"].into_iter().filter_map(store).collect()
 }

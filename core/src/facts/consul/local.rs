@@ -119,4 +119,7 @@ pub struct TlsKeyPair {
     pub leaf: Observed<Certificate>,
     /// Why a server could not start with the two; `Known(None)` when it could.
     pub unfit: Observed<Option<String>>,
+    /// Whether `leaf` had expired, or was not valid yet, when it was read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub outside_validity: bool,
 }

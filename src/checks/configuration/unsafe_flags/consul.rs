@@ -2,7 +2,7 @@
 
 use crate::checks::consul_helpers::listens_on_loopback_only;
 use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, Member};
-use crate::finding::{Outcome, Problem, Severity, Tally, each_member};
+use crate::finding::{Hazard, Outcome, Problem, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -12,6 +12,8 @@ struct UnsafeSetting {
     /// Severity if other machines can write over the API, and if only the machine itself can.
     severity: (Severity, Severity),
     wrong: fn(&ConsulSettings) -> bool,
+    /// Whether the harm comes with the next start.
+    spoils_restart: bool,
     remedy: &'static str,
 }
 
@@ -20,6 +22,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         message: "it runs in development mode: it writes nothing to disk, and a restart loses all data",
         severity: (Severity::Critical, Severity::Critical),
         wrong: |s| s.dev_mode,
+        spoils_restart: true,
         remedy: "Start it without -dev, with a data_dir.",
     },
     UnsafeSetting {
@@ -27,12 +30,14 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
                machine",
         severity: (Severity::Critical, Severity::Warning),
         wrong: |s| s.remote_script_checks,
+        spoils_restart: false,
         remedy: "Replace enable_script_checks with enable_local_script_checks, or remove it.",
     },
     UnsafeSetting {
         message: "enable_local_script_checks is on while ACLs are off",
         severity: (Severity::Warning, Severity::Info),
         wrong: |s| s.local_script_checks && !s.remote_script_checks && s.acls_enabled == Some(false),
+        spoils_restart: false,
         remedy: "Turn on ACLs, or remove enable_local_script_checks.",
     },
     UnsafeSetting {
@@ -40,12 +45,14 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
                commands on every machine",
         severity: (Severity::Critical, Severity::Warning),
         wrong: |s| !s.remote_exec_disabled,
+        spoils_restart: false,
         remedy: "Remove disable_remote_exec = false from its configuration.",
     },
     UnsafeSetting {
         message: "allow_write_http_from contains all addresses: the setting does not restrict writes over HTTP",
         severity: (Severity::Warning, Severity::Info),
         wrong: |s| s.allow_write_http_from.iter().any(|network| network.ends_with("/0")),
+        spoils_restart: false,
         remedy: "Set allow_write_http_from to only the networks that need to write, for example 127.0.0.0/8.",
     },
     UnsafeSetting {
@@ -53,6 +60,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
                together, the cluster can lose quorum",
         severity: (Severity::Warning, Severity::Warning),
         wrong: |s| s.leave_on_terminate,
+        spoils_restart: false,
         remedy: "Set leave_on_terminate = false on servers, except if a Kubernetes operator replaces them one at a \
                  time.",
     },
@@ -76,6 +84,7 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
         let severity = if open { unsafe_setting.severity.0 } else { unsafe_setting.severity.1 };
         let labels: Vec<String> = wrong().map(|(member, _)| member.label()).collect();
         let problem = Problem::new(severity, unsafe_setting.message).with_remedy(unsafe_setting.remedy);
+        let problem = problem.with_hazards(unsafe_setting.spoils_restart.then_some(Hazard::Restart));
         tally.add_problem(problem.on_member(labels.join(", ")));
     }
     check_equal_heartbeats(&read, &mut tally);

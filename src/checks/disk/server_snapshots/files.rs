@@ -4,12 +4,13 @@ use crate::facts::{
     ZookeeperFileState, ZookeeperFiles, ZookeeperFilesKind, ZookeeperLogGap, ZookeeperMember,
     ZookeeperReplay, ZookeeperSnapshotFile, is_about_settings,
 };
-use crate::finding::{Outcome, Problem, Severity, Tally, Value};
+use crate::finding::{Hazard, Outcome, Problem, Severity, Tally, Value};
 use crate::policy::Policy;
 
 const COPY_DIRECTORY: &str = "Copy the directory before you start a server on it: the server skips or truncates damaged \
-                         files, and that data is lost after it joins. If the other members are healthy, keep the \
-                         copy, empty version-2 on this member and start it: it gets a snapshot from them.";
+                         files, and that data is lost after it joins. If the other members serve, and their \
+                         leader has the data that you expect, keep the copy, empty version-2 on this member and \
+                         start it: it gets a snapshot from them.";
 const USE_ANOTHER_SNAPSHOT: &str = "Use another snapshot: from this server (a restart of a healthy member writes one) or from \
                           another member's dataDir, together with its logs.";
 const KEEP_WITH_LOG: &str = "Keep it together with the logs of the same server: the newest log.ZXID that starts at or \
@@ -54,7 +55,11 @@ pub(super) fn judge_server_files(member: &ZookeeperMember, policy: &Policy, tall
     let Some(files) = files else { return };
     let Some(files) = tally.need("its snapshots and logs", files, Severity::Critical) else { return };
     if let Outcome::Judged { problems, .. } = judge_files(files, policy) {
-        tally.add_problems(problems);
+        for problem in problems {
+            let spoils_start =
+                problem.severity == Severity::Critical || problem.remedy == Some(AVOID_PLAIN_COPY);
+            tally.add_problem(problem.with_hazards(spoils_start.then_some(Hazard::Restart)));
+        }
     }
 }
 

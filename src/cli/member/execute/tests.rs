@@ -143,7 +143,7 @@ fn run_changes(
         members: ListedMembers::new(),
         asked: RefCell::new(0),
     };
-    let subject = ObservedCluster { target, backend: Box::new(backend), facts };
+    let subject = ObservedCluster { target, backend: Box::new(backend), facts, policy: Default::default() };
     let question = ConsentRequest { what: "", word: "x", yes: true };
     let consent = Consent::obtain(question, |_| Ok(None)).expect("consent");
     let (timeout, settle) = (Duration::from_millis(700), Duration::from_millis(400));
@@ -248,4 +248,14 @@ fn no_change_is_requested_after_an_interrupt() {
         run_changes(&etcd_cluster(3), &[removal("3")], vec![not_ready()], select_members(&["1", "2", "3"]));
     assert_eq!((outcomes, asked), (vec![ChangeOutcome::Failed], 1));
     assert_eq!(done.expect_err("interrupted").message, "interrupted; nothing was changed");
+}
+
+#[test]
+fn a_finding_that_appears_after_the_plan_stops_the_change() {
+    let mut sample = etcd_cluster(3).stop_member("n3");
+    sample.0.common.views[1].members.remove("3");
+    let (outcomes, asked, done) =
+        run_changes(&sample, &[removal("3")], vec![Ok(())], select_members(&["1", "2"]));
+    assert_eq!((outcomes, asked), (vec![ChangeOutcome::Refused], 0));
+    assert!(done.is_err_and(|failure| failure.message.contains("membership-drift")));
 }

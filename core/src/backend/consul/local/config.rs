@@ -11,6 +11,7 @@ use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::tls::{TlsFileError, TlsMaterial};
 use crate::trust;
+use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use std::collections::BTreeMap;
@@ -128,7 +129,7 @@ impl ServerProcess {
     }
 
     /// Certificates with their keys. `tls.defaults` applies to every part of `tls`; before 1.12 the settings had no part.
-    pub(super) fn tls_pairs(&self) -> Vec<TlsKeyPair> {
+    pub(super) fn tls_pairs(&self, now: Timestamp) -> Vec<TlsKeyPair> {
         let find_setting = |part: &str, name: &str| {
             let keys = [format!("tls.{part}.{name}"), format!("tls.defaults.{name}"), name.to_owned()];
             keys.iter().find_map(|key| self.settings.get(key)).filter(|path| !path.is_empty())
@@ -139,7 +140,7 @@ impl ServerProcess {
             let Some(key) = find_setting(part, "key_file") else { continue };
             match pairs.iter_mut().find(|pair| pair.cert_file == *cert && pair.key_file == *key) {
                 Some(pair) => pair.of = format!("{}, {part}", pair.of),
-                None => pairs.push(read_tls_pair(part, cert, key)),
+                None => pairs.push(read_tls_pair(part, cert, key, now)),
             }
         }
         pairs
@@ -215,7 +216,7 @@ fn find_pair_problem(files: &TlsFiles, cert: &str, key: &str) -> Observed<Option
     }
 }
 
-fn read_tls_pair(part: &str, cert: &str, key: &str) -> TlsKeyPair {
+fn read_tls_pair(part: &str, cert: &str, key: &str, now: Timestamp) -> TlsKeyPair {
     let files =
         TlsFiles { cert: Some(PathBuf::from(cert)), key: Some(PathBuf::from(key)), ..TlsFiles::default() };
     // The settings are not the user's own: what they name must not be a pipe that quorate itself has open.
@@ -236,6 +237,7 @@ fn read_tls_pair(part: &str, cert: &str, key: &str) -> TlsKeyPair {
         of: part.to_owned(),
         cert_file: cert.to_owned(),
         key_file: key.to_owned(),
+        outside_validity: leaf.as_ref().is_ok_and(|leaf| !leaf.is_valid_at(now)),
         leaf: leaf.map_or_else(Observed::unknown, Observed::Known),
         unfit,
     }

@@ -114,7 +114,7 @@ fn read_data_dir(
         peers: read_peers_file(&dir.join("raft"), read_node_id(dir).as_deref(), &[]),
         snapshots: snapshots::read_snapshots(&dir.join("raft/snapshots"), options, deadline),
         keyring: read_keyring(&dir.join("serf/local.keyring"), &process, options.now),
-        config: process.map(ServerProcess::config_files),
+        config: process.map(|process| process.config_files(options.now)),
         memory: read_total_memory(),
     });
     LocalFacts { peers_json, disk }
@@ -168,8 +168,8 @@ fn parse_total_memory(text: &str) -> Option<u64> {
 }
 
 impl ServerProcess {
-    fn config_files(&self) -> ConsulConfigFiles {
-        ConsulConfigFiles { exposed: self.exposed_files(), pairs: self.tls_pairs() }
+    fn config_files(&self, now: Timestamp) -> ConsulConfigFiles {
+        ConsulConfigFiles { exposed: self.exposed_files(), pairs: self.tls_pairs(now) }
     }
 }
 

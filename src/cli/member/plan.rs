@@ -1,0 +1,70 @@
+//! Plans changes, and refuses those that the quorum, a finding or the servers do not allow.
+
+use super::execute::RETRY_INTERVAL;
+use super::{ObservedCluster, observe_options};
+use crate::backend::membership::{ChangeObstacle, Membership, NewMember, ProposedChange};
+use crate::cli::Context;
+use crate::facts::Facts;
+use crate::membership::{self, ChangeVerdict, ForbiddingFinding, MembershipChange, PlannedChange};
+use crate::transport::Deadline;
+use std::time::Duration;
+
+/// Members learn of a change or of a new leader one after the other: for a moment, their reports differ.
+const TRANSIENT_FINDING_TIMEOUT: Duration = Duration::from_secs(3);
+
+pub(super) async fn plan_changes(
+    subject: &ObservedCluster,
+    api: &dyn Membership,
+    changes: &[MembershipChange],
+    context: &Context,
+) -> Vec<PlannedChange> {
+    let mut planned = membership::plan_changes(&subject.facts.common, changes);
+    let is_allowed =
+        |step: &&mut PlannedChange| matches!(step.forecast.verdict, ChangeVerdict::Allowed { .. });
+    let is_refused =
+        planned.iter().any(|step| matches!(step.forecast.verdict, ChangeVerdict::Refused { .. }));
+    if let Some(first) = planned.iter_mut().find(is_allowed).filter(|_| !is_refused)
+        && let Some(finding) = find_lasting_finding(subject, changes, context).await
+    {
+        first.forecast.verdict = finding.into();
+    }
+    planned.iter_mut().for_each(|step| refuse_impossible_change(api, &subject.facts, step));
+    planned
+}
+
+async fn find_lasting_finding(
+    subject: &ObservedCluster,
+    changes: &[MembershipChange],
+    context: &Context,
+) -> Option<ForbiddingFinding> {
+    let deadline = Deadline::after(TRANSIENT_FINDING_TIMEOUT);
+    let mut finding = membership::find_forbidding_finding(&subject.facts, &subject.policy, changes)?;
+    let answering = subject.facts.common.reachable_members().count();
+    while !deadline.remaining().is_zero() {
+        tokio::time::sleep(RETRY_INTERVAL).await;
+        let facts = subject.backend.observe(&observe_options(context)).await;
+        // A finding also disappears when the member that showed it does not answer.
+        if facts.common.reachable_members().count() >= answering {
+            finding = membership::find_forbidding_finding(&facts, &subject.policy, changes)?;
+        }
+    }
+    Some(finding)
+}
+
+/// The guard knows the quorum; the backend knows what its servers can do.
+fn refuse_impossible_change(api: &dyn Membership, facts: &Facts, step: &mut PlannedChange) {
+    let proposed = match &step.change {
+        MembershipChange::Add { peer_urls, learner, .. } => {
+            ProposedChange::Add(NewMember { peer_urls, learner: *learner })
+        }
+        MembershipChange::Remove { id } => ProposedChange::Remove(id),
+        MembershipChange::Promote { id } => ProposedChange::Promote(id),
+        MembershipChange::MoveLeader { .. } => ProposedChange::MoveLeader,
+    };
+    if let (ChangeVerdict::Allowed { .. }, Some(obstacle)) =
+        (&step.forecast.verdict, api.find_obstacle(facts, proposed))
+    {
+        let ChangeObstacle { why, instead } = obstacle;
+        step.forecast.verdict = ChangeVerdict::Refused { why, instead };
+    }
+}

@@ -1,0 +1,18 @@
+//! What a problem makes unsafe. The check that finds the problem declares it; `check --before-restart` and the commands
+//! that change members obey it.
+
+/// "Its member" is the member that the problem is about: every member, if it is about the cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Hazard {
+    /// Its member may not come back from a restart as it is now.
+    Restart,
+    /// No member may restart.
+    AnyRestart,
+    /// Only old connections join its member to the others. It does not come back from a restart, and it cannot be
+    /// counted on in an election or by a new member.
+    NewConnections,
+    /// No member may be added, removed or promoted.
+    MemberChange,
+    /// The member with this id may not be removed.
+    Removal(String),
+}
