@@ -150,6 +150,7 @@ fn answered_endpoint(member: &Member) -> Endpoint {
         origin: EndpointOrigin::Given,
         reach: Reachability::Answered { ms: 1.0 },
         member_id: Some(member.id.clone()),
+        shared_by: Vec::new(),
         cluster_id: Some("c1".into()),
     }
 }
@@ -189,6 +190,7 @@ fn etcd_member(id: &str, ids: &[String]) -> EtcdMember {
         raft_state: Some(if id == "1" { "StateLeader" } else { "StateFollower" }.into()),
         progress: if id == "1" { progress } else { Default::default() },
         fd_limit: Some(65536),
+        member_id: Some(id.into()),
     };
     EtcdMember {
         id: id.into(),

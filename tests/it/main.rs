@@ -29,6 +29,7 @@ mod file_verdicts;
 mod cluster;
 mod lab;
 mod line;
+mod load_balancer;
 mod lock;
 mod inspect;
 mod local_servers;

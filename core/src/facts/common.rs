@@ -50,7 +50,20 @@ pub struct Endpoint {
     pub member_id: Option<String>,
     /// The cluster that member says it belongs to, as a hex id.
     pub cluster_id: Option<String>,
+    /// Ids of the members that are known to be behind it, if it is a load balancer or a proxy; else empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared_by: Vec<String>,
 }
+
+impl Endpoint {
+    pub fn is_shared(&self) -> bool {
+        !self.shared_by.is_empty()
+    }
+}
+
+/// Why a datum that came through a shared endpoint is not used.
+pub const FROM_SHARED_ENDPOINT: &str =
+    "it was asked through a load balancer, and another member may have answered: give its own address";
 
 /// What a member is doing in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]

@@ -169,6 +169,9 @@ pub struct EtcdVersions {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct EtcdMetrics {
+    /// Hex id of the member that served the page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member_id: Option<String>,
     /// Start of the process, seconds since the epoch.
     pub process_start_seconds: Option<f64>,
     /// Server and cluster version, where the metrics tell both.
@@ -247,6 +250,9 @@ pub struct EtcdVars {
     /// Progress of every member as the leader tracks it, by hex id; empty on followers.
     pub progress: BTreeMap<String, RaftProgress>,
     pub fd_limit: Option<u64>,
+    /// Hex id of the member that served the page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member_id: Option<String>,
 }
 
 impl EtcdVars {

@@ -66,7 +66,7 @@ fn check_url(facts: &CommonFacts, member: &Member, url: &str) -> Option<Problem>
     }
     let endpoint = facts.endpoints.iter().find(|e| is_same_address(e, &address))?;
     match (&endpoint.member_id, endpoint.reach.trouble()) {
-        (Some(id), _) if *id == member.id => None,
+        (Some(id), _) if *id == member.id || endpoint.is_shared() => None,
         (Some(id), _) => {
             let other = facts.find_member(id).map_or_else(|| id.clone(), Member::label);
             Some(warning("advertises {url}, but {other} answers there").with_value("other", other))
@@ -116,6 +116,7 @@ mod tests {
             reach,
             member_id: answers.map(str::to_owned),
             cluster_id: answers.map(|_| "c1".to_owned()),
+            shared_by: Vec::new(),
         });
         facts
     }

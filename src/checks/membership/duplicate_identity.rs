@@ -45,6 +45,8 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     if by_identity.is_empty() {
         return Outcome::unknown("no member answered", Severity::Critical);
     }
+    let is_shared =
+        |native: &EtcdMember| common.endpoints.iter().any(|e| e.url == native.endpoint && e.is_shared());
     let mut tally = Tally::new();
     for ((_, id), processes) in &by_identity {
         let Some((first, others)) = processes.split_first() else { continue };
@@ -60,6 +62,8 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
                     });
                 }
                 ProcessComparison::One => {}
+                // Its pages came from other members, and the servers behind it cannot be asked one by one.
+                ProcessComparison::Unknown if is_shared(first) || is_shared(other) => {}
                 ProcessComparison::Unknown => {
                     let missing = format!(
                         "whether {} and {} are the same process: the start time could not be read from both",

@@ -7,6 +7,7 @@ mod gossip_membership;
 mod membership_drift;
 mod peer_urls;
 mod recovery_file;
+mod shared_endpoint;
 mod split_brain;
 
 use crate::finding::Check;
@@ -15,6 +16,7 @@ pub(super) const CHECKS: &[&Check] = &[
     &membership_drift::CHECK,
     &peer_urls::CHECK,
     &advertised_urls::CHECK,
+    &shared_endpoint::CHECK,
     &duplicate_identity::CHECK,
     &split_brain::CHECK,
     &gossip_membership::CHECK,

@@ -1,5 +1,5 @@
 use crate::address::Address;
-use crate::facts::{CommonFacts, Member, TroubleKind};
+use crate::facts::{BackendKind, CommonFacts, Member, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -22,8 +22,9 @@ pub(super) const CHECK: Check = Check {
         judge,
         remedy: Remedy {
             etcd: "Correct the URL while a quorum serves: `etcdctl member update ID --peer-urls=…`.",
-            zookeeper: "Correct the server's line in every zoo.cfg (or use `reconfig`) while a quorum serves, then \
-                        restart the servers one at a time.",
+            zookeeper: "Correct the server's line in the zoo.cfg of the other servers (or use `reconfig`) while a \
+                        quorum serves, then restart them one at a time. In its own zoo.cfg the line must be an \
+                        address of its machine, or 0.0.0.0.",
             consul: "Give each server its own advertise_addr and restart it: it joins again with the same node id.",
         },
     }],
@@ -49,6 +50,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let mut tally = Tally::new();
     check_duplicate_addresses(&listed, &mut tally);
     for (member, address) in listed.iter().filter(|(_, address)| is_useless_to_others(address, &listed)) {
+        if is_only_in_own_line(facts, member, address) {
+            let missing = "the address at which the others connect to it: its own line is a wildcard, and no other server \
+                           reported a member list";
+            tally.add_gap_on(member.label(), missing, Severity::Info);
+            continue;
+        }
         let message = if address.is_loopback() {
             "its peer URL {url} leads every other member to its own machine"
         } else {
@@ -61,6 +68,13 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     check_mixed_schemes(&listed, &mut tally);
     tally.add_evidence("peer_urls", listed.len());
     tally.into_outcome()
+}
+
+/// A ZooKeeper server only listens at the addresses of its own line.
+fn is_only_in_own_line(facts: &CommonFacts, member: &Member, address: &Address) -> bool {
+    facts.backend == BackendKind::Zookeeper
+        && address.is_unspecified()
+        && facts.views.iter().all(|view| view.source == member.id)
 }
 
 /// A member that answers its clients but not at its peer URL has moved: other members keep only old connections to it.
@@ -124,7 +138,9 @@ fn check_mixed_schemes(listed: &[(&Member, Address)], tally: &mut Tally) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
+    use crate::checks::testing::{
+        TestFacts, assert_problems, assert_unknown, etcd_cluster, zookeeper_ensemble,
+    };
     use crate::facts::Trouble;
 
     fn with_peer_url(n: usize, name: &str, url: &str) -> TestFacts {
@@ -166,5 +182,14 @@ mod tests {
         assert_problems(&CHECK, &lab, &[]);
         assert_problems(&CHECK, &with_peer_url(1, "n1", "http://localhost:2380"), &[]);
         assert_unknown(&CHECK, &etcd_cluster(0), Severity::Critical);
+    }
+
+    #[test]
+    fn a_zookeeper_wildcard_is_a_problem_only_in_the_list_of_another_server() {
+        let mut sample = zookeeper_ensemble(3);
+        sample.member_mut("n1").peer_urls = vec!["[::]:2888".into()];
+        assert_problems(&CHECK, &sample, &[Severity::Critical]);
+        sample.0.common.views.retain(|view| view.source == "1");
+        assert_unknown(&CHECK, &sample, Severity::Info);
     }
 }

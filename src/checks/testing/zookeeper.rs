@@ -40,6 +40,7 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
         origin: EndpointOrigin::Given,
         reach: Reachability::Answered { ms: 1.0 },
         member_id: Some(m.id.clone()),
+        shared_by: Vec::new(),
         cluster_id: None,
     };
     let view = |id: &String| MembershipView {

@@ -440,7 +440,11 @@ impl ChangeExecution<'_> {
     fn choose_endpoint(&self, facts: &Facts, change: &MembershipChange) -> Result<String, StepFailure> {
         let by_leader = matches!(change, MembershipChange::MoveLeader { .. });
         let member = choose_voter(self.subject.backend.as_ref(), facts, by_leader);
-        member.and_then(|m| m.endpoint.clone()).ok_or_else(|| {
+        let receives_login = |url: &&String| self.subject.backend.sends_credentials_to(url);
+        let own = member.and_then(|m| m.endpoint.as_ref());
+        // If only a load balancer was given, the addresses of the members may not receive the login.
+        let shared = facts.common.endpoints.iter().filter(|e| e.is_shared() && !by_leader).map(|e| &e.url);
+        own.into_iter().chain(shared).find(receives_login).or(own).cloned().ok_or_else(|| {
             let why = "no voter can be reached from here; nothing was changed";
             StepFailure::new(ChangeOutcome::Failed, Failure::failed(why))
         })

@@ -248,3 +248,21 @@ fn members_are_told_apart_where_their_names_cannot_be_resolved() {
     }
     asker.run(&["check"], &["--before-restart", "server.1"]).exits(0);
 }
+
+#[test]
+fn a_wildcard_in_the_own_line_of_each_server_is_normal() {
+    let cluster = Cluster::zookeeper("3.9.5", 3, &[NO_PAGE]);
+    cluster.lab("kill", &MEMBERS);
+    let lines = server_lines(&cluster);
+    for (at, wildcard) in ["=0.0.0.0:", "=[::]:", "=0.0.0.0:"].into_iter().enumerate() {
+        let mut own = lines.clone();
+        own[at] = own[at].replacen("=127.0.0.1:", wildcard, 1);
+        assert_ne!(own, lines);
+        set_lines(&cluster, MEMBERS[at], &own);
+    }
+    cluster.lab("start", &MEMBERS);
+    cluster.wait_for_quorum_state("healthy");
+    let report = cluster.check(&["--only", "peer-urls,membership-drift,split-brain", "--fail-on", "warning"]);
+    assert_eq!(report.code, 0, "{}", report.stdout);
+    cluster.check(&["--before-restart", "n2"]).exits(0);
+}

@@ -75,13 +75,15 @@ impl<'a> ServerApi<'a> {
 
     /// GETs `/v1/PATH`. No status is an error.
     pub(crate) async fn get(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
+        retry_if_refused(deadline, is_connection_refused, || self.get_once(path, deadline)).await
+    }
+
+    /// Does not wait for a server that allows no further connection.
+    pub(super) async fn get_once(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        let get = || async {
-            let answer = self.http.get_with_header(&url, self.token_header(), deadline).await?;
-            let refused = is_over_connection_limit(answer.status, &String::from_utf8_lossy(&answer.body));
-            if refused { Err(over_connection_limit()) } else { Ok(answer) }
-        };
-        retry_if_refused(deadline, is_connection_refused, get).await
+        let answer = self.http.get_with_header(&url, self.token_header(), deadline).await?;
+        let refused = is_over_connection_limit(answer.status, &String::from_utf8_lossy(&answer.body));
+        if refused { Err(over_connection_limit()) } else { Ok(answer) }
     }
 
     /// GETs `/v1/PATH`, whose body is read piece by piece. No status is an error.

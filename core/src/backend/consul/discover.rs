@@ -125,8 +125,11 @@ fn guess_http_addresses(
     // Raft's configuration lacks a server that has not joined, and has the old address of one that has moved.
     let alive = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
     let servers = listed.iter().copied().chain(alive.map(|server| (&server.id, &server.address)));
-    let is_known =
-        |id: &str| answered.iter().any(|other| other.address.is_loopback() && other.node_id() == Some(id));
+    let is_known = |id: &str| {
+        answered
+            .iter()
+            .any(|other| other.address.is_loopback() && !other.is_shared() && other.node_id() == Some(id))
+    };
     let addresses: BTreeSet<&String> =
         servers.filter(|(id, _)| !is_known(id)).map(|(_, address)| address).collect();
     let hosts = addresses.into_iter().filter_map(|text| Address::parse(text, status.address.tls, 8300).ok());

@@ -6,7 +6,7 @@ use super::local::LocalFacts;
 use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::query::{MemberDetails, MemberStatus};
 use super::rpc_port::{self, RpcPort};
-use super::{Consul, forming, gossip_keys, leader, metrics, parse_address};
+use super::{Consul, forming, gossip_keys, leader, metrics, parse_address, shared_address};
 use crate::backend::ObserveOptions;
 use crate::backend::connection::{published_id, rank_cluster_ids};
 use crate::backend::last_run::LastRun;
@@ -37,6 +37,7 @@ pub(super) fn merge_facts(
     duration_ms: f64,
 ) -> Facts {
     responses.statuses.sort_by_key(|status| consul.connection.address_order(&status.address));
+    shared_address::drop_foreign_answers(&mut responses);
     let statuses = &responses.statuses;
     let main = choose_main_cluster(statuses);
     let mut cluster_ids = rank_cluster_ids(statuses.iter().filter_map(|status| status.cluster_id()));
@@ -186,7 +187,8 @@ pub(super) fn to_listed_members(configuration: &[RaftServer]) -> ListedMembers {
 
 /// Each server's own configuration. A name that it lacks is not a difference.
 fn membership_views(statuses: &[Rc<MemberStatus>], list: &ListedMembers) -> Vec<MembershipView> {
-    let views = statuses.iter().filter_map(|status| {
+    let has_direct = statuses.iter().any(|status| !status.is_shared() && status.configuration.is_ok());
+    let views = statuses.iter().filter(|status| !(status.is_shared() && has_direct)).filter_map(|status| {
         let configuration = status.configuration.as_ref().ok().filter(|servers| !servers.is_empty())?;
         let mut members = to_listed_members(configuration);
         add_missing_names(&mut members, list);
@@ -202,6 +204,7 @@ fn to_endpoint(status: &MemberStatus) -> Endpoint {
         reach: Reachability::from_result(&status.agent, status.ms),
         member_id: status.node_id().map(str::to_owned),
         cluster_id: status.cluster_id(),
+        shared_by: status.shared_by.clone(),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Consul servers. Tested with 1.13 and 1.14; 1.15 to 1.22 follow the documented API.
 
 mod agent;
+mod anonymous;
 mod commit;
 mod connect;
 mod discover;
@@ -20,6 +21,7 @@ mod parse;
 mod query;
 mod recovery;
 mod rpc_port;
+mod shared_address;
 mod shared_queries;
 mod snapshots;
 mod unlisted;

@@ -1,8 +1,10 @@
 //! The queries to one server. A query that fails costs only its own fact.
 
 use super::agent::Agent;
+use super::anonymous::query_anonymous_access;
 use super::connect::{self, ServerApi, is_consul_response, is_token_refusal};
 use super::parse::{self, CaRoots};
+use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
 use super::{Consul, gossip_keys, metrics, zones};
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
@@ -45,6 +47,8 @@ pub(super) struct MemberStatus {
     pub(super) roots: Result<CaRoots, Trouble>,
     /// Why this address was queried without the token that it requires.
     pub(super) withheld: Option<Trouble>,
+    /// Node ids of the servers that answer there, if there are several.
+    pub(super) shared_by: Vec<String>,
 }
 
 /// Everything else that one address reports.
@@ -85,7 +89,12 @@ impl MemberStatus {
             gossip: Err(trouble.clone()),
             roots: Err(trouble),
             withheld: None,
+            shared_by: Vec::new(),
         }
+    }
+
+    pub(super) fn is_shared(&self) -> bool {
+        !self.shared_by.is_empty()
     }
 
     pub(super) fn node_id(&self) -> Option<&str> {
@@ -168,9 +177,20 @@ pub(super) async fn query_status(
         }
         agent => agent.map_err(|trouble| credentials.explain_refusal(trouble, &address)),
     };
-    let ((configuration, roots), (gossip, leader)) =
-        futures_util::future::join(query_raft(api, &agent, deadline), query_gossip(api, &agent, deadline))
-            .await;
+    let shared_by = async {
+        match &agent {
+            Ok(agent) if origin == EndpointOrigin::Given => {
+                find_servers_behind(consul, &address, agent, deadline).await
+            }
+            _ => Vec::new(),
+        }
+    };
+    let ((configuration, roots), (gossip, leader), shared_by) = futures_util::future::join3(
+        query_raft(api, &agent, deadline),
+        query_gossip(api, &agent, deadline),
+        shared_by,
+    )
+    .await;
     let configuration = configuration.or_else(|trouble| {
         let reported = agent.as_ref().ok().and_then(Agent::raft_configuration);
         reported
@@ -187,6 +207,7 @@ pub(super) async fn query_status(
         gossip,
         roots,
         withheld,
+        shared_by,
         address,
         origin,
     }
@@ -330,27 +351,6 @@ async fn query_server(api: ServerApi<'_>, status: &MemberStatus, deadline: Deadl
     MemberDetails { catalog, metrics, autopilot, anonymous, denied, ..MemberDetails::default() }
 }
 
-/// What may be read without a token. The key does not exist: if it may be read, the answer is 404.
-async fn query_anonymous_access(
-    api: ServerApi<'_>,
-    node: &str,
-    deadline: Deadline,
-) -> Result<AnonymousAccess, Trouble> {
-    let key = api.get("kv/quorate-check?stale", deadline).await?;
-    let keys = match key.status {
-        200 | 404 => true,
-        // A policy may allow only some prefixes: keys that are listed may be read.
-        403 => lists_keys(&api.get("kv/?keys&separator=/&stale", deadline).await?.body),
-        _ => return connect::require_success(key).map(|_| AnonymousAccess::default()),
-    };
-    let node = api.get(&format!("catalog/node/{}?stale", percent_encode(node)), deadline).await?;
-    Ok(AnonymousAccess { keys, nodes: node.status == 200 && node.body.starts_with(b"{\"Node\":{") })
-}
-
-fn lists_keys(body: &[u8]) -> bool {
-    serde_json::from_slice::<Vec<String>>(body).is_ok_and(|keys| !keys.is_empty())
-}
-
 /// One server queries its whole gossip pool: it needs no leader, but waits for nodes that are gone. A server whose gossip is not
 /// encrypted has no keys, and would need 150 ms to find none.
 async fn query_gossip_pool(
@@ -476,7 +476,7 @@ fn denied_status_queries(status: &MemberStatus) -> BTreeMap<String, String> {
     denied
 }
 
-fn percent_encode(name: &str) -> String {
+pub(super) fn percent_encode(name: &str) -> String {
     let mut text = String::new();
     for byte in name.bytes() {
         if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {

@@ -5,6 +5,7 @@ use super::listeners::{self, ClaimedSockets, MemberListeners};
 use super::merge::{self, Responses};
 use super::peer_port::{self, PeerResponse};
 use super::query::{self, MemberConnection, MemberDetails, MemberStatus, QueryProgress};
+use super::shared_address::is_own_page;
 use super::{Etcd, auth, hash, kubernetes, parse_address, window};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
@@ -173,8 +174,11 @@ impl<'a> Collector<'a> {
             Response::Details(details) => {
                 let mut statuses = self.responses.statuses.iter();
                 if let Some(status) = statuses.find(|status| status.address.url() == details.url).cloned() {
-                    let sockets = listeners::sockets_in_vars(&status, &details.vars, &mut self.claimed);
-                    self.probe_sockets(&status, sockets);
+                    let page_id = details.vars.known().and_then(|vars| vars.member_id.as_ref());
+                    if is_own_page(page_id, &status, &self.responses.statuses) {
+                        let sockets = listeners::sockets_in_vars(&status, &details.vars, &mut self.claimed);
+                        self.probe_sockets(&status, sockets);
+                    }
                     if !self.has_member_list() {
                         let urls = details.vars.known().map(listeners::peer_urls_in_arguments);
                         urls.iter().flatten().for_each(|url| self.query_peer(url));

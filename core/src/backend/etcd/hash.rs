@@ -2,8 +2,9 @@
 //! is called only with `--deep`.
 
 use super::connect;
+use super::parse::format_id;
 use super::query::{self, MemberStatus};
-use crate::facts::{HashComparison, MemberHash, Observed, Trouble, TroubleKind};
+use crate::facts::{FROM_SHARED_ENDPOINT, HashComparison, MemberHash, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::credentials::is_withheld;
 use etcd_client::{Client, HashKvResponse};
@@ -15,6 +16,8 @@ use std::sync::Arc;
 const MAX_ATTEMPTS: usize = 3;
 
 struct HashedMember {
+    /// Whether its address receives the credentials, and whether only this member advertises it.
+    rank: (bool, bool),
     revision: u64,
     client: Client,
     withheld: Option<Trouble>,
@@ -64,9 +67,14 @@ fn members_to_hash(statuses: &[Arc<MemberStatus>], cluster_id: &str) -> BTreeMap
         if !is_in_cluster || answer.learner {
             continue;
         }
-        let known = subjects.get(&answer.member_id);
-        if known.is_none_or(|known| known.withheld.is_some() || status.withheld.is_none()) {
+        let is_own_address = statuses.iter().filter_map(|status| status.members.as_ref().ok()).any(|list| {
+            let mut advertisers = list.iter().filter(|(_, member)| status.is_listed_address(member));
+            advertisers.next().is_some_and(|(id, _)| *id == answer.member_id) && advertisers.next().is_none()
+        });
+        let rank = (status.withheld.is_none(), is_own_address);
+        if subjects.get(&answer.member_id).is_none_or(|known| known.rank <= rank) {
             let subject = HashedMember {
+                rank,
                 revision: answer.revision,
                 client: client.clone(),
                 withheld: status.withheld.clone(),
@@ -122,6 +130,9 @@ fn to_comparison(answers: HashAnswers, asked: u64, revision: u64) -> HashCompari
         .into_iter()
         .map(|(id, answer)| {
             let hash = match answer {
+                Ok(answer) if answer.header().is_some_and(|header| format_id(header.member_id()) != id) => {
+                    Observed::unknown(FROM_SHARED_ENDPOINT)
+                }
                 Ok(answer) => to_member_hash(&answer, asked, revision),
                 Err(trouble) => Observed::unknown(explain_missing_hash(&trouble)),
             };

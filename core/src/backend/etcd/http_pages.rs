@@ -46,8 +46,13 @@ pub(super) async fn query_open_status(
         http.get_matching_lines(&metrics, parse::is_status_metric, deadline),
         http.get(&vars, deadline),
     );
-    let (Ok(metrics), Ok(vars)) = pages.await else { return None };
-    parse::parse_open_status(&metrics.body, &vars.body)
+    let (Ok(metrics_page), Ok(vars_page)) = pages.await else { return None };
+    if let Some(status) = parse::parse_open_status(&metrics_page.body, &vars_page.body) {
+        return Some(status);
+    }
+    // A load balancer leads two connections to two members. One request after the other uses one connection.
+    let metrics_page = http.get_matching_lines(&metrics, parse::is_status_metric, deadline).await.ok()?;
+    parse::parse_open_status(&metrics_page.body, &http.get(&vars, deadline).await.ok()?.body)
 }
 
 struct PageReader<'a> {

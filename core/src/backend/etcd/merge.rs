@@ -1,8 +1,10 @@
 //! Merges the responses of all addresses into the facts of one cluster. Reports that differ are all kept, as views.
 
+use super::last_run::{build_last_run, remembered_revision};
 use super::listeners::{self, MemberListeners};
 use super::peer_port::{PeerResponse, PeerResponses};
 use super::query::{MemberDetails, MemberStatus};
+use super::shared_address::{SharedAddresses, drop_foreign_answers};
 use super::{Etcd, auth, window};
 use crate::backend::ObserveOptions;
 use crate::backend::connection::{published_id, rank_cluster_ids};
@@ -36,9 +38,12 @@ pub(super) fn merge_facts(
 ) -> Facts {
     let mut statuses = responses.statuses;
     statuses.sort_by_key(|status| etcd.connection.address_order(&status.address));
-    let details = responses.details.into_iter().map(|details| (details.url.clone(), details)).collect();
+    let mut details = responses.details.into_iter().map(|details| (details.url.clone(), details)).collect();
     let peers = PeerResponses::new(responses.peers);
     add_cluster_ids(&mut statuses, &peers);
+    let shared = SharedAddresses::find(&statuses, &details);
+    drop_foreign_answers(&statuses, &mut details);
+    shared.prefer_direct_addresses(&mut statuses, &mut details);
     let mut cluster_ids = rank_reported_clusters(&statuses);
     if cluster_ids.is_empty() {
         cluster_ids = rank_cluster_ids(peers.member_lists().map(|(id, _)| id.clone()));
@@ -50,12 +55,13 @@ pub(super) fn merge_facts(
         statuses: &statuses,
         details: &details,
         peers: &peers,
+        shared: &shared,
         list: &list,
         main: main.as_deref(),
         last: last.as_ref(),
     };
     let mut natives: Vec<EtcdMember> = statuses.iter().map(|status| merger.to_etcd_member(status)).collect();
-    let endpoints: Vec<Endpoint> = statuses.iter().map(|status| to_endpoint(status)).collect();
+    let endpoints: Vec<Endpoint> = statuses.iter().map(|status| to_endpoint(status, &shared)).collect();
     let unlisted = merger.merge_unlisted(&natives, &endpoints);
     // An unlisted server may have the id of a member: what it reports is not the member's.
     let is_unlisted = |url: &String| unlisted.iter().any(|server| server.endpoint.as_ref() == Some(url));
@@ -74,6 +80,7 @@ pub(super) fn merge_facts(
         etcd.connection.save_last_run(options, &build_last_run(options, &list, &own, main, last));
     }
     listeners::add_listeners(responses.listeners, &mut common, &mut natives, options.now);
+    common.members.iter_mut().for_each(|member| shared.drop_shared_listeners(member));
     let native = EtcdFacts {
         auth_enabled: auth::merge_auth_enabled(&responses.auth, &statuses),
         login_refused: statuses.iter().find_map(|status| Some(status.login_refused.as_ref()?.to_string())),
@@ -155,7 +162,7 @@ fn choose_membership(
     (ListedMembers::new(), Observed::unknown(why))
 }
 
-fn to_endpoint(status: &MemberStatus) -> Endpoint {
+fn to_endpoint(status: &MemberStatus, shared: &SharedAddresses) -> Endpoint {
     let answer = status.answer.as_ref().ok();
     Endpoint {
         url: status.address.url(),
@@ -163,6 +170,7 @@ fn to_endpoint(status: &MemberStatus) -> Endpoint {
         reach: Reachability::from_result(&status.answer, status.ms),
         member_id: answer.map(|answer| answer.member_id.clone()),
         cluster_id: answer.map(|answer| answer.cluster_id.clone()),
+        shared_by: shared.members_behind(&status.address),
     }
 }
 
@@ -172,6 +180,7 @@ pub(super) struct MemberMerger<'a> {
     /// By URL of the address.
     details: &'a BTreeMap<String, MemberDetails>,
     peers: &'a PeerResponses,
+    shared: &'a SharedAddresses,
     pub(super) list: &'a ListedMembers,
     /// Id of the cluster that most endpoints belong to.
     pub(super) main: Option<&'a str>,
@@ -185,7 +194,8 @@ impl MemberMerger<'_> {
             status.is_in_cluster(self.main)
                 && status.answer.as_ref().is_ok_and(|answer| answer.member_id == id)
         });
-        let tried = self.statuses.iter().find(|status| status.is_listed_address(listed));
+        let tried = self.statuses.iter().filter(|status| status.is_listed_address(listed));
+        let tried = tried.min_by_key(|status| self.shared.contains(&status.address));
         self.build_member(id, listed, answered, tried)
     }
 
@@ -268,6 +278,10 @@ impl MemberMerger<'_> {
                 Trouble::new(TroubleKind::AddressUnknown, detail)
             }
             Err(trouble) => trouble.clone(),
+            Ok(_) if self.shared.contains(&status.address) => Trouble::new(
+                TroubleKind::AddressUnknown,
+                "its client URL leads to several members: give its own address as an endpoint",
+            ),
             Ok(_) if status.is_in_cluster(self.main) => {
                 Trouble::new(TroubleKind::WrongService, "another member answers on its client URL")
             }
@@ -336,7 +350,7 @@ impl MemberStatus {
         self.answer.as_ref().is_ok_and(|answer| Some(answer.cluster_id.as_str()) == id)
     }
 
-    fn is_listed_address(&self, listed: &ListedMember) -> bool {
+    pub(super) fn is_listed_address(&self, listed: &ListedMember) -> bool {
         let addresses = listed.client_urls.iter().map(|url| Address::parse(url, self.address.tls, 2379));
         addresses.flatten().any(|address| address == self.address)
     }
@@ -368,16 +382,6 @@ fn member_role(id: &str, listed: &ListedMember, status: Option<&EtcdStatus>) -> 
     }
 }
 
-/// The revision that an earlier run saved of the same cluster.
-fn remembered_revision(last: &LastRun, cluster_id: Option<&str>) -> Option<RememberedRevision> {
-    let seen_at = last.taken_at.filter(|_| Some(last.cluster_id.as_str()) == cluster_id)?;
-    (last.highest_revision > 0).then_some(RememberedRevision {
-        revision: last.highest_revision,
-        raft_index: last.raft_index,
-        seen_at,
-    })
-}
-
 /// The lists that these members report.
 fn membership_views(statuses: &[Arc<MemberStatus>], natives: &[&EtcdMember]) -> Vec<MembershipView> {
     let is_theirs = |status: &&Arc<MemberStatus>| {
@@ -404,36 +408,6 @@ fn membership_views(statuses: &[Arc<MemberStatus>], natives: &[&EtcdMember]) -> 
     client.chain(raft).collect()
 }
 
-fn build_last_run(
-    options: &ObserveOptions,
-    list: &ListedMembers,
-    natives: &[&EtcdMember],
-    cluster_id: String,
-    last: Option<LastRun>,
-) -> LastRun {
-    let same = last.filter(|last| last.cluster_id == cluster_id).unwrap_or_default();
-    let mut etcd_metrics = same.etcd_metrics;
-    etcd_metrics.extend(natives.iter().filter_map(|n| Some((n.id.clone(), n.metrics.known()?.clone()))));
-    let ours = natives.iter().filter_map(|n| n.status.known()).filter(|s| s.cluster_id == cluster_id);
-    // Only a leader has all that is committed and nothing else; another member may be late, or differ.
-    let leader = ours.filter(|s| s.leader.as_ref() == Some(&s.member_id)).max_by_key(|s| s.raft_term);
-    let (highest_revision, raft_index) = match leader {
-        // A restore starts a new log: the revision may be lower than before.
-        Some(s) if s.raft_index < same.raft_index => (s.revision, s.raft_index),
-        Some(s) => (s.revision.max(same.highest_revision), s.raft_index),
-        None => (same.highest_revision, same.raft_index),
-    };
-    LastRun {
-        taken_at: Some(options.now),
-        members: list.clone(),
-        etcd_metrics,
-        highest_revision,
-        raft_index,
-        cluster_id,
-        ..LastRun::default()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -454,6 +428,7 @@ mod tests {
             statuses: &[],
             details: &BTreeMap::new(),
             peers: &PeerResponses::default(),
+            shared: &SharedAddresses::default(),
             list: &ListedMembers::new(),
             main: None,
             last: None,

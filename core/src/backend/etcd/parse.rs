@@ -49,7 +49,17 @@ pub(super) fn is_at_least_3_6(version: &str) -> bool {
     (parts.next().unwrap_or(0), parts.next().unwrap_or(0)) >= (3, 6)
 }
 
+pub(super) fn list_of_proxy() -> Trouble {
+    let detail =
+        "a gRPC proxy answers there, and lists itself instead of the members: give the address of a member";
+    Trouble::new(TroubleKind::WrongService, detail)
+}
+
 pub(super) fn parse_members(answer: &MemberListResponse) -> Result<BTreeMap<String, ListedMember>, Trouble> {
+    // No member has the id 0 (raft.None). server/proxy/grpcproxy/cluster.go `MemberList` sets none.
+    if answer.members().iter().any(|member| member.id() == 0) {
+        return Err(list_of_proxy());
+    }
     let urls = answer.members().iter().map(|member| member.peer_urls().len() + member.client_urls().len());
     check_member_list(answer.members().len(), urls.sum())?;
     let members = answer
@@ -182,7 +192,8 @@ fn parse_raw_vars(body: &[u8]) -> Result<(VarsAnswer, Option<RaftStatusAnswer>),
 
 /// Whether [`parse_open_status`] needs this line of `/metrics`.
 pub(super) fn is_status_metric(line: &[u8]) -> bool {
-    const NAMES: [&str; 5] = [
+    const NAMES: [&str; 6] = [
+        "etcd_server_id",
         "etcd_server_version",
         "etcd_server_is_learner",
         "etcd_mvcc_db_total_size_in_bytes",
@@ -192,11 +203,15 @@ pub(super) fn is_status_metric(line: &[u8]) -> bool {
     NAMES.iter().any(|name| line.starts_with(name.as_bytes()))
 }
 
-/// The status from pages that need no login. They lack the cluster id, alarms and the storage version.
+/// The status from pages that need no login. They lack the cluster id, alarms and the storage version. `None` also if
+/// two members served them.
 pub(super) fn parse_open_status(metrics: &[u8], vars: &[u8]) -> Option<EtcdStatus> {
     let raft = parse_raw_vars(vars).ok()?.1.filter(|raft| !raft.id.is_empty())?;
     let text = String::from_utf8_lossy(metrics);
     let page = PrometheusPage::parse(&text, |_| true);
+    if find_server_id(&page).is_some_and(|id| id != raft.id) {
+        return None;
+    }
     let number = |name| page.first_value(name).map(|value| value as u64);
     Some(EtcdStatus {
         version: page.samples_of("etcd_server_version").first()?.label("server_version")?.to_owned(),
@@ -214,8 +229,15 @@ pub(super) fn parse_open_status(metrics: &[u8], vars: &[u8]) -> Option<EtcdStatu
     })
 }
 
+/// A process that embeds several members reports all of them.
+fn find_server_id(page: &PrometheusPage) -> Option<String> {
+    let [sample] = page.samples_of("etcd_server_id") else { return None };
+    Some(sample.label("server_id")?.to_owned())
+}
+
 pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
     let (answer, raft) = parse_raw_vars(body)?;
+    let member_id = raft.as_ref().map(|raft| raft.id.clone()).filter(|id| !id.is_empty());
     let (raft_state, progress) = raft.map_or((None, BTreeMap::new()), |r| (r.state, r.progress));
     Ok(EtcdVars {
         cmdline: redact_arguments(answer.cmdline),
@@ -226,6 +248,7 @@ pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
             .map(|(id, p)| (id, RaftProgress { matched: p.matched, next: p.next, state: p.state }))
             .collect(),
         fd_limit: answer.file_descriptor_limit,
+        member_id,
     })
 }
 
@@ -233,7 +256,8 @@ pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
 pub(super) fn is_known_metric(line: &[u8]) -> bool {
     const PREFIXES: [&str; 4] =
         ["etcd_disk_wal_fsync_", "etcd_disk_backend_commit_", "etcd_network_peer_round_trip_", "os_fd_"];
-    const NAMES: [&str; 20] = [
+    const NAMES: [&str; 21] = [
+        "etcd_server_id",
         "etcd_cluster_version",
         "etcd_server_is_learner",
         "etcd_server_version",
@@ -274,6 +298,7 @@ pub(super) fn parse_metrics(body: &[u8], read_at: Timestamp) -> Observed<EtcdMet
         return Observed::unknown("/metrics is not etcd's");
     }
     Observed::Known(EtcdMetrics {
+        member_id: find_server_id(&page),
         process_start_seconds: page.first_value("process_start_time_seconds"),
         versions: versions_from_metrics(&page),
         read_at,

@@ -267,6 +267,7 @@ mod tests {
             ..Member::default()
         }];
         common.endpoints = vec![Endpoint {
+            shared_by: Vec::new(),
             url: client,
             origin: EndpointOrigin::Given,
             reach: Reachability::Failed(refused()),

@@ -66,7 +66,7 @@ impl MemberStatus {
 }
 
 /// Everything else that one address reports.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct MemberDetails {
     pub(super) url: String,
     pub(super) status_again: Observed<EtcdStatus>,

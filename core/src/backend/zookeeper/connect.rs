@@ -91,6 +91,19 @@ pub(super) async fn query_session(
     }
 }
 
+/// Returns the id of the session.
+pub(super) async fn open_and_close_session(
+    zookeeper: &Zookeeper,
+    address: &Address,
+    deadline: Deadline,
+) -> Option<u64> {
+    let _turn = zookeeper.client_ports.take_turn(address, deadline).await;
+    let session = Session::open(zookeeper, address, SESSION_TIMEOUT, deadline).await.ok()?;
+    let id = session.client.session_id().0.cast_unsigned();
+    session.close(deadline).await;
+    Some(id)
+}
+
 /// A session with exactly one server. It ends when dropped.
 pub(super) struct Session {
     pub(super) client: Client,

@@ -9,6 +9,7 @@ use super::merge::{self, Responses};
 use super::other_ports::PortProbe;
 use super::outdated_list::replace_outdated_lists;
 use super::query::{self, ServerResponse};
+use super::wildcard_line::replace_wildcard_lines;
 use super::{Zookeeper, digest, listeners};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
@@ -51,6 +52,7 @@ async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, option
     let last = zookeeper.connection.load_last_run(options);
     let (mut servers, port_probe) =
         query_all_addresses(zookeeper, http.as_ref(), options, last.as_ref(), deadline).await;
+    replace_wildcard_lines(&mut servers);
     replace_outdated_lists(&mut servers);
     let hosts = resolve_hosts(&servers, deadline).await;
     let members = members::find_members(zookeeper, &servers, &hosts, last.as_ref());
@@ -143,7 +145,8 @@ async fn query_all_addresses(
             untried.extend(addresses.map(|address| (address, EndpointOrigin::Discovered)));
         }
     }
-    servers.sort_by_key(|server| zookeeper.connection.address_order(&server.address));
+    // The first response of a server counts.
+    servers.sort_by_key(|server| (server.is_shared(), zookeeper.connection.address_order(&server.address)));
     (servers, port_probe)
 }
 

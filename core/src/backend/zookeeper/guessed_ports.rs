@@ -21,7 +21,11 @@ impl GuessedPorts {
         };
         match identify_server(given, list, &ResolvedHosts::default()) {
             Identity::Listed(id) => {
-                GuessedPorts { addresses: guess_addresses(list, &id, &given.address), list: list.clone() }
+                let answered = if given.is_shared() { "" } else { &id };
+                GuessedPorts {
+                    addresses: guess_addresses(list, answered, &given.address),
+                    list: list.clone(),
+                }
             }
             Identity::Unlisted | Identity::Unknown => GuessedPorts::default(),
         }

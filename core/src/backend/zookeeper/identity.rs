@@ -40,20 +40,27 @@ pub(super) fn is_standalone(response: &ServerResponse) -> bool {
     response.latest_srvr().is_some_and(|srvr| srvr.mode == "standalone")
 }
 
+/// SessionTrackerImpl.initializeNextSessionId: the first byte of a session's id is the last one of the server's id.
+pub(super) fn session_byte(session_id: u64) -> u8 {
+    session_id.to_be_bytes()[0]
+}
+
+pub(super) fn has_session_byte(server_id: &str, byte: u8) -> bool {
+    server_id.parse::<u64>().is_ok_and(|id| id.to_be_bytes()[7] == byte)
+}
+
 /// Ids in the list that agree with what the server reports; `None` if it reports nothing.
-fn reported_ids(response: &ServerResponse, list: &ZookeeperConfig) -> Option<Vec<String>> {
+pub(super) fn reported_ids(response: &ServerResponse, list: &ZookeeperConfig) -> Option<Vec<String>> {
     let listed =
         |is_it: &dyn Fn(&String) -> bool| list.servers.keys().filter(|id| is_it(id)).cloned().collect();
     if let Some(id) = response.conf.known().and_then(|conf| conf.get("serverId")) {
         return Some(listed(&|listed| listed == id));
     }
     let page = response.admin.running.known().and_then(|running| running.get("serverId"));
-    // SessionTrackerImpl.initializeNextSessionId: the first byte is the last one of the server's id.
-    let has_byte = |id: &String, byte| id.parse::<u64>().is_ok_and(|id| id.to_be_bytes()[7] == byte);
-    match (response.session.id.map(|id| id.to_be_bytes()[0]), page) {
+    match (response.session.id.map(session_byte), page) {
         // Behind published ports, the page on the default port may be another server's.
-        (Some(byte), Some(id)) if has_byte(id, byte) => Some(listed(&|listed| listed == id)),
-        (Some(byte), _) => Some(listed(&|listed| has_byte(listed, byte))),
+        (Some(byte), Some(id)) if has_session_byte(id, byte) => Some(listed(&|listed| listed == id)),
+        (Some(byte), _) => Some(listed(&|listed| has_session_byte(listed, byte))),
         (None, Some(id)) => Some(listed(&|listed| listed == id)),
         (None, None) => {
             let id = response.local.facts.known()?.start.myid.as_ref()?;
@@ -79,7 +86,7 @@ fn is_same_server(
 }
 
 /// The only server in the list that can have this address.
-fn listed_at_address(
+pub(super) fn listed_at_address(
     response: &ServerResponse,
     list: &ZookeeperConfig,
     hosts: &ResolvedHosts,

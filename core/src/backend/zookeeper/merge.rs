@@ -143,6 +143,9 @@ impl MemberMerger<'_> {
             zone: declared.and_then(|(_, member)| member.zone.clone()),
             version: match srvr {
                 Some(srvr) => Observed::Known(srvr.version.clone()),
+                None if server.is_some_and(ServerResponse::is_shared) => {
+                    Observed::unknown(FROM_SHARED_ENDPOINT)
+                }
                 None if server.is_some() => {
                     Observed::unknown("a server that does not serve does not report its version")
                 }
@@ -231,7 +234,7 @@ impl MemberMerger<'_> {
         let srvr = match server.latest_srvr() {
             Some(srvr) => srvr,
             None if matches!(server.state, Ok(ServingState::Mute)) => {
-                return Observed::unknown("srvr is not in its whitelist");
+                return Observed::unknown(server.explain_missing_srvr());
             }
             None => return Observed::Known(None),
         };
@@ -305,6 +308,7 @@ fn to_endpoint(index: usize, responses: &Responses) -> Endpoint {
         reach: Reachability::from_result(&server.state, server.ms),
         member_id: responses.members.response_key(index).filter(|_| server.state.is_ok()).cloned(),
         cluster_id: None,
+        shared_by: server.shared_by.clone(),
     }
 }
 
@@ -348,7 +352,7 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
     let why = match &server.state {
         Ok(ServingState::Serving(_)) => String::new(),
         Ok(ServingState::NotServing) => "it is not currently serving requests".into(),
-        Ok(ServingState::Mute) => "srvr is not in its whitelist".into(),
+        Ok(ServingState::Mute) => server.explain_missing_srvr().into(),
         Err(trouble) => trouble.to_string(),
     };
     let measured = responses.earlier.get(&authority);

@@ -20,7 +20,9 @@ mod outdated_list;
 pub(crate) mod parse;
 mod query;
 mod relay;
+mod shared_address;
 mod snapshots;
+mod wildcard_line;
 mod window;
 mod znodes;
 

@@ -5,11 +5,12 @@ use super::admin_server::{self, AdminResponse};
 use super::connect::{self, SessionResponse};
 use super::local::{self, LocalFacts};
 use super::parse::{self, WordAnswer};
-use super::{Zookeeper, client_port, listeners, members};
+use super::{Zookeeper, client_port, listeners, members, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::{
-    EndpointOrigin, Listener, Observed, QuorumRead, Trouble, TroubleKind, ZookeeperMetrics, ZookeeperSrvr,
+    EndpointOrigin, FROM_SHARED_ENDPOINT, Listener, Observed, QuorumRead, Trouble, TroubleKind,
+    ZookeeperMetrics, ZookeeperSrvr,
 };
 use crate::listener::anonymous::probe_tls;
 use crate::transport::Deadline;
@@ -25,7 +26,7 @@ pub(super) enum ServingState {
     Serving(ZookeeperSrvr),
     /// The server runs, but has no quorum or is synchronising.
     NotServing,
-    /// The server's whitelist lacks even `srvr`.
+    /// The server's whitelist lacks even `srvr`, or it is not known which server has answered it.
     Mute,
 }
 
@@ -47,6 +48,8 @@ pub(super) struct ServerResponse {
     pub(super) again: Observed<ZookeeperSrvr>,
     pub(super) listeners: Vec<Listener>,
     pub(super) digest_matches_again: bool,
+    /// Ids of the servers that answer there, if there are several.
+    pub(super) shared_by: Vec<String>,
 }
 
 impl ServerResponse {
@@ -70,7 +73,17 @@ impl ServerResponse {
             again: Observed::default(),
             listeners: Vec::new(),
             digest_matches_again: false,
+            shared_by: Vec::new(),
         }
+    }
+
+    pub(super) fn is_shared(&self) -> bool {
+        !self.shared_by.is_empty()
+    }
+
+    /// Why it is [`ServingState::Mute`].
+    pub(super) fn explain_missing_srvr(&self) -> &'static str {
+        if self.is_shared() { FROM_SHARED_ENDPOINT } else { "srvr is not in its whitelist" }
     }
 
     /// For an address that is not queried.
@@ -124,7 +137,7 @@ pub(super) async fn query_server(
     )
     .await;
     let read_at = clock::wall_time(options.now, deadline.elapsed_ms());
-    ServerResponse {
+    let response = ServerResponse {
         metrics: choose_metrics(words.mntr.map(|text| parse::parse_mntr(text)), &admin, read_at),
         conf: words.conf.map(|text| parse::parse_settings(text)),
         any_word: words.any,
@@ -132,7 +145,8 @@ pub(super) async fn query_server(
         admin,
         local,
         ..response
-    }
+    };
+    shared_address::keep_proven_answers(zookeeper, response, deadline).await
 }
 
 /// How long words wait for the AdminServer, which may answer the same. A firewall that blocks it must not hold them up.

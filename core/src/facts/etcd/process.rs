@@ -115,6 +115,7 @@ mod tests {
             origin: EndpointOrigin::Given,
             reach: Reachability::Answered { ms: 2.0 },
             member_id: None,
+            shared_by: Vec::new(),
             cluster_id: None,
         };
         compare_processes(a, b, &[endpoint.clone(), endpoint])

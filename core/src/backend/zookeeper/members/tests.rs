@@ -2,6 +2,7 @@ use super::super::connect::SessionResponse;
 use super::super::outdated_list::replace_outdated_lists;
 use super::super::parse::parse_member_list;
 use super::super::query::ServingState;
+use super::super::wildcard_line::replace_wildcard_lines;
 use super::*;
 use crate::facts::EndpointOrigin::{Discovered, Given};
 use crate::target::{Target, TlsFiles};
@@ -272,4 +273,49 @@ fn a_server_with_two_addresses_is_one_member() {
     responses.push(serving("127.0.0.1:9", "follower", 1, 5000, ONE_HOST));
     let members = found(&responses);
     assert_eq!(unlisted(&members), ["127.0.0.1:9"]);
+}
+
+/// The list of three machines, with `host` in the line of this server.
+fn list_with_wildcard(id: u64, host: &str) -> String {
+    let line = |n| {
+        format!("server.{n}={}:2888:3888;2181\n", if n == id { host.into() } else { format!("10.0.0.{n}") })
+    };
+    (1..=3).map(line).collect()
+}
+
+fn quorum_addresses(response: &ServerResponse) -> Vec<&str> {
+    let list = response.session.config.known().expect("a list");
+    list.servers.values().map(|server| server.quorum.as_str()).collect()
+}
+
+#[test]
+fn a_wildcard_in_the_own_line_is_the_address_that_the_others_have() {
+    for host in ["0.0.0.0", "[::]", "[0:0:0:0:0:0:0:0]"] {
+        let mut responses = [(1, "leader"), (2, "follower"), (3, "follower")].map(|(id, mode)| {
+            serving(&format!("127.0.0.1:{id}"), mode, id, 50, &list_with_wildcard(id, host))
+        });
+        replace_wildcard_lines(&mut responses);
+        let expected = parse_member_list(&list_with_wildcard(0, ""));
+        assert!(
+            responses.iter().all(|response| response.session.config.known() == expected.as_ref()),
+            "{host}"
+        );
+        let mut alone = [serving("10.0.0.2:2181", "follower", 2, 50, &list_with_wildcard(2, host))];
+        replace_wildcard_lines(&mut alone);
+        assert_eq!(alone[0].session.config.known(), expected.as_ref(), "{host}: where it was reached");
+    }
+}
+
+#[test]
+fn a_wildcard_that_another_server_connects_to_stays() {
+    let copied = list_with_wildcard(1, "0.0.0.0");
+    let mut responses = [
+        serving("10.0.0.2:2181", "follower", 2, 50, &copied),
+        serving("10.0.0.3:2181", "leader", 3, 50, &list_with_wildcard(3, "0.0.0.0")),
+    ];
+    replace_wildcard_lines(&mut responses);
+    assert_eq!(quorum_addresses(&responses[0]), ["0.0.0.0:2888", "10.0.0.2:2888", "10.0.0.3:2888"]);
+    let mut dynamic = [serving("10.0.0.1:2181", "leader", 1, 50, &format!("{copied}version=100000000"))];
+    replace_wildcard_lines(&mut dynamic);
+    assert_eq!(quorum_addresses(&dynamic[0])[0], "0.0.0.0:2888");
 }

@@ -1,0 +1,71 @@
+//! Addresses that lead to several servers, such as a load balancer. Each word is a connection of its own and may reach another
+//! server. Only a session says which server has answered: by the first byte of its id.
+
+use super::Zookeeper;
+use super::connect::open_and_close_session;
+use super::identity::{ResolvedHosts, has_session_byte, listed_at_address, session_byte};
+use super::query::{ServerResponse, ServingState};
+use crate::facts::{EndpointOrigin, FROM_SHARED_ENDPOINT, Observed};
+use crate::transport::Deadline;
+use std::collections::BTreeSet;
+
+/// A balancer that chooses among three servers at random leads all of these to the first one in 1 of 27 runs.
+const FURTHER_SESSIONS: usize = 3;
+
+/// A silent server behind the balancer must not take the time of the other queries.
+const TIME_SHARE: f64 = 0.4;
+
+/// If several servers answer at the address, keeps only what the session has read.
+pub(super) async fn keep_proven_answers(
+    zookeeper: &Zookeeper,
+    response: ServerResponse,
+    deadline: Deadline,
+) -> ServerResponse {
+    let shared_by = find_servers_behind(zookeeper, &response, deadline).await;
+    if shared_by.len() < 2 {
+        return response;
+    }
+    let ServerResponse { address, origin, ms, session, .. } = response;
+    ServerResponse {
+        session,
+        shared_by,
+        metrics: Observed::unknown(FROM_SHARED_ENDPOINT),
+        conf: Observed::unknown(FROM_SHARED_ENDPOINT),
+        any_word: Observed::unknown(FROM_SHARED_ENDPOINT),
+        ..ServerResponse::new(address, origin, Ok(ServingState::Mute), ms)
+    }
+}
+
+/// Ids of the servers that were seen there. A session is a transaction, so none is opened at an address that the member list has.
+async fn find_servers_behind(
+    zookeeper: &Zookeeper,
+    response: &ServerResponse,
+    deadline: Deadline,
+) -> Vec<String> {
+    let (Some(first), Some(list)) = (response.session.id.map(session_byte), response.session.config.known())
+    else {
+        return Vec::new();
+    };
+    let listed = listed_at_address(response, list, &ResolvedHosts::default());
+    if response.origin != EndpointOrigin::Given
+        || list.servers.len() < 2
+        || listed.is_some_and(|id| has_session_byte(&id, first))
+    {
+        return Vec::new();
+    }
+    let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));
+    let mut bytes = BTreeSet::from([first]);
+    let in_conf = response.conf.known().and_then(|conf| conf.get("serverId")?.parse::<u64>().ok());
+    bytes.extend(in_conf.map(|id| id.to_be_bytes()[7]));
+    for _ in 0..FURTHER_SESSIONS {
+        if bytes.len() > 1 {
+            break;
+        }
+        let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await else {
+            break;
+        };
+        bytes.insert(session_byte(session));
+    }
+    let find_id = |byte: u8| list.servers.keys().find(|id| has_session_byte(id, byte)).cloned();
+    bytes.into_iter().map(|byte| find_id(byte).unwrap_or_else(|| byte.to_string())).collect()
+}
