@@ -255,9 +255,12 @@ fn two_machines_that_are_off_are_a_lost_quorum(cluster: &Cluster) {
     };
     [1, 2].iter().for_each(|member| link(*member, "down"));
     let quorum = || cluster.check(&["--timeout", "1s"]).json()["clusters"][0]["quorum"].clone();
-    until("the quorum is lost", || quorum()["state"] == "lost");
-    let why = quorum()["why"].as_str().unwrap_or_default().to_owned();
-    assert!(why.contains("1 of 3 voters answers and has no leader; the others cannot be reached"), "{why}");
+    // Open connections and cached addresses first make the machines look silent, which has another reason.
+    let reason = "1 of 3 voters answers and has no leader; the others cannot be reached";
+    until("the quorum is lost, because the others cannot be reached", || {
+        let found = quorum();
+        found["state"] == "lost" && found["why"].as_str().is_some_and(|why| why.contains(reason))
+    });
     [1, 2].iter().for_each(|member| link(*member, "up"));
     cluster.wait_for_quorum_state("healthy");
 }

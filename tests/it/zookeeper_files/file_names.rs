@@ -7,7 +7,8 @@ use std::path::Path;
 /// What follows the number in a file's name is nothing to a server.
 pub(super) fn judge_as_servers_do(cluster: &Cluster, data: &Path, newest: &str) {
     let home = &cluster.home;
-    let whole = inspect(home, data).exits(0).json()["start"]["last_zxid"].clone();
+    let start = inspect(home, data).exits(0).json()["start"].take();
+    let whole = start["last_zxid"].clone();
     let renamed = copy(data, &home.path("renamed"));
     let log = renamed.join("version-2").join(newest);
     let named = log.with_file_name(format!("{newest}.bak"));
@@ -19,7 +20,10 @@ pub(super) fn judge_as_servers_do(cluster: &Cluster, data: &Path, newest: &str) 
     let log = twice.join("version-2").join(newest);
     std::fs::copy(&log, log.with_file_name(format!("{newest}.bak"))).expect("copied");
     inspect(home, &twice).exits(2);
-    judged(home, &twice).exits(2);
+    // Of the logs that begin before its snapshot ends, a server opens only one.
+    let zxid = |name: &str| u64::from_str_radix(name.split('.').nth(1).expect("a zxid"), 16).expect("hex");
+    let is_read_twice = zxid(newest) > zxid(start["snapshot"].as_str().expect("a snapshot"));
+    judged(home, &twice).exits(if is_read_twice { 2 } else { 0 });
     // In the dataDir of a server with a dataLogDir, nothing may begin like a log.
     let apart = copy(data, &home.path("apart"));
     let logs = home.path("apart-logs/version-2");
