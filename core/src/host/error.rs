@@ -37,6 +37,17 @@ pub enum HostError {
     },
 }
 
+impl HostError {
+    /// Whether the host may be there, and only needs more time. A machine that is off does not accept the connection.
+    pub fn is_slow_answer(&self) -> bool {
+        match self {
+            HostError::TimedOut { .. } => true,
+            HostError::Unreachable { reason, .. } => reason.contains("timed out during banner exchange"),
+            _ => false,
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostOperation {
     pub host: String,

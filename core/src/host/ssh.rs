@@ -1,28 +1,31 @@
 //! Another machine, through the system's `ssh` with the user's configuration and agent, but without prompts. The other
 //! side needs a POSIX login shell, GNU coreutils, grep and find.
 //!
-//! Every command is an argument vector, quoted by [`quote::shell_join_quoted`]. Operations are constant scripts
+//! Every command is an argument vector, quoted by [`crate::quote::shell_join_quoted`]. Operations are constant scripts
 //! ([`script`]) with arguments. `timeout` stops them on the other side when quorate no longer waits.
 
 mod connection;
 mod reply;
 mod script;
+mod shell;
+mod transport;
 
-use super::child::{self, ChildInput, OutputSink};
+use super::child::{ChildInput, OutputSink};
 use super::local::{TimeLimit, check_path, two_path_operation};
 use super::{
     CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostFuture, HostOperation, OUTPUT_LIMIT,
     Owner, Process, ProcessId, Signal, parent_dir,
 };
-use crate::quote;
+
 use crate::transport::Deadline;
 use crate::trust;
 use connection::SharedConnection;
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
-use std::os::unix::ffi::OsStrExt;
+
 use std::path::{Path, PathBuf};
-use tokio::process::Command;
+use std::time::Duration;
+use transport::RemoteCommand;
 
 /// Maximum output of a script: names in a directory, processes.
 const REPLY_LIMIT: usize = 64 << 20;
@@ -34,11 +37,14 @@ pub struct SshOptions {
     pub config: Option<PathBuf>,
     /// Whether all commands share one connection, which saves a handshake for each. It closes when the host is dropped.
     pub share: bool,
+    /// For work that a slow host must not end: a login and each query get at least this time, whatever their deadline is, and
+    /// the time that the login took is added to every deadline. It needs `share`.
+    pub host_timeout: Option<Duration>,
 }
 
 impl Default for SshOptions {
     fn default() -> Self {
-        SshOptions { program: PathBuf::from("ssh"), config: None, share: true }
+        SshOptions { program: PathBuf::from("ssh"), config: None, share: true, host_timeout: None }
     }
 }
 
@@ -57,73 +63,6 @@ impl SshHost {
             return Err(operation.refused_error("not a valid ssh destination"));
         }
         Ok(SshHost { destination: destination.to_owned(), options, shared: SharedConnection::default() })
-    }
-
-    fn ssh_command(&self, deadline: Deadline) -> Command {
-        let mut command = trust::async_command(&self.options.program);
-        if let Some(config) = &self.options.config {
-            command.arg("-F").arg(config);
-        }
-        // Half of the time, so that ssh reports why it cannot connect before the deadline.
-        let connect = (deadline.remaining() / 2).as_secs().clamp(1, 10);
-        command.arg("-o").arg(format!("ConnectTimeout={connect}"));
-        for option in SSH_SETTINGS {
-            command.args(["-o", option]);
-        }
-        command
-    }
-
-    async fn run_remote(
-        &self,
-        operation: &HostOperation,
-        words: &[&OsStr],
-        input: ChildInput,
-        sink: OutputSink,
-        deadline: Deadline,
-    ) -> Result<CommandOutput, HostError> {
-        if words.iter().any(|word| word.as_bytes().contains(&0)) {
-            return Err(operation.clone().refused_error("an argument contains a NUL byte"));
-        }
-        let limit = TimeLimit::until_deadline(deadline);
-        // One second longer than the deadline, so that the timeout is detected here.
-        let seconds = (deadline.remaining().as_secs() + 1).to_string();
-        let timeout = ["timeout", "-k", "2", &seconds].map(OsStr::new);
-        let line = quote::shell_join_quoted(timeout.iter().chain(words));
-        let mut command = self.ssh_command(deadline);
-        if self.options.share {
-            self.shared.connect_once(|| self.ssh_command(deadline), &self.destination);
-            command.args(self.shared.command_options());
-        }
-        command.arg("--").arg(&self.destination).arg(line);
-        let output = match deadline.run(child::run_child(command, input, sink)).await {
-            None => return Err(limit.timeout_error(operation.clone())),
-            Some(Err(error)) => {
-                let reason = format!("cannot start {}: {error}", self.options.program.display());
-                return Err(HostError::Unreachable { host: self.destination.clone(), reason });
-            }
-            Some(Ok(output)) => output,
-        };
-        self.detect_ssh_failure(output)
-    }
-
-    /// ssh exits with 255 if ssh itself fails. If the command exits with 255, [`script::RUN`] adds a mark.
-    fn detect_ssh_failure(&self, mut output: CommandOutput) -> Result<CommandOutput, HostError> {
-        if output.code != 255 {
-            return Ok(output);
-        }
-        if let Some(stderr) = output.stderr.strip_suffix(script::MARK_255) {
-            output.stderr = stderr.to_vec();
-            return Ok(output);
-        }
-        let text = String::from_utf8_lossy(&output.stderr);
-        let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-        let reason = if lines.is_empty() {
-            "ssh exited with 255 without a message: the connection broke, or the host stopped answering"
-                .to_owned()
-        } else {
-            lines.join("; ")
-        };
-        Err(HostError::Unreachable { host: self.destination.clone(), reason })
     }
 
     /// Runs a script and returns its output.
@@ -150,7 +89,8 @@ impl SshHost {
     ) -> Result<Vec<u8>, HostError> {
         let shell = ["env", "LC_ALL=C", "sh", "-c", script, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.iter().chain(arguments).copied().collect();
-        let output = self.run_remote(operation, &words, input, sink, deadline).await?;
+        let command = RemoteCommand { words: &words, input, sink, may_start_daemon: false };
+        let output = self.run_remote(operation, command, deadline).await?;
         match output.code {
             0 if output.truncated => Err(operation.clone().refused_error("the output is too long")),
             0 => Ok(output.stdout),
@@ -196,6 +136,7 @@ impl SshHost {
         &self,
         argv: &[OsString],
         input: ChildInput,
+        may_start_daemon: bool,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let name = argv.first().map(|word| word.display().to_string()).unwrap_or_default();
@@ -205,7 +146,9 @@ impl SshHost {
         }
         let shell = ["sh", "-c", script::RUN, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.into_iter().chain(argv.iter().map(OsString::as_os_str)).collect();
-        self.run_remote(&operation, &words, input, OutputSink::Kept(OUTPUT_LIMIT), deadline).await
+        let command =
+            RemoteCommand { words: &words, input, sink: OutputSink::Kept(OUTPUT_LIMIT), may_start_daemon };
+        self.run_remote(&operation, command, deadline).await
     }
 
     async fn compare_filesystems(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
@@ -219,21 +162,6 @@ impl SshHost {
         reply::parse_same_filesystem(&printed).ok_or_else(|| unexpected_reply(operation))
     }
 }
-
-/// No prompts, few messages, detection of a dead connection, and none of the user's settings that do more than run a
-/// command.
-const SSH_SETTINGS: [&str; 10] = [
-    "BatchMode=yes",
-    "LogLevel=ERROR",
-    "ServerAliveInterval=5",
-    "ServerAliveCountMax=3",
-    "RequestTTY=no",
-    "RemoteCommand=none",
-    "PermitLocalCommand=no",
-    "ClearAllForwardings=yes",
-    "ForwardAgent=no",
-    "ForwardX11=no",
-];
 
 fn unexpected_reply(operation: HostOperation) -> HostError {
     operation.refused_error("unexpected output: the host needs GNU coreutils, grep and find")
@@ -253,7 +181,7 @@ impl Host for SshHost {
         argv: &'a [OsString],
         deadline: Deadline,
     ) -> HostFuture<'a, CommandOutput> {
-        Box::pin(self.run_command(argv, ChildInput::Nothing, deadline))
+        Box::pin(self.run_command(argv, ChildInput::Nothing, false, deadline))
     }
 
     fn run<'a>(
@@ -264,7 +192,7 @@ impl Host for SshHost {
         deadline: Deadline,
     ) -> HostFuture<'a, CommandOutput> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        Box::pin(self.run_command(argv, input, deadline))
+        Box::pin(self.run_command(argv, input, true, deadline))
     }
 
     fn stat<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Option<FileStat>> {

@@ -1,63 +1,116 @@
-//! A shared connection for all commands of one [`super::SshHost`], with its socket in a private directory. If the socket
-//! does not exist, ssh opens a separate connection for each command.
+//! The one login of an [`super::SshHost`]. Its shell runs short commands. Other commands share its connection through a socket
+//! in a private directory; where that does not work, ssh logs in for each of them.
 
-use std::ffi::OsString;
-use std::process::Stdio;
+use super::shell::{RemoteShell, ShellError};
+use crate::host::CommandOutput;
+use crate::transport::Deadline;
+use std::ffi::{OsStr, OsString};
+use std::path::PathBuf;
 use std::sync::OnceLock;
+use std::time::Duration;
 use tempfile::TempDir;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
+use tokio::sync::Mutex;
 
 /// Maximum path length of a socket, minus the suffix that ssh adds while it creates one.
 const SOCKET_PATH_LIMIT: usize = 107 - 17;
 
+/// Dropping it ends the login and removes the directory.
 #[derive(Debug, Default)]
 pub(super) struct SharedConnection {
-    connection: OnceLock<Option<MasterProcess>>,
+    /// Empty while a command runs: if that is given up, the shell is dropped with its unread output.
+    shell: Mutex<Option<RemoteShell>>,
+    /// How long the first login took.
+    login_time: OnceLock<Duration>,
+    /// Set if the host lets ssh log in, but does not run a shell that reads commands.
+    has_no_shell: OnceLock<()>,
+    dir: OnceLock<Option<TempDir>>,
 }
 
-/// Dropping it kills the process and removes the directory.
-#[derive(Debug)]
-struct MasterProcess {
-    _master: Child,
-    dir: TempDir,
+/// What is needed to log in.
+pub(super) struct Login<'a> {
+    pub(super) ssh: &'a (dyn Fn() -> Command + Sync),
+    pub(super) destination: &'a str,
 }
 
 impl SharedConnection {
-    /// Starts to connect on the first call.
-    pub(super) fn connect_once(&self, ssh: impl FnOnce() -> Command, destination: &str) {
-        self.connection.get_or_init(|| {
-            let dir = tempfile::Builder::new().prefix("quorate-").tempdir().ok()?;
-            if dir.path().as_os_str().len() + 2 > SOCKET_PATH_LIMIT {
-                return None;
-            }
-            let mut command = ssh();
+    /// Logs in, unless that has succeeded before. Returns how long it took then.
+    pub(super) async fn log_in(&self, login: &Login<'_>) -> Result<Duration, ShellError> {
+        if let Some(time) = self.login_time.get() {
+            return Ok(*time);
+        }
+        let mut shell = self.shell.lock().await;
+        let began = Deadline::after(Duration::ZERO);
+        if self.login_time.get().is_none() {
+            *shell = self.open_shell(login).await?;
+        }
+        Ok(*self.login_time.get_or_init(|| Duration::from_secs_f64(began.elapsed_ms() / 1000.0)))
+    }
+
+    /// Runs a line without input. `None` if it was not run: there is no shell, or it is busy for longer than a login takes.
+    pub(super) async fn run_line(
+        &self,
+        login: &Login<'_>,
+        line: &OsStr,
+        output_limit: usize,
+    ) -> Result<Option<CommandOutput>, ShellError> {
+        let wait = self.login_time.get().copied().unwrap_or_default();
+        let Ok(mut slot) = tokio::time::timeout(wait, self.shell.lock()).await else { return Ok(None) };
+        let open = slot.take().and_then(|mut shell| shell.is_open().then_some(shell));
+        let shell = match open {
+            Some(shell) => Some(shell),
+            None => self.open_shell(login).await?,
+        };
+        let Some(mut shell) = shell else { return Ok(None) };
+        if shell.send_line(line).await.is_err() {
+            return Ok(None);
+        }
+        let output = shell.read_output(output_limit).await?;
+        *slot = Some(shell);
+        Ok(Some(output))
+    }
+
+    async fn open_shell(&self, login: &Login<'_>) -> Result<Option<RemoteShell>, ShellError> {
+        if self.has_no_shell.get().is_some() {
+            return Ok(None);
+        }
+        let mut command = (login.ssh)();
+        if let Some(socket) = self.find_socket() {
+            // A killed ssh leaves its socket, and the next one would not replace it.
+            let _ = std::fs::remove_file(&socket);
             command.args(["-o", "ControlMaster=yes", "-o", "ControlPersist=no", "-o"]);
-            // It ends when quorate does, also if quorate is killed: `cat` then reads the end of the pipe.
-            command.arg(control_path_option(&dir)).arg("--").arg(destination).arg("cat");
-            command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-            let master = command.process_group(0).kill_on_drop(true).spawn().ok()?;
-            Some(MasterProcess { _master: master, dir })
-        });
+            command.arg(control_path_option(socket));
+        }
+        // It ends when quorate does, also if quorate is killed: the shell then reads the end of the pipe.
+        command.arg("--").arg(login.destination).arg("sh");
+        match RemoteShell::start(command).await {
+            Err(ShellError::Ended(output)) if output.code != 255 => {
+                let _ = self.has_no_shell.set(());
+                Ok(None)
+            }
+            started => started.map(Some),
+        }
     }
 
     /// Options for a command that uses the connection.
     pub(super) fn command_options(&self) -> Vec<OsString> {
-        match self.connection.get().and_then(Option::as_ref) {
-            Some(connection) => {
-                vec![
-                    "-o".into(),
-                    "ControlMaster=no".into(),
-                    "-o".into(),
-                    control_path_option(&connection.dir),
-                ]
+        match self.find_socket() {
+            Some(socket) => {
+                vec!["-o".into(), "ControlMaster=no".into(), "-o".into(), control_path_option(socket)]
             }
             None => Vec::new(),
         }
     }
+
+    fn find_socket(&self) -> Option<PathBuf> {
+        let dir = self.dir.get_or_init(|| tempfile::Builder::new().prefix("quorate-").tempdir().ok());
+        let socket = dir.as_ref()?.path().join("s");
+        (socket.as_os_str().len() <= SOCKET_PATH_LIMIT).then_some(socket)
+    }
 }
 
-fn control_path_option(dir: &TempDir) -> OsString {
+fn control_path_option(socket: PathBuf) -> OsString {
     let mut option = OsString::from("ControlPath=");
-    option.push(dir.path().join("s"));
+    option.push(socket);
     option
 }

@@ -1,0 +1,160 @@
+//! How a command gets to the other side, and how long it may take.
+
+use super::connection::Login;
+use super::shell::ShellError;
+use super::{SshHost, script};
+use crate::host::child::{self, ChildInput, OutputSink};
+use crate::host::local::TimeLimit;
+use crate::host::{CommandOutput, HostError, HostOperation};
+use crate::quote;
+use crate::transport::Deadline;
+use crate::trust;
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
+use tokio::process::Command;
+
+/// Logins that are added to a deadline: a command may wait for the shell as long as one takes, and then need its own.
+const EXTRA_LOGINS: u32 = 3;
+
+/// No prompts, few messages, detection of a dead connection, and none of the user's settings that do more than run a
+/// command.
+const SSH_SETTINGS: [&str; 10] = [
+    "BatchMode=yes",
+    "LogLevel=ERROR",
+    "ServerAliveInterval=5",
+    "ServerAliveCountMax=3",
+    "RequestTTY=no",
+    "RemoteCommand=none",
+    "PermitLocalCommand=no",
+    "ClearAllForwardings=yes",
+    "ForwardAgent=no",
+    "ForwardX11=no",
+];
+
+pub(super) struct RemoteCommand<'a> {
+    pub(super) words: &'a [&'a OsStr],
+    pub(super) input: ChildInput,
+    pub(super) sink: OutputSink,
+    /// Then it gets its own session: what it starts could write into the output of later commands.
+    pub(super) may_start_daemon: bool,
+}
+
+impl SshHost {
+    pub(super) async fn run_remote(
+        &self,
+        operation: &HostOperation,
+        command: RemoteCommand<'_>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, HostError> {
+        if command.words.iter().any(|word| word.as_bytes().contains(&0)) {
+            return Err(operation.clone().refused_error("an argument contains a NUL byte"));
+        }
+        let deadline = self.log_in(operation, &command, deadline).await?;
+        let limit = TimeLimit::until_deadline(deadline);
+        match deadline.run(self.send_command(command, deadline)).await {
+            None => Err(limit.timeout_error(operation.clone())),
+            Some(Err(error)) => Err(self.describe_shell_error(error)),
+            Some(Ok(output)) => self.detect_ssh_failure(output),
+        }
+    }
+
+    /// Returns the deadline of the command.
+    async fn log_in(
+        &self,
+        operation: &HostOperation,
+        command: &RemoteCommand<'_>,
+        deadline: Deadline,
+    ) -> Result<Deadline, HostError> {
+        if !self.options.share {
+            return Ok(deadline);
+        }
+        let limit = self.options.host_timeout.map_or(deadline, Deadline::after);
+        let timeout = TimeLimit::until_deadline(limit);
+        let login = Login { ssh: &|| self.ssh_command(limit), destination: &self.destination };
+        let took = limit.run(self.shared.log_in(&login)).await;
+        let took = took.ok_or_else(|| timeout.timeout_error(operation.clone()))?;
+        let took = took.map_err(|error| self.describe_shell_error(error))?;
+        let deadline = match self.options.host_timeout {
+            None => return Ok(deadline),
+            Some(least) if !command.may_start_daemon && deadline.remaining() < least => {
+                Deadline::after(least)
+            }
+            Some(_) => deadline,
+        };
+        Ok(deadline.extended_by(took * EXTRA_LOGINS))
+    }
+
+    async fn send_command(
+        &self,
+        command: RemoteCommand<'_>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, ShellError> {
+        // One second longer than the deadline, so that the timeout is detected here.
+        let seconds = (deadline.remaining().as_secs() + 1).to_string();
+        let timeout = ["timeout", "-k", "2", &seconds].map(OsStr::new);
+        let line = quote::shell_join_quoted(timeout.iter().chain(command.words));
+        let mut ssh = self.ssh_command(deadline);
+        if self.options.share {
+            if let (ChildInput::Nothing, OutputSink::Kept(limit), false) =
+                (&command.input, &command.sink, command.may_start_daemon)
+            {
+                let login = Login { ssh: &|| self.ssh_command(deadline), destination: &self.destination };
+                if let Some(output) = self.shared.run_line(&login, &line, *limit).await? {
+                    return Ok(output);
+                }
+            }
+            ssh.args(self.shared.command_options());
+        }
+        ssh.arg("--").arg(&self.destination).arg(line);
+        child::run_child(ssh, command.input, command.sink).await.map_err(ShellError::NotStarted)
+    }
+
+    fn ssh_command(&self, deadline: Deadline) -> Command {
+        let mut command = trust::async_command(&self.options.program);
+        if let Some(config) = &self.options.config {
+            command.arg("-F").arg(config);
+        }
+        // Half of the time, so that ssh reports why it cannot connect before the deadline.
+        let connect = match self.options.host_timeout {
+            Some(timeout) => (timeout / 2).as_secs().clamp(1, 86_400),
+            None => (deadline.remaining() / 2).as_secs().clamp(1, 10),
+        };
+        command.arg("-o").arg(format!("ConnectTimeout={connect}"));
+        for option in SSH_SETTINGS {
+            command.args(["-o", option]);
+        }
+        command
+    }
+
+    /// ssh exits with 255 if ssh itself fails. If the command exits with 255, [`script::RUN`] adds a mark.
+    fn detect_ssh_failure(&self, mut output: CommandOutput) -> Result<CommandOutput, HostError> {
+        if output.code != 255 {
+            return Ok(output);
+        }
+        if let Some(stderr) = output.stderr.strip_suffix(script::MARK_255) {
+            output.stderr = stderr.to_vec();
+            return Ok(output);
+        }
+        Err(self.describe_shell_error(ShellError::Ended(output)))
+    }
+
+    fn describe_shell_error(&self, error: ShellError) -> HostError {
+        let reason = match error {
+            ShellError::NotStarted(error) => {
+                format!("cannot start {}: {error}", self.options.program.display())
+            }
+            ShellError::Ended(CommandOutput { code, stderr, .. }) => {
+                let text = String::from_utf8_lossy(&stderr);
+                let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+                if lines.is_empty() {
+                    format!(
+                        "ssh exited with {code} without a message: the connection broke, or the host stopped answering"
+                    )
+                } else {
+                    lines.join("; ")
+                }
+            }
+        };
+        HostError::Unreachable { host: self.destination.clone(), reason }
+    }
+}
