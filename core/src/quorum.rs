@@ -113,6 +113,12 @@ pub fn have_quorum<'a>(facts: &'a CommonFacts, left: impl Iterator<Item = &'a Me
     facts.votes.is_quorum(facts.voters().count(), &left)
 }
 
+/// Voters that answer and, where there is a leader, follow it.
+pub fn list_serving_voters(facts: &CommonFacts) -> impl Iterator<Item = &Member> {
+    let leader = agreed_leader(facts);
+    facts.voters().filter(move |voter| voter.reachable && follows_leader(facts, voter, leader.as_deref()))
+}
+
 /// The voters, counted by what can be said of them.
 struct VoterCounts<'a> {
     facts: &'a CommonFacts,
@@ -134,10 +140,10 @@ struct VoterCounts<'a> {
 impl<'a> VoterCounts<'a> {
     fn from_facts(facts: &'a CommonFacts) -> VoterCounts<'a> {
         let leader = agreed_leader(facts);
-        let follows = |m: &&Member| follows_leader(facts, m, leader.as_deref());
+
         let voters = facts.voters().count();
         let answering = || facts.voters().filter(|m| m.reachable);
-        let serving = || answering().filter(follows);
+        let serving = || list_serving_voters(facts);
         let gone = |by: fn(TroubleKind) -> bool| {
             facts.voters().filter(|m| m.trouble.as_ref().is_some_and(|t| by(t.kind))).count()
         };

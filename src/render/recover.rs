@@ -1,6 +1,7 @@
 //! Plans, their progress and their end, for people.
 
 use super::Page;
+use super::markdown::escape_markdown;
 use super::text::escape;
 use crate::quote::shell_join;
 use crate::recover::executor::StepEvent;
@@ -15,6 +16,8 @@ use std::collections::BTreeSet;
 
 /// Columns of a plan where nothing says how wide the terminal is.
 const DEFAULT_WIDTH: usize = 80;
+/// Entries at risk that a confirmation shows; each can take four lines.
+const REPEATED_ENTRIES: usize = 2;
 
 /// The plan as text: what will be lost first, then the steps with what a person would type.
 pub fn write_plan(plan: &Plan, page: &mut Page) {
@@ -63,6 +66,22 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     }
 }
 
+/// What the confirmation repeats, in less than a screen: the loss, the source, and the point of no return.
+pub fn write_risks(plan: &Plan, page: &mut Page) {
+    page.style.width.get_or_insert(DEFAULT_WIDTH);
+    write_line(page, "", &format!("LOSS: {}", plan.loss.describe()));
+    let entries = plan.loss.entries();
+    for entry in entries.iter().take(REPEATED_ENTRIES) {
+        write_line(page, "  ", entry);
+    }
+    if entries.len() > REPEATED_ENTRIES {
+        write_line(page, "  ", &format!("and {} more: see the plan", entries.len() - REPEATED_ENTRIES));
+    }
+    for sentence in plan.source.iter().chain(&plan.rollback_limit) {
+        write_line(page, "", sentence);
+    }
+}
+
 /// A line of a plan; it wraps at its indent.
 fn write_line(page: &mut Page, indent: &str, text: &str) {
     page.item(indent, &escape(text));
@@ -70,12 +89,9 @@ fn write_line(page: &mut Page, indent: &str, text: &str) {
 
 /// The plan as Markdown, for a ticket or an approval.
 pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
-    let md = |text: &str| escape(text).replace('|', "\\|");
+    let md = escape_markdown;
     writeln!(page, "# Recovery of {}, run {}\n", md(&plan.cluster), md(&plan.run_id));
-    writeln!(page, "- Old cluster: `{}`", escape(&plan.cluster_id));
-    if let Some(id) = &plan.new_cluster_id {
-        writeln!(page, "- New cluster: `{}`", escape(id));
-    }
+    write_cluster_ids(plan, page);
     writeln!(page, "- Made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
     writeln!(page, "- **Loss**: {}", md(&plan.loss.describe()));
     for entry in plan.loss.entries() {
@@ -109,10 +125,39 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
             Undo::NotNeeded(why) | Undo::Impossible(why) => why,
         };
         writeln!(page, "- undo: {}", md(undo));
-        // Indented, not fenced: what a server said cannot end the block.
-        for argv in &step.commands {
-            writeln!(page, "\n      {}", escape(&shell_join(argv)));
-        }
+        write_code_block(&step.commands.iter().map(|argv| shell_join(argv)).collect::<Vec<_>>(), page);
+    }
+}
+
+/// Its fence is longer than any row of backticks in the lines.
+fn write_code_block(lines: &[String], page: &mut Page) {
+    let Some(longest) = lines.iter().map(|line| count_backticks(line)).max() else { return };
+    let fence = "`".repeat(longest.max(2) + 1);
+    writeln!(page, "\n{fence}sh");
+    for line in lines {
+        writeln!(page, "{}", escape(line));
+    }
+    writeln!(page, "{fence}");
+}
+
+/// The most in a row.
+fn count_backticks(text: &str) -> usize {
+    text.split(|character| character != '`').map(str::len).max().unwrap_or(0)
+}
+
+fn write_cluster_ids(plan: &Plan, page: &mut Page) {
+    writeln!(page, "- Old cluster: {}", format_code(&plan.cluster_id));
+    if let Some(id) = &plan.new_cluster_id {
+        writeln!(page, "- New cluster: {}", format_code(id));
+    }
+}
+
+/// A span of code in Markdown that the backticks in the text cannot end.
+fn format_code(text: &str) -> String {
+    let text = escape(text);
+    match count_backticks(&text) {
+        0 => format!("`{text}`"),
+        longest => format!("{0} {text} {0}", "`".repeat(longest + 1)),
     }
 }
 
@@ -128,11 +173,11 @@ pub fn list_commands_to_add(plan: &Plan) -> Vec<(String, &str)> {
     found
 }
 
-/// In Markdown. The commands are indented, not between backticks: they may contain some.
+/// In Markdown.
 fn write_commands_to_add(commands: &[(String, &str)], page: &mut Page) {
     for (members, command) in commands {
-        writeln!(page, "\nTo add {} after the recovery:", escape(members).replace('|', "\\|"));
-        writeln!(page, "\n      {}", escape(command));
+        writeln!(page, "\nTo add {} after the recovery:", escape_markdown(members));
+        write_code_block(&[(*command).to_owned()], page);
     }
 }
 
@@ -183,16 +228,13 @@ pub fn write_rehearsal(plan: &Plan, rehearsed: &[StepRehearsal], page: &mut Page
 /// The journal as a report in Markdown: what was done, why, how long it took, how it was verified.
 pub fn write_report(lines: &[JournalLine], page: &mut Page) {
     let Some(plan) = recorded_plan(lines) else { return writeln!(page, "No run was started.") };
-    let md = |text: &str| escape(text).replace('|', "\\|");
+    let md = escape_markdown;
     writeln!(page, "# Recovery of {}, run {}\n", md(&plan.cluster), md(&plan.run_id));
     writeln!(page, "- **{}**", md(&summarize_run(lines)));
     for line in list_attempts(lines) {
         writeln!(page, "- {}", md(&line));
     }
-    writeln!(page, "- Old cluster: `{}`", plan.cluster_id);
-    if let Some(id) = &plan.new_cluster_id {
-        writeln!(page, "- New cluster: `{id}`");
-    }
+    write_cluster_ids(plan, page);
     writeln!(page, "- Plan made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
     writeln!(page, "- Loss: {}", md(&plan.loss.describe()));
     for note in &plan.notes {
@@ -217,7 +259,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
         writeln!(
             page,
             "| {} | {} | {} | {} | {} | {} | {} |",
-            step.id,
+            md(&step.id),
             md(&step.host),
             md(&step.what),
             md(&step.why),
@@ -237,7 +279,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
     if !aside.is_empty() {
         writeln!(page, "\n## Old data\n\nNothing was deleted. To delete it when you no longer need it:\n");
         for left in aside {
-            writeln!(page, "- `{}`", md(&removal_command(plan, &left)));
+            writeln!(page, "- {}", format_code(&removal_command(plan, &left)));
         }
     }
     for why in unseen_reasons(lines) {
@@ -262,7 +304,7 @@ fn summarize_run(lines: &[JournalLine]) -> String {
     match end {
         Some(end) if end.record == JournalRecord::Finished => format!("Recovered, {}.", took(end)),
         Some(_) if !begun => "Refused: nothing was changed.".to_owned(),
-        Some(end) => format!("Rolled back, {}: the cluster is as before.", took(end)),
+        Some(end) => format!("Rolled back, {}: the changes of the run are undone.", took(end)),
         None if is_rolled_back(lines) => "Unfinished: it is being rolled back.".to_owned(),
         None => "Unfinished: it can be resumed.".to_owned(),
     }

@@ -1,6 +1,7 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
 use super::executor::{CheckResult, Driver};
+use super::hosts::{HOST_TIMEOUT, Hosts};
 use super::plan::{AnyCondition, AnyOperation, HostSpec, LOCAL_HOST, Plan};
 use super::verified_snapshots::VerifiedSnapshots;
 use crate::backend::consul::Consul;
@@ -9,12 +10,13 @@ use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, LocalBoxFuture, ObserveOptions, OpenError};
 use crate::consent::Consent;
 use crate::facts::{BackendKind, Facts};
-use crate::host::{self, FileContent, FileKind, Host, HostError};
+use crate::host::{FileContent, FileKind, Host, HostError};
 use crate::quorum::{self, Quorum};
-use crate::target::{DeclaredHost, Target};
+use crate::target::Target;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::rc::Rc;
 use std::time::Duration;
 
 /// Time between two looks while waiting.
@@ -39,11 +41,13 @@ pub struct Timeouts {
     pub service: Duration,
     /// A stream to go on.
     pub idle: Duration,
+    /// A machine to log in, and to answer one query.
+    pub host: Duration,
 }
 
 impl Default for Timeouts {
     fn default() -> Timeouts {
-        Timeouts { service: Duration::from_secs(120), idle: Duration::from_secs(30) }
+        Timeouts { service: Duration::from_secs(120), idle: Duration::from_secs(30), host: HOST_TIMEOUT }
     }
 }
 
@@ -74,7 +78,7 @@ impl Servers {
 
 /// Hosts and servers of one plan.
 pub struct LiveDriver {
-    hosts: BTreeMap<String, Box<dyn Host>>,
+    hosts: BTreeMap<String, Rc<dyn Host>>,
     servers: Servers,
     /// How a look at all members is taken.
     look: ObserveOptions,
@@ -91,11 +95,12 @@ impl LiveDriver {
         limits: Timeouts,
     ) -> Result<LiveDriver, OpenDriverError> {
         let servers = Servers::open(target)?;
+        let machines = Hosts::new(limits.host);
         let mut hosts = BTreeMap::new();
         let here = (LOCAL_HOST.to_owned(), HostSpec::Local);
         let specs = plan.hosts.iter().map(|(name, spec)| (name.clone(), spec.clone()));
         for (name, spec) in specs.chain([here]) {
-            hosts.insert(name, open_host(&spec)?);
+            hosts.insert(name, machines.open(&spec)?);
         }
         Ok(LiveDriver { hosts, servers, look, snapshots: VerifiedSnapshots::default(), limits })
     }
@@ -177,14 +182,6 @@ impl LiveDriver {
             .await
             .map_err(error_text)
     }
-}
-
-/// The machine that a plan or a situation names.
-pub(super) fn open_host(spec: &HostSpec) -> Result<Box<dyn Host>, HostError> {
-    host::open_host(&match spec {
-        HostSpec::Local => DeclaredHost::Local,
-        HostSpec::Ssh(destination) => DeclaredHost::Ssh(destination.clone()),
-    })
 }
 
 /// Free bytes on the file system of the path, or of the nearest directory above that exists.

@@ -1,6 +1,7 @@
 //! What recoveries leave beside the data directories of members, so that another machine, or this one after it has lost
 //! its journals, can see them. Everything of a run is called `<directory>.quorate-<run>`, with a suffix or without one.
 
+use super::hosts::Hosts;
 use super::part::join_part;
 use super::plan::{AnyCondition, NoOtherRun};
 use super::planned_rename::LOG_IN_MOUNT;
@@ -99,6 +100,8 @@ pub struct EarlierRuns {
     pub unfinished: Vec<UnfinishedRun>,
     /// Ids of those that are.
     pub over: Vec<String>,
+    /// Ids of all that have left something.
+    pub seen: Vec<String>,
     /// Those of the unfinished ones that a newer quorate began.
     pub newer: Vec<NewerRun>,
 }
@@ -131,13 +134,14 @@ impl EarlierRuns {
 /// Looks beside the directories of all members; `is_over` says what the journals of this machine know. A host that cannot
 /// be reached is left out: each step that uses it looks again.
 pub async fn find_earlier_runs(
+    hosts: &Hosts,
     sites: &BTreeMap<String, Site>,
     is_over: impl Fn(&str) -> bool,
 ) -> EarlierRuns {
     let mut found = Vec::new();
     let mut newer = Vec::new();
-    for (member, site) in sites {
-        let Ok(host) = super::driver::open_host(&site.spec) else { continue };
+    for (member, site) in sites.iter().filter(|(_, site)| site.timed_out.is_none()) {
+        let Ok(host) = hosts.open(&site.spec) else { continue };
         let dir = &site.data_dir;
         let wal_dir = site.wal_dir.as_deref();
         let Ok(runs) = find_runs_beside(host.as_ref(), dir, wal_dir, Deadline::after(QUERY_TIMEOUT)).await
@@ -159,9 +163,15 @@ pub async fn find_earlier_runs(
         .filter(|one| one.left.is_over() || is_over(&one.run))
         .map(|one| one.run.clone())
         .collect();
+    let seen: BTreeSet<String> = found.iter().map(|one| one.run.clone()).collect();
     found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
     newer.retain(|one| found.iter().any(|unfinished| unfinished.run == one.run));
-    EarlierRuns { unfinished: found, over: over.into_iter().collect(), newer }
+    EarlierRuns {
+        unfinished: found,
+        over: over.into_iter().collect(),
+        seen: seen.into_iter().collect(),
+        newer,
+    }
 }
 
 /// `None` if it cannot be read: its name alone says that the run was begun.
@@ -258,14 +268,15 @@ pub fn run_path(dir: &Path, run: &str, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// The condition that no other run is unfinished at these members.
+/// The condition that no other run is unfinished at these members, or has been there since the plan was made.
 pub fn no_other_run_condition<'a>(
     sites: impl Iterator<Item = &'a Site>,
     run: &str,
-    over: &[String],
+    earlier: &EarlierRuns,
 ) -> AnyCondition {
-    let at = sites.map(Site::dirs);
-    NoOtherRun { at: at.collect(), run: run.to_owned(), over: over.to_vec() }.into()
+    let at = sites.map(Site::dirs).collect();
+    NoOtherRun { at, run: run.to_owned(), over: earlier.over.clone(), seen: Some(earlier.seen.clone()) }
+        .into()
 }
 
 #[cfg(test)]

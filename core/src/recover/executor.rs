@@ -116,6 +116,9 @@ pub enum ExecutionError {
     /// A precondition does not hold: nothing of the step was done.
     #[error("step {step} not started: it requires that {what}, but {why}")]
     NotAsPlanned { step: String, what: String, why: String },
+    /// The data is not what the plan saw: nothing of the step was done, and resuming does not help.
+    #[error("step {step} not started, because the data has changed since the plan was made: {why}")]
+    Outdated { step: String, why: String },
     /// Something could not be seen.
     #[error("step {step}: cannot check whether {what}: {why}")]
     CannotSee {
@@ -210,7 +213,10 @@ impl Executor<'_> {
 
     async fn check_preconditions(&self, step: &Step) -> Result<(), ExecutionError> {
         match self.find_unmet(step, &step.pre).await? {
-            Some(Unmet { what, why }) => {
+            Some(Unmet { why, outdates_plan: true, .. }) => {
+                Err(ExecutionError::Outdated { step: step.id.clone(), why })
+            }
+            Some(Unmet { what, why, .. }) => {
                 Err(ExecutionError::NotAsPlanned { step: step.id.clone(), what, why })
             }
             None => Ok(()),
@@ -401,7 +407,10 @@ impl Executor<'_> {
             let what = || condition.condition().describe();
             match check_condition(self.driver, condition).await {
                 CheckResult::Yes => {}
-                CheckResult::No(why) => return Ok(Some(Unmet { what: what(), why })),
+                CheckResult::No(why) => {
+                    let outdates_plan = condition.condition().outdates_plan();
+                    return Ok(Some(Unmet { what: what(), why, outdates_plan }));
+                }
                 CheckResult::Unknown(why) => {
                     return Err(ExecutionError::CannotSee { step: step.id.clone(), what: what(), why });
                 }
@@ -420,4 +429,5 @@ impl Executor<'_> {
 struct Unmet {
     what: String,
     why: String,
+    outdates_plan: bool,
 }

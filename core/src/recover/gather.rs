@@ -3,17 +3,21 @@
 mod layout;
 mod boot;
 mod consul;
+mod copies;
 mod launch;
 mod logs;
 mod zookeeper_consul;
+mod zookeeper_files;
 mod server;
 
 pub use consul::read_consul_members;
+pub use copies::read_copies;
 pub use logs::find_logs;
 pub use server::find_data_dirs;
-pub use zookeeper_consul::read_server_files;
+pub use zookeeper_files::read_server_files;
 
-use super::driver::{free_space_near, open_host};
+use super::driver::free_space_near;
+use super::hosts::Hosts;
 use super::operation::fetch_files;
 use super::plan::{HostSpec, LOCAL_HOST, Ownership, ProcessSpec, ServiceManager, ServiceSpec};
 use super::situation::{MemberDisk, Site};
@@ -44,6 +48,7 @@ const FREE_SPACE_MARGIN: u64 = 64 << 20;
 /// Every declared member's place, by the member's name. `scratch` is a private directory: files of other hosts are
 /// copied there and read; without it they stay unread.
 pub async fn inspect_sites(
+    hosts: &Hosts,
     backend: BackendKind,
     declared: &BTreeMap<String, DeclaredMember>,
     scratch: Option<&Path>,
@@ -54,7 +59,10 @@ pub async fn inspect_sites(
         let dir = declared.data_dir.as_ref()?;
         let scratch = scratch.map(|scratch| scratch.join(at.to_string()));
         Some(async move {
-            (name.clone(), inspect_site(backend, declared, host, service, dir, scratch.as_deref()).await)
+            (
+                name.clone(),
+                inspect_site(hosts, backend, declared, host, service, dir, scratch.as_deref()).await,
+            )
         })
     });
     join_all(looks).await.into_iter().collect()
@@ -105,6 +113,7 @@ async fn read_version(
 }
 
 async fn inspect_site(
+    hosts: &Hosts,
     backend: BackendKind,
     member: &DeclaredMember,
     at: &DeclaredHost,
@@ -135,6 +144,7 @@ async fn inspect_site(
         spec: spec.clone(),
         service: ServiceSpec { manager, standing: ServiceState::Commands, trace },
         running: Observed::unknown("its host was not queried"),
+        timed_out: None,
         about_to_start_s: None,
         locked_by: None,
         process: None,
@@ -162,7 +172,7 @@ async fn inspect_site(
         liveness_probe: None,
         image_programs: Vec::new(),
     };
-    match open_host(&spec) {
+    match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
         Ok(host) if backend == BackendKind::Etcd => {
             inspect_host(&mut site, member, host.as_ref(), scratch).await
@@ -177,8 +187,10 @@ async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline
     let service = site.service.to_declared();
     let trace = site.service.trace.to_matcher();
     let server = Service::new(host, &service, Some(&trace));
-    match (server.read_state(deadline).await, server.status(deadline).await) {
-        (Ok(standing), Ok(status)) => {
+    let read = async { Ok((server.read_state(deadline).await?, server.status(deadline).await?)) };
+    let read: Result<_, ServiceError> = read.await;
+    match read {
+        Ok((standing, status)) => {
             site.service.standing = standing;
             site.running = match status {
                 RunStatus::Running | RunStatus::Starting => Observed::Known(true),
@@ -186,10 +198,17 @@ async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline
                 RunStatus::Unknown(why) => Observed::unknown(why),
             };
         }
-        (Err(error), _) | (_, Err(error)) => {
+        Err(error) => {
             site.running = Observed::unknown(error.to_string());
-            if matches!(error, ServiceError::Host(_)) {
-                site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
+            match &error {
+                ServiceError::Host(error) if error.is_slow_answer() => {
+                    site.timed_out = Some(error.to_string())
+                }
+                ServiceError::Host(HostError::Unreachable { .. }) => {}
+                ServiceError::Host(_) => {
+                    site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await
+                }
+                _ => {}
             }
             return matches!(error, ServiceError::Missing { .. });
         }

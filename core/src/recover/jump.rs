@@ -3,11 +3,15 @@
 //! other recovery passes that number.
 
 use super::situation::Situation;
+use crate::format::consul::TERM_JUMP;
 
 /// More than etcd or Consul commit.
 pub(super) const WRITES_PER_SECOND: u64 = 100_000;
 /// More than a cluster finishes over a longer time.
 pub(super) const ELECTIONS_PER_SECOND: u64 = 1;
+
+/// More than servers of Consul begin while they have no quorum.
+const TERMS_PER_SECOND: u64 = 10;
 
 /// 2026-01-01, in seconds since 1970.
 const CLOCK_START: u64 = 1_767_225_600;
@@ -35,9 +39,20 @@ impl Situation {
 
     /// `usual`: more than the lost servers can be ahead of a survivor.
     pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
+        let until_limit = self.find_clock_limit(per_second).saturating_sub(from);
+        choose_jump(until_limit, usual, self.backup.is_some() || self.files_backup.is_some())
+    }
+
+    /// A raft term of Consul above that of every lost server. Terms also grow without a quorum, so a survivor's own says little.
+    pub(super) fn plan_term(&self, seen: u64) -> u64 {
+        let until_limit = self.find_clock_limit(TERMS_PER_SECOND).saturating_sub(seen);
+        seen.saturating_add(choose_jump(until_limit, TERM_JUMP, true).distance)
+    }
+
+    /// 0 if the clock is wrong.
+    fn find_clock_limit(&self, per_second: u64) -> u64 {
         let seconds = self.read_clock() - CLOCK_START;
-        let limit = if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 };
-        choose_jump(limit.saturating_sub(from), usual, self.backup.is_some() || self.files_backup.is_some())
+        if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 }
     }
 }
 

@@ -33,6 +33,26 @@ pub(super) fn check_quorum_state(situation: &Situation, quorum: &Quorum) -> Resu
     }
 }
 
+/// A slow host is not an absent one: without it, the plan would leave its member out, or set its data aside unread.
+pub(super) fn check_hosts_answer(situation: &Situation) -> Result<(), Refusal> {
+    let slow = situation.sites.iter().find_map(|(name, site)| Some((name, site.timed_out.as_ref()?)));
+    let Some((name, why)) = slow else { return Ok(()) };
+    Err(Refusal::new(
+        RefusalRule::Undecided,
+        format!("the host of {name} does not answer in time: {why}"),
+        format!(
+            "If it is slow, add `--host-timeout 2m`. If it hangs, switch it off or remove `host` of {name} from the config \
+             file, and confirm that {name} is dead with --assume-dead."
+        ),
+    ))
+}
+
+/// Why members are left out although the config file names their hosts, as sentences.
+pub(super) fn describe_unusable_hosts(situation: &Situation) -> impl Iterator<Item = String> {
+    let unusable = situation.sites.iter().filter_map(|(name, site)| Some((name, site.running.reason()?)));
+    unusable.map(|(name, why)| format!("The host of {name} cannot be used: {why}."))
+}
+
 pub(super) fn resolve_assumed_dead<'a>(
     situation: &Situation,
     common: &'a CommonFacts,

@@ -2,12 +2,15 @@
 //! the only code that makes its changes; the journal is what a killed run leaves for the next. None of the three knows
 //! which system it recovers: that is in the variants `Etcd(…)` of conditions and actions, and in the file that plans.
 
+pub mod backup_origin;
 mod check_declarations;
+mod client_writes;
 mod condition;
 pub mod driver;
 pub mod etcd;
 pub mod executor;
 pub mod gather;
+pub mod hosts;
 pub mod identity;
 pub mod journal;
 pub mod journal_version;
@@ -21,6 +24,8 @@ mod operation;
 pub mod outline;
 mod part;
 pub mod plan;
+mod position;
+mod position_guards;
 mod prelude;
 pub mod rehearse;
 pub mod refusal;
@@ -32,6 +37,8 @@ mod site;
 pub mod situation;
 pub mod shell;
 pub mod old_members;
+#[cfg(test)]
+mod history_tests;
 #[cfg(test)]
 mod interruption_tests;
 #[cfg(test)]

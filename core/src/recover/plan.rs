@@ -1,8 +1,11 @@
 //! The plan: a flat list of steps with everything decided. No clock, no choice and no lookup is left in it, so it can
 //! be shown, hashed, scripted, executed and resumed from the same value.
 
+mod copies;
+
 pub use super::condition::*;
 pub use super::operation::*;
+pub use copies::{Position, RecoveryStart, SeenCopy};
 
 use crate::host::service::ServiceState;
 use crate::stored::StoredFormat;
@@ -15,7 +18,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Schema of a plan.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v1";
+pub const PLAN_SCHEMA: &str = "quorate.plan/v2";
 pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
 /// The host that is this machine.
@@ -25,7 +28,7 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v1`.
+    /// `quorate.plan/v2`. It has all fields of version 1.
     pub schema: String,
     /// Names this run: in the journal's path, in the names of what is set aside.
     pub run_id: String,
@@ -44,6 +47,12 @@ pub struct Plan {
     pub quorate: String,
     /// What will be lost, or why nothing will.
     pub loss: DataLoss,
+    /// Which data the cluster continues with, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// Until when the run can be rolled back, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback_limit: Option<String>,
     /// Entries of the log that will be in the new cluster, one line each. Of etcd, those that are not in the database yet:
     /// index, term, what it does, and whether it is known to be committed. Of ZooKeeper, the last ones: zxid, time, type, node.
     pub kept: Vec<String>,

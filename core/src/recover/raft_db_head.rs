@@ -2,7 +2,10 @@
 //! vote in every election. That changes only the head of the file, so a copy of any size is sound once it has a head of one moment.
 
 use super::prelude::*;
-use crate::format::bbolt::{HeadBlocks, ParsedHead};
+use crate::files::FileSource;
+use crate::format::bbolt::{Database, HeadBlocks, ParsedHead};
+use crate::format::consul::find_last_entry;
+use crate::format::source::{Damage, Source};
 use std::ffi::OsString;
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -77,6 +80,32 @@ impl RaftDbHead {
         }
         Ok(())
     }
+}
+
+/// Term and index of the last entry, from the few pages that lead to it.
+pub(super) async fn read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
+    let mut last = try_read_last_entry(host, path).await;
+    for _ in 1..READ_ATTEMPTS {
+        if last.is_err() {
+            last = try_read_last_entry(host, path).await;
+        }
+    }
+    last
+}
+
+async fn try_read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
+    let find = |source: &dyn Source| -> Result<_, Damage> { find_last_entry(&Database::open(source)?) };
+    if host.is_local() {
+        return find(&FileSource::open(path).map_err(error_text)?).map_err(error_text);
+    }
+    let found = host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+    let mut blocks = HeadBlocks::new(found.ok_or("it does not exist")?.size, BLOCK_BYTES);
+    while blocks.blocks.len() <= MAX_BLOCKS {
+        let last = find(&blocks);
+        let Some(number) = blocks.take_missing_block() else { return last.map_err(error_text) };
+        blocks.blocks.insert(number, read_block(host, path, number).await?);
+    }
+    Err("its last entry is too large".to_owned())
 }
 
 async fn read_block(host: &dyn Host, path: &Path, number: u64) -> Result<Vec<u8>, String> {

@@ -77,9 +77,3 @@ pub(super) async fn read_consul_log(
     let source = open_consul_log(host, raft_dir).await?;
     read_log_writes(&Database::open(&source).map_err(error_text)?, after, each)
 }
-
-/// Index and term of the last entry; zeros for an empty log.
-pub(super) async fn read_consul_log_end(host: &dyn Host, raft_dir: &Path) -> Result<(u64, u64), String> {
-    let log = read_consul_log(host, raft_dir, u64::MAX, &mut |_, _| {}).await?;
-    Ok(log.last.zip(log.last_term).unwrap_or_default())
-}

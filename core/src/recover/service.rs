@@ -1,6 +1,6 @@
 //! A plan's services: the commands of people and scripts for them, and how their processes are recognised.
 
-use super::driver::{LiveDriver, QUERY_TIMEOUT, error_text};
+use super::driver::{LiveDriver, error_text};
 use super::executor::CheckResult;
 use super::plan::{ProcessSpec, ServiceManager, ServiceSpec};
 use super::shell::{function_call, path_text, to_argv};
@@ -162,7 +162,7 @@ pub(super) async fn read_status(
     let declared = service.to_declared();
     let processes = service.trace.to_matcher();
     let service = Service::new(driver.find_host(host)?, &declared, Some(&processes));
-    let deadline = Deadline::after(QUERY_TIMEOUT);
+    let deadline = Deadline::after(driver.limits.host);
     let status =
         if managed { service.managed_status(deadline).await } else { service.status(deadline).await };
     status.map_err(error_text)
@@ -176,7 +176,7 @@ pub(super) async fn check_idle(
 ) -> Result<CheckResult, String> {
     let declared = service.to_declared();
     let service = Service::new(driver.find_host(host)?, &declared, None);
-    let at_work = service.pending_command(Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+    let at_work = service.pending_command(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
     Ok(at_work.map_or(CheckResult::Yes, CheckResult::No))
 }
 

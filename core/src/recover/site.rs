@@ -109,6 +109,15 @@ impl Site {
         self.disk.known().and_then(|disk| disk.as_ref().map(|disk| disk.owner)).or(self.server_user)
     }
 
+    /// The directory that a recovery renames, and that of the log.
+    pub(in crate::recover) fn copy_dirs(&self) -> MemberDirs {
+        let wal_dir = match self.backend {
+            BackendKind::Etcd => Some(self.dirs().log_dir()),
+            BackendKind::Zookeeper | BackendKind::Consul => self.wal_dir.clone(),
+        };
+        MemberDirs { host: self.host.clone(), dir: self.data_part(), wal_dir }
+    }
+
     pub(in crate::recover) fn dirs(&self) -> MemberDirs {
         MemberDirs { host: self.host.clone(), dir: self.data_dir.clone(), wal_dir: self.wal_dir.clone() }
     }

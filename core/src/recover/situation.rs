@@ -1,5 +1,6 @@
 //! What a plan is made of: everything that was seen, and everything that would else be a choice, a clock or a lookup.
 
+use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use crate::facts::{BackendKind, Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::cgroup::ProcessOrigin;
@@ -8,7 +9,7 @@ use crate::inventory::ConsulSetup;
 use crate::offline::EtcdFiles;
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::recover::plan::{
-    DataLoss, HostSpec, Ownership, PLAN_SCHEMA, Plan, ServiceManager, ServiceSpec, Step,
+    DataLoss, HostSpec, Ownership, PLAN_SCHEMA, Plan, SeenCopy, ServiceManager, ServiceSpec, Step,
 };
 use crate::target::Secret;
 use jiff::Timestamp;
@@ -57,6 +58,8 @@ pub struct Situation {
     pub etcdctl: Vec<String>,
     /// By name: members whose host is known.
     pub sites: BTreeMap<String, Site>,
+    /// By name: how far the data goes of members whose host answers.
+    pub copies: BTreeMap<String, SeenCopy>,
     /// What the files of ZooKeeper servers hold, by member.
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
     /// The server's program on this machine, with its version: it replays what is on other hosts.
@@ -65,6 +68,8 @@ pub struct Situation {
     pub backup: Option<GivenSnapshot>,
     /// The same for ZooKeeper and Consul.
     pub files_backup: Option<GivenBackup>,
+    /// Of either.
+    pub backup_origin: Option<BackupOrigin>,
     /// By how much revisions are to be raised.
     pub bump: u64,
     /// Whether the plan must do without what only quorate can do.
@@ -98,6 +103,8 @@ impl Situation {
             made_at: self.now,
             quorate: self.quorate.clone(),
             loss,
+            source: None,
+            rollback_limit: None,
             kept: Vec::new(),
             statements: Vec::new(),
             members: Vec::new(),
@@ -145,6 +152,8 @@ pub struct Site {
     pub consul: ConsulSite,
     /// Whether the server runs; unknown when the host did not tell.
     pub running: Observed<bool>,
+    /// What its host did not answer in time. Such a host may be slow, and is not taken for absent.
+    pub timed_out: Option<String>,
     /// Seconds since its machine started, while its service may still be about to start its server by itself.
     pub about_to_start_s: Option<u64>,
     /// What holds its database though its service says that it does not run, as a phrase.

@@ -1,6 +1,7 @@
-//! A model of hosts and of an etcd cluster, on which plans are carried out in tests, with requests and answers that get
-//! lost.
+//! A model of hosts and of a cluster, on which plans are carried out in tests, with requests and answers that get lost.
 
+pub(super) mod replication;
+pub(super) mod scenario;
 mod situation;
 
 pub(super) use situation::sample_situation;
@@ -10,11 +11,13 @@ use super::etcd;
 use super::executor::{CheckResult, Driver};
 use super::journal::{JournalError, JournalStorage};
 use super::part::join_part;
-use super::plan::{AnyCondition, AnyOperation, Plan};
+use super::plan::{AnyCondition, AnyOperation, Plan, Resource};
 use super::situation::Situation;
 use crate::backend::LocalBoxFuture;
 use crate::consent::{Consent, ConsentRequest};
+use crate::facts::BackendKind;
 use crate::transport::Deadline;
+use replication::Replica;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -75,6 +78,13 @@ impl SampleLayout {
             listed: BTreeMap::new(),
             key: false,
             client_writes: 0,
+            backend: BackendKind::Etcd,
+            voters: 3,
+            free_bytes: 1 << 40,
+            replicas: BTreeMap::new(),
+            stalled: BTreeSet::new(),
+            leaders: BTreeSet::new(),
+            next_winner: 0,
         }
     }
 
@@ -154,6 +164,17 @@ pub struct ModelState {
     pub(super) key: bool,
     /// Writes of clients to the new cluster.
     pub(super) client_writes: u64,
+    pub(super) backend: BackendKind,
+    /// Of the old cluster.
+    voters: usize,
+    pub(super) free_bytes: u64,
+    /// The logs at some of `paths`. Empty in tests that do not follow writes.
+    pub(super) replicas: BTreeMap<PathBuf, Replica>,
+    /// Those of `running` that do not answer.
+    pub(super) stalled: BTreeSet<PathBuf>,
+    leaders: BTreeSet<PathBuf>,
+    /// Chooses among the servers that can win the next election.
+    pub(super) next_winner: usize,
 }
 
 impl ModelState {
@@ -174,6 +195,9 @@ impl ModelState {
         let content = self.paths.get(from).cloned().ok_or("there is nothing to rename")?;
         self.create_path(to, &content)?;
         self.paths.remove(from);
+        if let Some(replica) = self.replicas.remove(from) {
+            self.replicas.insert(to.to_owned(), replica);
+        }
         Ok(())
     }
 
@@ -234,14 +258,41 @@ impl ModelState {
 
     /// The cluster that a member serves, by any of its URLs.
     pub(super) fn served_cluster(&self, url: &str) -> Option<String> {
-        let name = url.strip_prefix("http://")?.split(':').next()?;
-        let dir = PathBuf::from(format!("/data/{name}"));
-        self.running.contains(&dir).then(|| self.cluster_at(&dir).map(str::to_owned)).flatten()
+        self.running_cluster(url).filter(|_| !self.stalled.contains(&find_data_dir(url))).map(str::to_owned)
+    }
+
+    /// The same, also if it does not answer.
+    pub(super) fn running_cluster(&self, url: &str) -> Option<&str> {
+        let dir = find_data_dir(url);
+        self.cluster_at(&dir).filter(|_| self.running.contains(&dir))
+    }
+
+    /// Where the log is of the member with this URL.
+    pub(super) fn find_data_path(&self, url: &str) -> PathBuf {
+        join_part(&find_data_dir(url), &self.part)
+    }
+
+    fn simulate(&mut self, action: &AnyOperation) -> Result<(), String> {
+        let resources = action.operation().resources();
+        let asked = resources.iter().filter_map(|resource| match resource {
+            Resource::Member(url) => Some(self.stalled.contains(&find_data_dir(url))),
+            _ => None,
+        });
+        if asked.reduce(|one, other| one && other) == Some(true) {
+            return Err("no answer".into());
+        }
+        let done = action.operation().simulate(self);
+        self.settle();
+        done
     }
 
     pub(super) fn serves(&self, url: &str, cluster: &str) -> bool {
         self.served_cluster(url).as_deref() == Some(cluster)
     }
+}
+
+fn find_data_dir(url: &str) -> PathBuf {
+    Path::new("/data").join(url.trim_start_matches("http://").split(':').next().unwrap_or_default())
 }
 
 /// What another operator does in the middle of a run.
@@ -328,10 +379,10 @@ impl Driver for ModelDriver {
         let done = match self.fault {
             Some(Fault::RequestLost(at)) if at == number => Err("lost".to_owned()),
             Some(Fault::AnswerLost(at)) if at == number => {
-                let _ = action.operation().simulate(&mut self.state.borrow_mut());
+                let _ = self.state.borrow_mut().simulate(action);
                 Err("lost".to_owned())
             }
-            _ => action.operation().simulate(&mut self.state.borrow_mut()),
+            _ => self.state.borrow_mut().simulate(action),
         };
         Box::pin(async move { done })
     }

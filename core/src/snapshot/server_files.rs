@@ -30,6 +30,7 @@ use std::path::{Path, PathBuf};
 
 /// The directory with snapshots and logs in a `dataDir` or `dataLogDir`.
 const VERSION_DIR: &str = "version-2";
+const EPOCH_FILES: [&str; 2] = ["currentEpoch", "acceptedEpoch"];
 /// The name of the copied configuration.
 const CONFIG: &str = "zoo.cfg";
 /// A server removes old files meanwhile: then all is copied again.
@@ -84,6 +85,19 @@ pub async fn receive_server_snapshot(
     }
     drop(file);
     finish_directory(made)
+}
+
+/// No server starts with an epoch that is not a number. Without the files, it takes both epochs from its last transaction.
+fn drop_unreadable_epochs(copy: &Path) -> Result<(), SaveError> {
+    let files: Vec<PathBuf> =
+        EPOCH_FILES.iter().map(|name| copy.join(name)).filter(|file| file.exists()).collect();
+    let is_number = |text: String| text.lines().next().is_some_and(|line| line.parse::<i64>().is_ok());
+    if files.iter().all(|file| trust::read_text(file).is_ok_and(is_number)) {
+        return Ok(());
+    }
+    files
+        .iter()
+        .try_for_each(|file| std::fs::remove_file(file).map_err(|error| file_error("remove", file, error)))
 }
 
 fn create_directory(dir: &Path) -> Result<TemporaryDirectory, SaveError> {
@@ -156,9 +170,10 @@ impl<'a> FileCopy<'a> {
     ) -> Result<(), SaveError> {
         let data = files.data_dir.join(VERSION_DIR);
         // A server writes the accepted epoch first: the copy must not have an older one than the current epoch.
-        for name in ["currentEpoch", "acceptedEpoch"] {
+        for name in EPOCH_FILES {
             self.copy_if_exists(&data.join(name), &Path::new(VERSION_DIR).join(name)).await?;
         }
+        drop_unreadable_epochs(&self.made.path().join(VERSION_DIR))?;
         self.copy_if_exists(&files.data_dir.join("myid"), Path::new("myid")).await?;
         let Some(config) = config else { return Ok(()) };
         self.copy_file(&config.path, Path::new(CONFIG)).await?;

@@ -10,11 +10,11 @@ use crate::interrupt;
 use crate::private;
 use crate::quote;
 use crate::recover::driver::LiveDriver;
-use crate::recover::executor::{ExecutionError, Executor, StepEvent};
+use crate::recover::executor::{CheckResult, Driver, ExecutionError, Executor, StepEvent};
 use crate::recover::journal::{
     self, JOURNAL_FILE, Journal, JournalError, JournalFile, JournalRecord, recorded_plan,
 };
-use crate::recover::plan::{MemberOutcome, Plan};
+use crate::recover::plan::{MemberOutcome, Phase, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
 
@@ -52,7 +52,7 @@ pub(super) fn execute_new_run(
     private::write_private_file(&dir.join("plan.json"), &text)?;
     let journal =
         Journal::open_for_plan(&made.plan, Box::new(journal_file), context.now()).map_err(journal_failure)?;
-    let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(), context)?;
+    let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?;
     let work = RunSession { plan: &made.plan, driver: &driver, target: &made.target, way: RunMode::Run, yes };
     work.execute(journal, &consent, run_dirs, context)
 }
@@ -98,7 +98,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
     let consent = ask_consent(&plan, way, args.yes, context)?;
-    let driver = open_driver(&plan, &target, args.limits.timeouts(), context)?;
+    let driver = open_driver(&plan, &target, args.limits.timeouts(&args.hosts), context)?;
     let work = RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes };
     work.execute(journal, &consent, &run_dirs, context)
 }
@@ -159,6 +159,10 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         RunMode::Resume => format!("This continues run {} of {}.", plan.run_id, plan.cluster),
         RunMode::Rollback => format!("This undoes run {} of {}.", plan.run_id, plan.cluster),
     };
+    // The plan above is longer than a screen.
+    let risks = Page::draw(Style::FILE, |page| render::recover::write_risks(plan, page))?;
+    let what =
+        if way == RunMode::Rollback { what } else { format!("\n{}{what}", String::from_utf8_lossy(&risks)) };
     let question = ConsentRequest { what: &what, word: &plan.cluster_id, yes };
     Consent::obtain(question, |prompt| context.prompt(prompt)).map_err(|denied| {
         Failure::refused(denied.to_string()).hint("type the id of the cluster, or give --yes")
@@ -200,20 +204,49 @@ impl RunSession<'_> {
                 RunMode::Rollback => executor.rollback(consent).await,
             }
         };
-        let ended = block_on(announce_ctrl_c(steps, context))?;
+        let ended = block_on(async {
+            announce_ctrl_c(steps, context).await?;
+            Ok((self.driver.find_leftovers(self.plan).await, self.describe_end().await))
+        })?;
         match ended {
-            Ok(()) => {
-                let (left, unseen) = block_on(self.driver.find_leftovers(self.plan))?;
+            Ok(((left, unseen), end)) => {
                 let record = JournalRecord::LeftBehind { left, unseen };
                 journal.append(record, context.now()).map_err(journal_failure)?;
-                self.report_success(&journal, run_dirs, context)
+                self.report_success(end, &journal, run_dirs, context)
             }
             Err(stop) => Err(self.execution_failure(stop, &mut journal, context)),
         }
     }
 
+    /// One line. After a rollback, the data is compared with what the plan saw.
+    async fn describe_end(&self) -> String {
+        let Plan { cluster, run_id, new_cluster_id, steps, .. } = self.plan;
+        if self.way != RunMode::Rollback {
+            return format!("{cluster} is recovered: cluster {}.\n", new_cluster_id.as_deref().unwrap_or(""));
+        }
+        let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
+        let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {
+            Some(unmoved) => self.driver.check(unmoved).await,
+            None => CheckResult::Yes,
+        };
+        match compared {
+            CheckResult::Yes => format!("{cluster} is as it was before run {run_id}.\n"),
+            CheckResult::No(why) => {
+                format!(
+                    "Run {run_id} of {cluster} is undone. The data has changed meanwhile, and is kept: {why}.\n"
+                )
+            }
+            CheckResult::Unknown(why) => {
+                format!(
+                    "Run {run_id} of {cluster} is undone. The data was not compared with the plan: {why}.\n"
+                )
+            }
+        }
+    }
+
     fn report_success(
         &self,
+        mut text: String,
         journal: &Journal,
         run_dirs: &RunDirs,
         context: &Context,
@@ -221,16 +254,6 @@ impl RunSession<'_> {
         let dir = run_dirs.run_dir(&self.plan.run_id);
         let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
         private::write_private_file(&dir.join("report.md"), &report)?;
-        let mut text = match self.way {
-            RunMode::Run | RunMode::Resume => format!(
-                "{} is recovered: cluster {}.\n",
-                self.plan.cluster,
-                self.plan.new_cluster_id.as_deref().unwrap_or("")
-            ),
-            RunMode::Rollback => {
-                format!("{} is as it was before run {}.\n", self.plan.cluster, self.plan.run_id)
-            }
-        };
         let aside = render::recover::list_leftovers(journal.lines());
         if !aside.is_empty() {
             text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
@@ -249,6 +272,13 @@ impl RunSession<'_> {
         text.push_str(&format!("Report: {}\n", dir.join("report.md").display()));
         context.print(render::escape_lines(&text).as_bytes())?;
         Ok(0)
+    }
+
+    /// The command and the host of a step that renames old data while the new cluster serves.
+    fn find_command_after_start(&self, id: &str) -> Option<String> {
+        let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
+        let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
+        Some(format!("`{}` on {}", quote::shell_join(step.commands.first()?), step.host))
     }
 
     /// Nothing is done of which there would be no record.
@@ -281,6 +311,23 @@ impl RunSession<'_> {
             ExecutionError::WentBack => Failure::refused(stop.to_string()),
             ExecutionError::NoReturn { .. } => {
                 Failure::refused(stop.to_string()).hint(format!("continue instead: {}", on("resume")))
+            }
+            ExecutionError::Outdated { ref step, .. } => {
+                let failure =
+                    Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }.hint(
+                        format!(
+                            "roll back, which keeps the new data, and make a new plan: {}",
+                            on("rollback")
+                        ),
+                    );
+                match self.find_command_after_start(step) {
+                    Some(command) => failure.hint(format!(
+                        "if clients have written to the new cluster too, copy what you need from the old data, run {command}, \
+                         and continue: {}",
+                        on("resume")
+                    )),
+                    None => failure,
+                }
             }
             ExecutionError::UndoFailed { .. } => {
                 Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }

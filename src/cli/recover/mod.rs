@@ -1,7 +1,9 @@
 //! `quorate recover`: a stuck cluster back to full size.
 
+mod backup;
 mod commands;
 mod execute;
+mod observe;
 mod planning;
 mod replacement;
 mod run_dirs;
@@ -64,6 +66,12 @@ struct PlanningArgs {
     /// Use it if no disk has newer data.
     #[arg(long, value_name = "FILE")]
     snapshot: Option<std::path::PathBuf>,
+    /// Accept a snapshot that was saved from another cluster
+    ///
+    /// Also needed if all members have moved to other addresses. A snapshot of etcd must still list the members of this
+    /// cluster. The plan records this as your statement.
+    #[arg(long, requires = "snapshot", hide_short_help = true)]
+    allow_foreign_snapshot: bool,
     /// ZooKeeper and Consul: make the server that is left the only voter
     ///
     /// Use it if new servers get other addresses. Add them afterwards with `quorate member add`. The old data of lost
@@ -78,6 +86,18 @@ struct PlanningArgs {
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(conflicts_with_all = ["snapshot", "alone"], hide_short_help = true)]
     restart_survivor: Option<bool>,
+    #[command(flatten)]
+    hosts: HostArgs,
+}
+
+#[derive(Debug, Args)]
+struct HostArgs {
+    /// How long an SSH login or one query of a host may take
+    ///
+    /// The time that the login took is added to the limit of every command on that host. A host that needs longer is not left
+    /// out: the recovery is refused.
+    #[arg(long, default_value = "20s", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    host_timeout: Duration,
 }
 
 /// How long hosts and servers are waited for.
@@ -104,8 +124,8 @@ struct TimeoutArgs {
 }
 
 impl TimeoutArgs {
-    fn timeouts(&self) -> Timeouts {
-        Timeouts { service: self.service_timeout, idle: self.idle }
+    fn timeouts(&self, hosts: &HostArgs) -> Timeouts {
+        Timeouts { service: self.service_timeout, idle: self.idle, host: hosts.host_timeout }
     }
 }
 
@@ -189,6 +209,8 @@ pub(super) struct ResumeArgs {
     yes: bool,
     #[command(flatten)]
     limits: TimeoutArgs,
+    #[command(flatten)]
+    hosts: HostArgs,
 }
 
 /// List recoveries, or show one
@@ -267,7 +289,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     if args.dry_run {
         refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
         warn_about_damaged_run(&run_dirs, &made, context)?;
-        return rehearse_plan(&made, context);
+        return rehearse_plan(&made, args.limits.timeouts(&args.what.hosts), context);
     }
     let _cluster = run_dirs.lock_cluster(&made.plan.cluster_id)?;
     refuse_unfinished_run(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
@@ -275,8 +297,12 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     execute::execute_new_run(&made, args, &run_dirs, context)
 }
 
-fn rehearse_plan(made: &planning::PlannedRecovery, context: &Context) -> Result<u8, Failure> {
-    let driver = planning::open_driver(&made.plan, &made.target, Timeouts::default(), context)?;
+fn rehearse_plan(
+    made: &planning::PlannedRecovery,
+    limits: Timeouts,
+    context: &Context,
+) -> Result<u8, Failure> {
+    let driver = planning::open_driver(&made.plan, &made.target, limits, context)?;
     let rehearsed = block_on(rehearse::rehearse(&made.plan, &driver))?;
     context.print_page(|page| render::recover::write_rehearsal(&made.plan, &rehearsed, page))?;
     if rehearse::can_run(&rehearsed) {

@@ -1,39 +1,32 @@
 //! A plan made of what is seen now.
 
-use super::run_dirs::{RunDirs, ScratchDir};
+use super::backup::ReadBackup;
+use super::observe::observe_situation;
+use super::run_dirs::RunDirs;
 use super::{PlanningArgs, commands};
-use crate::backend::consul::{Consul, LockUse};
 use crate::backend::{ObserveOptions, last_run, open_backend};
 use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
-use crate::facts::{BackendKind, Facts, FileFacts, FilesVerdict, Observed};
+use crate::facts::BackendKind;
 use crate::host::local::LocalHost;
 use crate::inventory::{self, InstalledServer};
 use crate::offline;
-use crate::quorum::{self, QuorumState};
 use crate::quote;
-use crate::recover::driver::{LiveDriver, Timeouts, free_space_near};
-use crate::recover::earlier_runs::find_earlier_runs;
-use crate::recover::etcd;
+use crate::recover::driver::{LiveDriver, Timeouts};
+use crate::recover::hosts::{HOST_TIMEOUT, Hosts};
 use crate::recover::plan::{Plan, Resource};
 use crate::recover::refusal::{Refusal, RefusalRule};
-use crate::recover::situation::{GivenBackup, Replacement, Situation};
-use crate::recover::{gather, zookeeper_consul};
+use crate::recover::situation::{Replacement, Situation};
+use crate::recover::{etcd, zookeeper_consul};
 use crate::target::{DeclaredHost, DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::trust;
-use crate::value::format_hex;
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
 /// Time for one look at the cluster: what is slow must not be taken for lost.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// By how much revisions are raised: a week at 1500 writes a second, as etcd's own documentation has it.
-const REVISION_BUMP: u64 = 1_000_000_000;
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A plan and what it is for.
 pub(super) struct PlannedRecovery {
@@ -125,10 +118,12 @@ pub(super) fn make_plan(
             dead,
             assume_no_jobs: args.assume_no_jobs,
             snapshot: args.snapshot.as_deref(),
+            allow_foreign_snapshot: args.allow_foreign_snapshot,
             replacements: &replacements,
             alone: args.alone,
             restart_survivor: args.restart_survivor,
             for_scripts: purpose == PlanPurpose::Scripts,
+            host_timeout: Some(args.hosts.host_timeout),
         };
         block_on(plan_recovery(&target, operator, &run_dirs, context))
     };
@@ -254,10 +249,12 @@ pub(in crate::cli) struct OperatorInput<'a> {
     pub(in crate::cli) assume_no_jobs: bool,
     /// A snapshot to be used instead of what is left.
     pub(in crate::cli) snapshot: Option<&'a Path>,
+    pub(in crate::cli) allow_foreign_snapshot: bool,
     pub(in crate::cli) replacements: &'a [Replacement],
     pub(in crate::cli) alone: bool,
     pub(in crate::cli) restart_survivor: Option<bool>,
     pub(in crate::cli) for_scripts: bool,
+    pub(in crate::cli) host_timeout: Option<Duration>,
 }
 
 /// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
@@ -267,23 +264,23 @@ pub(in crate::cli) async fn plan_recovery(
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<Plan, PlanningError> {
-    let mut backup = None;
-    let mut files_backup = None;
-    match operator.snapshot {
-        Some(path) if target.backend == BackendKind::Etcd => backup = Some(read_backup(path, context)?),
-        Some(path) => files_backup = Some(read_files_backup(path, target.backend, context)?),
-        None => {}
-    }
-    let mut situation = observe_situation(target, operator, run_dirs, context).await?;
-    (situation.backup, situation.files_backup) = (backup.clone(), files_backup.clone());
+    let backup = match operator.snapshot {
+        Some(path) => ReadBackup::read(path, target.backend, operator.allow_foreign_snapshot, context)?,
+        None => ReadBackup::default(),
+    };
+    let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
+    let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
+
     let plan_recovery = match target.backend {
         BackendKind::Etcd => etcd::plan_recovery,
         BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery,
     };
     let mut planned = plan_recovery(&situation);
-    if planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
-        situation = observe_situation(target, operator, run_dirs, context).await?;
-        (situation.backup, situation.files_backup) = (backup, files_backup);
+    // A leader that has just lost its followers still appends entries.
+    let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
+    if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
+        situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
+
         planned = plan_recovery(&situation);
     }
     let plan = planned.map_err(|refusal| {
@@ -322,138 +319,6 @@ fn check_credentials(plan: &Plan, target: &Target) -> Result<(), Failure> {
         ))
         .hint("add it to the config file as the endpoint of its member")),
     }
-}
-
-/// What there is to plan from: what the members say, and what is on their hosts.
-async fn observe_situation(
-    target: &Target,
-    operator: OperatorInput<'_>,
-    run_dirs: &RunDirs,
-    context: &Context,
-) -> Result<Situation, Failure> {
-    let backend = open_backend(target)?;
-    let now = context.now();
-    let ask = observe_options(context);
-    let mut random = [0u8; 12];
-    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
-    let hex = format_hex(&random);
-    let run_id = format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), &hex[..4]);
-    let run_dir = run_dirs.run_dir(&run_id);
-    let mut scratch = None;
-    let (mut facts, mut sites) = if has_remote_hosts(target) {
-        // What is on other hosts is copied here to be read: only where there may be something to recover.
-        let facts = backend.observe(&ask).await;
-        scratch = may_need_recovery(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
-        let sites =
-            gather::inspect_sites(target.backend, &target.members, scratch.as_ref().map(ScratchDir::path))
-                .await;
-        (facts, sites)
-    } else {
-        // side by side: what the disks hold is read for as long as the members are given to answer
-        tokio::join!(backend.observe(&ask), gather::inspect_sites(target.backend, &target.members, None))
-    };
-    if target.backend == BackendKind::Consul
-        && facts.common.unconfirmed_membership_reason().is_some()
-        && let Some(members) = gather::read_consul_members(&sites).await
-    {
-        Consul::open(target.clone())?.remember_members(members, &ask);
-        facts = backend.observe(&ask).await;
-    }
-    let members = &facts.common.members;
-    let copies = scratch.as_ref().map(ScratchDir::path);
-    let mut server_files = BTreeMap::new();
-    let mut lock_use = LockUse::default();
-    match target.backend {
-        BackendKind::Etcd => {
-            gather::find_data_dirs(&mut sites, members).await;
-            gather::find_logs(&mut sites, members, copies).await;
-        }
-        BackendKind::Zookeeper => server_files = gather::read_server_files(&sites, members, copies).await,
-        BackendKind::Consul => {
-            lock_use =
-                Consul::open(target.clone())?.fetch_lock_use(&facts, Deadline::after(QUERY_TIMEOUT)).await;
-        }
-    }
-    let earlier_runs = find_earlier_runs(&sites, |run| run_dirs.is_run_over(run)).await;
-    let program_here = gather::find_local_program(&sites).await;
-    let free = free_space_near(&LocalHost, &run_dir, Deadline::after(QUERY_TIMEOUT)).await;
-    let mut situation = Situation {
-        token: format!("quorate-{run_id}-{}", &hex[4..]),
-        run_id,
-        now,
-        quorate: env!("CARGO_PKG_VERSION").to_owned(),
-        cluster: target.name.clone(),
-        machine: trust::read_text("/proc/sys/kernel/hostname").unwrap_or_default().trim().to_owned(),
-        earlier_runs,
-        run_dir,
-        run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
-        facts,
-        assumed_dead: operator.dead.to_vec(),
-        assume_no_jobs: operator.assume_no_jobs,
-        replacements: operator.replacements.to_vec(),
-        alone: operator.alone,
-        restart_survivor: operator.restart_survivor,
-        can_repeat_tokens: lock_use.can_repeat_tokens,
-        stored_lock_epoch: lock_use.epoch,
-        has_login: target.auth.is_some() || target.tls.cert.is_some(),
-        has_certificate: target.tls.cert.is_some(),
-        etcdctl: commands::build_etcdctl_call(target, context),
-        sites,
-        server_files,
-        program_here,
-        backup: None,
-        files_backup: None,
-        bump: REVISION_BUMP,
-        for_scripts: operator.for_scripts,
-    };
-    zookeeper_consul::adopt_listed_ids(&mut situation);
-    Ok(situation)
-}
-
-fn has_remote_hosts(target: &Target) -> bool {
-    target.members.values().any(|member| matches!(member.host, Some(DeclaredHost::Ssh(_))))
-}
-
-/// Whether there may be something to recover: then what is on other hosts is worth being copied to be read.
-fn may_need_recovery(facts: &Facts) -> bool {
-    matches!(quorum::assess_quorum(&facts.common).state, QuorumState::Lost | QuorumState::Unknown)
-}
-
-/// The snapshot that is given, read down to every record, with what the manifest beside it says.
-fn read_backup(path: &Path, context: &Context) -> Result<etcd::GivenSnapshot, Failure> {
-    let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let path = context.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
-    let copy = offline::read_etcd_files(&path, None).map_err(|error| refused(error.to_string()))?;
-    // A manifest that cannot be read says nothing; the snapshot itself is what counts.
-    let manifest = offline::read_manifest(&path).ok().flatten();
-    Ok(etcd::GivenSnapshot { path, copy, cluster_id: manifest.map(|manifest| manifest.cluster_id) })
-}
-
-/// A backup of ZooKeeper or Consul, read completely.
-fn read_files_backup(path: &Path, backend: BackendKind, context: &Context) -> Result<GivenBackup, Failure> {
-    let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let full = context.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
-    let options = offline::ReadOptions { log_dir: None, now: context.now() };
-    let files = offline::read_files(&full, options).map_err(|error| refused(error.to_string()))?;
-    let is_its = matches!(
-        (&files, backend),
-        (FileFacts::Zookeeper(_), BackendKind::Zookeeper) | (FileFacts::Consul(_), BackendKind::Consul)
-    );
-    if !is_its {
-        return Err(refused(format!("this is not a backup of {}", backend.name())));
-    }
-    let is_repairable = matches!(&files, FileFacts::Zookeeper(files) if files.is_repairable());
-    if files.verdict() != FilesVerdict::Sound && !is_repairable {
-        let details = quote::command_line("quorate inspect", &[&full.display().to_string()]);
-        return Err(refused("it is damaged or incomplete".to_owned()).hint(format!("see `{details}`")));
-    }
-    let is_unpacked =
-        full.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| full.ends_with(name));
-    if backend == BackendKind::Consul && is_unpacked {
-        return Err(refused("this is not a snapshot archive".to_owned())
-            .hint("give a file from `quorate snapshot save` or `consul snapshot save`"));
-    }
-    Ok(GivenBackup { path: full, files })
 }
 
 pub(super) fn observe_options(context: &Context) -> ObserveOptions {

@@ -201,6 +201,7 @@ no_other_run() { # $1 id of this run, $2 ids of runs that are over, then data di
             other=${found#"$dir".quorate-}
             suffix=${other#"${other%%.*}"} other=${other%%.*}
             case " $own $over " in *" $other "*) continue ;; esac
+            [ "$suffix" != .finished ] || unmet "run $other has recovered the cluster since this plan was made: $found" || return
             case $suffix in '' | .new | .begun) ;; *) continue ;; esac
             left=$dir.quorate-$other
             if there "$left.finished" || there "$left.rolled-back" || there "$left.rejoined"; then continue; fi

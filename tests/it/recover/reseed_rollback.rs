@@ -37,7 +37,9 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
         wait("n1 answers", || cluster.run(&[&["recover", "plan"][..], &dead].concat()).code == 0);
         let before = read_disks();
         cluster.run(&[&["recover", "run", "--yes"], way, &dead].concat()).exits(0);
-        assert!(!Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned()));
+        // Only ZooKeeper's recovery of all members takes the data from a stopped server.
+        let has_newer = Store::open(cluster.endpoints()[0]).keys().contains(&"newer".to_owned());
+        assert!(!has_newer || backend == "zookeeper" && way.is_empty());
         roll_back_with_kills(&runs);
         assert!(!cluster.run(&["recover", "status"]).stdout.contains("finished"));
         assert!(read_disks() == before, "{way:?}: the files are the old ones");

@@ -146,3 +146,14 @@ fn a_stop_that_is_under_way_is_waited_for() {
     assert!(over.exists(), "the stop came to its end before it was undone");
     is_back(&cluster, &old);
 }
+
+#[test]
+fn a_finished_recovery_without_writes_is_rolled_back() {
+    let cluster = stuck("3.6.16", &[]);
+    let old = old(&cluster);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    let run = super::reseed_rollback::name_last_run(&cluster);
+    let end = cluster.run(&["recover", "rollback", "--yes", &run]).exits(0).stdout;
+    assert!(end.contains("is as it was before"), "{end}");
+    is_back(&cluster, &old);
+}

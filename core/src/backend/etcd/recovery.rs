@@ -3,6 +3,7 @@
 use super::connect::await_response;
 use super::{Etcd, connect, parse, parse_address, snapshots};
 use crate::backend::snapshots::SnapshotStream;
+use crate::consent::Consent;
 use crate::facts::{EtcdStatus, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -109,6 +110,7 @@ impl Etcd {
     /// Writes a key and reads it back with a quorum. Returns how often the key was written since its creation.
     pub async fn verify_write(
         &self,
+        _: &Consent,
         endpoint: &str,
         key: &str,
         value: &str,
@@ -137,7 +139,13 @@ impl Etcd {
         Ok(read.kvs().first().map_or(0, etcd_client::KeyValue::version))
     }
 
-    pub async fn delete_key(&self, endpoint: &str, key: &str, deadline: Deadline) -> Result<(), Trouble> {
+    pub async fn delete_key(
+        &self,
+        _: &Consent,
+        endpoint: &str,
+        key: &str,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
         let client = self.client_for(endpoint, deadline).await?;
         await_response(deadline, client.kv_client().delete(key, None)).await.map(drop)
     }
@@ -145,6 +153,7 @@ impl Etcd {
     /// Removes all revisions below this one. It is not an error if they are already removed.
     pub async fn compact_history(
         &self,
+        _: &Consent,
         endpoint: &str,
         revision: u64,
         deadline: Deadline,
@@ -159,7 +168,7 @@ impl Etcd {
     }
 
     /// Rewrites the database without its free pages. The server does not answer meanwhile.
-    pub async fn defragment(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+    pub async fn defragment(&self, _: &Consent, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
         let client = self.client_for(endpoint, deadline).await?;
         let mut maintenance = client.maintenance_client();
         await_response(deadline, maintenance.defragment()).await.map(drop)
@@ -192,6 +201,7 @@ impl Etcd {
 
     pub async fn disarm_alarms(
         &self,
+        _: &Consent,
         endpoint: &str,
         member: &str,
         deadline: Deadline,

@@ -34,10 +34,15 @@ impl HeadBlocks {
 
     pub fn parse_head(&self) -> Result<ParsedHead, Damage> {
         let roots = self.list_bucket_roots();
-        match self.missing.take() {
+        match self.take_missing_block() {
             Some(block) => Ok(ParsedHead::NeedsBlock(block)),
             None => roots.map(ParsedHead::BucketRoots),
         }
+    }
+
+    /// The first block that a reader has asked for in vain. Its result counts only if there is none.
+    pub fn take_missing_block(&self) -> Option<u64> {
+        self.missing.take()
     }
 
     /// Whether `first_block`, read after all others, is still of the same transaction.

@@ -3,7 +3,7 @@
 use super::kinds::{KEY_VALUE, kind_label};
 use super::msgpack::{MsgpackError, MsgpackReader};
 use crate::facts::ConsulLog;
-use crate::format::bbolt::{BucketVisitor, Database, TreeItem};
+use crate::format::bbolt::{BucketVisitor, Cursor, Database, TreeItem};
 use crate::format::source::{Damage, Damages, Location, printable_key};
 
 /// The type of entries into which raft splits a command of more than 512 KiB.
@@ -36,6 +36,14 @@ pub(super) fn read_log_entries(
     let walked = database.walk_buckets(&mut reader);
     reader.damages.merge(walked.damages);
     (reader.log, reader.damages)
+}
+
+/// Term and index of the last entry; `None` for an empty log. The other entries are not read.
+pub fn find_last_entry(database: &Database<'_>) -> Result<Option<(u64, u64)>, Damage> {
+    let Some(mut entries) = Cursor::open_bucket(database, b"logs")? else { return Ok(None) };
+    let Some(item) = entries.seek_last()? else { return Ok(None) };
+    let entry = StoredEntry::read_entry(item.value, false).map_err(|what| damage_at(&item, what))?;
+    entry.term.zip(entry.index).map(Some).ok_or_else(|| damage_at(&item, "an entry has no term or no index"))
 }
 
 struct LogStoreReader<'a> {

@@ -20,8 +20,8 @@ pub use archive::{
     read_snapshot_files,
 };
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
-pub use log_store::{COMMAND_PART, read_log_store};
+pub use log_store::{COMMAND_PART, find_last_entry, read_log_store};
 pub use peers::parse_peers;
-pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
+pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write, build_empty_log};
 pub use settings::parse_settings;
 pub use snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};

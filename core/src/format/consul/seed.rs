@@ -31,12 +31,12 @@ pub struct SeedSnapshot<'a> {
     pub value: &'a str,
 }
 
-impl SeedSnapshot<'_> {
-    /// A `raft.db` without entries. Without it, servers would begin with term 1, and lose elections against every old log.
-    pub fn build_empty_log(&self) -> Vec<u8> {
-        build_database_file(4096, &[(b"conf", &[(b"CurrentTerm", &self.term.to_be_bytes())]), (b"logs", &[])])
-    }
+/// A `raft.db` without entries. Its server votes only in later terms, so every entry of the next leader wins against old logs.
+pub fn build_empty_log(term: u64) -> Vec<u8> {
+    build_database_file(4096, &[(b"conf", &[(b"CurrentTerm", &term.to_be_bytes())]), (b"logs", &[])])
+}
 
+impl SeedSnapshot<'_> {
     /// Writes `state.bin`, and returns `meta.json`. `sha256`: of the state in the archive, hex.
     pub fn unpack_state(
         &self,
@@ -82,16 +82,18 @@ impl SeedSnapshot<'_> {
 }
 
 /// A `raft.db` with one more entry, in a term of its own. Only for a server that becomes the only voter: this log wins every
-/// election, also against one with later writes.
+/// election, also against one with later writes. Without `term`, it is [`TERM_JUMP`] above that of the server.
 pub fn append_key_write<'s>(
     database: &Database<'s>,
     snapshot_index: u64,
+    term: Option<u64>,
     key: &str,
     value: &str,
 ) -> Result<EditedDatabase<'s>, String> {
     let log = read_log_writes(database, u64::MAX, &mut |_, _| {})?;
     let index = log.last.unwrap_or_default().max(snapshot_index).saturating_add(1);
-    let term = log.current_term.max(log.last_term).unwrap_or_default().saturating_add(TERM_JUMP);
+    let own = log.current_term.max(log.last_term).unwrap_or_default();
+    let term = term.filter(|term| *term > own).unwrap_or(own.saturating_add(TERM_JUMP));
     let request = encode_map(&[("Op", encode_bytes(b"set")), ("DirEnt", encode_stored_key(key, value, 0))]);
     let entry = encode_map(&[
         ("Index", encode_number(index)),

@@ -36,4 +36,9 @@ impl Condition for FileHash {
             }
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        model.paths.contains_key(&self.path)
+    }
 }

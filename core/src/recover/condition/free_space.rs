@@ -39,4 +39,9 @@ impl Condition for FreeSpace {
             Ok(met_or(free >= self.bytes, || format!("only {} are", format_bytes(free))))
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        self.bytes <= model.free_bytes
+    }
 }

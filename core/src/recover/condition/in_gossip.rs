@@ -27,4 +27,9 @@ impl Condition for InGossip {
             Ok(met_or(status == "alive", || format!("it is {status} there")))
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        [&self.through, &self.address].iter().all(|url| model.served_cluster(url).is_some())
+    }
 }

@@ -27,7 +27,7 @@ impl Condition for InUse {
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
             let host = driver.find_host(&self.host)?;
-            match host.is_locked(&self.path, Deadline::after(QUERY_TIMEOUT)).await {
+            match host.is_locked(&self.path, Deadline::after(driver.limits.host)).await {
                 Ok(locked) => Ok(met_or(locked, || format!("no server uses {}", self.path.display()))),
                 Err(HostError::NotFound(_)) => {
                     Ok(CheckResult::No(format!("{} does not exist", self.path.display())))

@@ -38,4 +38,9 @@ impl Condition for LogReplayable {
             }))
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        model.paths.contains_key(&self.raft_dir)
+    }
 }

@@ -8,8 +8,10 @@ mod free_space;
 mod in_gossip;
 mod in_use;
 mod log_replayable;
+mod members_answer;
 mod no_client_write;
 mod no_other_run;
+mod not_ahead;
 mod not_serving;
 mod path_absent;
 mod path_exists;
@@ -23,14 +25,16 @@ mod service_released;
 mod service_running;
 mod service_stopped;
 mod unlocked;
+mod unmoved;
 
 pub use self::{
     file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip, in_use::InUse,
-    log_replayable::LogReplayable, no_client_write::NoClientWrite, no_other_run::NoOtherRun,
-    not_serving::NotServing, path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed,
-    process_gone::ProcessGone, quorum_lost::QuorumLost, quorum_serves::QuorumServes,
-    same_node_count::SameNodeCount, server_seeded::ServerSeeded, service_released::ServiceReleased,
-    service_running::ServiceRunning, service_stopped::ServiceStopped, unlocked::Unlocked,
+    log_replayable::LogReplayable, members_answer::MembersAnswer, no_client_write::NoClientWrite,
+    no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing, path_absent::PathAbsent,
+    path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone, quorum_lost::QuorumLost,
+    quorum_serves::QuorumServes, same_node_count::SameNodeCount, server_seeded::ServerSeeded,
+    service_released::ServiceReleased, service_running::ServiceRunning, service_stopped::ServiceStopped,
+    unlocked::Unlocked, unmoved::Unmoved,
 };
 pub use etcd::*;
 pub(super) use ports_closed::find_open_port;
@@ -61,6 +65,9 @@ variants! {
         PortsClosed(PortsClosed),
         SameNodeCount(SameNodeCount),
         LogReplayable(LogReplayable),
+        Unmoved(Unmoved),
+        MembersAnswer(MembersAnswer),
+        NotAhead(NotAhead),
         /// What only etcd has.
         Etcd(EtcdCondition),
     }
@@ -99,14 +106,17 @@ pub trait Condition {
         }
     }
 
+    /// Whether only a new plan helps once it does not hold.
+    fn outdates_plan(&self) -> bool {
+        false
+    }
+
     /// The error says why it cannot be seen.
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a>;
 
     /// Whether it is so on the model of the tests.
     #[cfg(test)]
-    fn holds_in(&self, _model: &ModelState) -> bool {
-        true
-    }
+    fn holds_in(&self, model: &ModelState) -> bool;
 }
 
 /// The hosts whose scripts can check a condition.

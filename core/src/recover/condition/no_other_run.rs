@@ -1,9 +1,9 @@
-use crate::recover::earlier_runs::{data_names, find_runs_beside};
+use crate::recover::earlier_runs::{ROLLED_BACK, RunFiles, data_names, find_runs_beside};
 use crate::recover::plan::MemberDirs;
 use crate::recover::prelude::*;
 
-/// No other recovery of these members is unfinished: one leaves names with the id of its run beside their data
-/// directories.
+/// No other recovery of these members is unfinished, or has finished since the plan was made. A recovery leaves names with the
+/// id of its run beside their data directories.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NoOtherRun {
@@ -14,12 +14,30 @@ pub struct NoOtherRun {
     /// Ids of earlier runs that are over.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub over: Vec<String>,
+    /// Ids of all runs that had left something when the plan was made. Without it, only unfinished runs count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen: Option<Vec<String>>,
+}
+
+impl NoOtherRun {
+    /// What the other run has done, if that stops this one.
+    fn find_conflict(&self, other: &String, left: &RunFiles) -> Option<&'static str> {
+        let is_new = self.seen.as_ref().is_some_and(|seen| !seen.contains(other));
+        match () {
+            () if *other == self.run || self.over.contains(other) => None,
+            () if left.is_unfinished() => Some("has started one"),
+            () if is_new && !left.data.contains(ROLLED_BACK) => {
+                Some("has, since this plan was made, recovered the member")
+            }
+            () => None,
+        }
+    }
 }
 
 impl Condition for NoOtherRun {
     fn describe(&self) -> String {
         let at: Vec<String> = self.at.iter().map(|at| at.dir.display().to_string()).collect();
-        format!("no other recovery is unfinished at {}", at.join(", "))
+        format!("no other recovery is unfinished, or has run since the plan, at {}", at.join(", "))
     }
 
     /// Each host checks its own directories.
@@ -41,8 +59,8 @@ impl Condition for NoOtherRun {
                 let deadline = Deadline::after(QUERY_TIMEOUT);
                 let found = find_runs_beside(host, &at.dir, at.wal_dir.as_deref(), deadline).await;
                 for (other, left) in found.map_err(error_text)? {
-                    if other != self.run && !self.over.contains(&other) && left.is_unfinished() {
-                        let why = format!("run {other} has started one at {}", at.dir.display());
+                    if let Some(done) = self.find_conflict(&other, &left) {
+                        let why = format!("run {other} {done} at {}", at.dir.display());
                         return Ok(CheckResult::No(why));
                     }
                 }
@@ -54,6 +72,6 @@ impl Condition for NoOtherRun {
     #[cfg(test)]
     fn holds_in(&self, model: &ModelState) -> bool {
         let mut found = self.at.iter().flat_map(|at| model.find_run_files(&at.dir));
-        !found.any(|(other, left)| other != self.run && left.is_unfinished())
+        !found.any(|(other, left)| self.find_conflict(&other, &left).is_some())
     }
 }

@@ -22,6 +22,11 @@ impl Condition for NotServing {
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move { Ok(self.judge(&driver.observe_members().await.common)) })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        !model.has_leader(&self.endpoint)
+    }
 }
 
 impl NotServing {

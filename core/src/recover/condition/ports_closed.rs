@@ -35,6 +35,11 @@ impl Condition for PortsClosed {
             })
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        self.addresses.iter().all(|address| model.running_cluster(address).is_none())
+    }
 }
 
 /// The first of the addresses, each as `HOST:PORT`, that accepts a connection.

@@ -28,7 +28,8 @@ impl Condition for ProcessGone {
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
             let host = driver.find_host(&self.host)?;
-            let all = host.list_processes(&[], Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+            let all =
+                host.list_processes(&[], Deadline::after(driver.limits.host)).await.map_err(error_text)?;
             let runs = all.iter().any(|p| p.id.pid == self.pid && p.id.start_ticks == self.started_ticks);
             Ok(met_or(!runs, || "it still runs".into()))
         })
@@ -37,6 +38,6 @@ impl Condition for ProcessGone {
     /// The only process that a plan knows is n1's old one.
     #[cfg(test)]
     fn holds_in(&self, model: &ModelState) -> bool {
-        model.served_cluster("http://n1:2379").as_deref() != Some(crate::recover::testing::OLD_CLUSTER)
+        model.running_cluster("http://n1:2379") != Some(crate::recover::testing::OLD_CLUSTER)
     }
 }

@@ -27,4 +27,9 @@ impl Condition for QuorumLost {
             })
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        model.list_quorums().is_empty()
+    }
 }

@@ -8,6 +8,9 @@ use crate::recover::prelude::*;
 pub struct QuorumServes {
     /// Number of voters.
     pub voters: usize,
+    /// Ids of members that do not count, because the plan has left them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub except: Vec<String>,
 }
 
 impl Condition for QuorumServes {
@@ -23,7 +26,10 @@ impl Condition for QuorumServes {
         Box::pin(async move {
             let facts = driver.observe_starting_members().await;
             let quorum = quorum::assess_quorum(&facts.common);
-            let serving = quorum.serving + count_voters_seen_by_leader(&facts);
+            let counts = |voter: &&Member| !self.except.contains(&voter.id);
+            let serving =
+                quorum::list_serving_voters(&facts.common).chain(list_voters_seen_by_leader(&facts));
+            let serving = serving.filter(counts).count();
             Ok(match quorum.state {
                 QuorumState::Unknown => CheckResult::Unknown(quorum.why),
                 state if state.is_serving() && serving >= self.voters => CheckResult::Yes,
@@ -31,16 +37,25 @@ impl Condition for QuorumServes {
             })
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        let counts = |dir: &&PathBuf| !self.except.iter().any(|id| model.is_member(dir, id));
+        model.list_quorums().iter().any(|quorum| quorum.iter().filter(counts).count() >= self.voters)
+    }
 }
 
 /// By default, Consul serves HTTP on loopback only. Then autopilot on the leader reports whether another server follows it.
-fn count_voters_seen_by_leader(facts: &Facts) -> usize {
-    let Some(health) = facts.native.consul().and_then(|consul| consul.health.known()) else { return 0 };
+fn list_voters_seen_by_leader(facts: &Facts) -> Vec<&Member> {
+    let Some(health) = facts.native.consul().and_then(|consul| consul.health.known()) else {
+        return Vec::new();
+    };
     let is_hidden = |voter: &&Member| {
         let kind = voter.trouble.as_ref().map(|trouble| trouble.kind);
         !voter.reachable
             && kind.is_some_and(|kind| kind == TroubleKind::AddressUnknown || kind.means_out_of_reach())
     };
-    let hidden = facts.common.voters().filter(is_hidden).filter_map(|voter| health.servers.get(&voter.id));
-    hidden.filter(|server| server.healthy && server.voter).count()
+    let follows =
+        |voter: &&Member| health.servers.get(&voter.id).is_some_and(|server| server.healthy && server.voter);
+    facts.common.voters().filter(is_hidden).filter(follows).collect()
 }

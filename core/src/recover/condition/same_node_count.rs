@@ -33,6 +33,11 @@ impl Condition for SameNodeCount {
             Ok(self.compare_counts(&counts.collect::<Vec<_>>()))
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        model.list_quorums().iter().any(|quorum| quorum.len() >= self.servers)
+    }
 }
 
 impl SameNodeCount {

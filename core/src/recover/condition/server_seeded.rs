@@ -63,7 +63,7 @@ impl Condition for ServerSeeded {
 
     #[cfg(test)]
     fn holds_in(&self, model: &ModelState) -> bool {
-        model.paths.contains_key(&self.dir)
+        model.replicas.get(&self.dir).is_some_and(|replica| replica.term >= self.accepted_epoch)
     }
 }
 

@@ -33,7 +33,7 @@ impl Condition for ServiceReleased {
         Box::pin(async move {
             let declared = self.service.to_declared();
             let service = Service::new(driver.find_host(&self.host)?, &declared, None);
-            let now = service.read_state(Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+            let now = service.read_state(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
             let as_before = now.is_held() == self.service.standing.is_held();
             Ok(met_or(as_before, || "its start is disabled".into()))
         })

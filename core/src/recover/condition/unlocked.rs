@@ -26,7 +26,7 @@ impl Condition for Unlocked {
     fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move {
             let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
+            let deadline = Deadline::after(driver.limits.host);
             let exists = host.stat(&self.path, deadline).await.map_err(error_text)?.is_some();
             let locked = exists && host.is_locked(&self.path, deadline).await.map_err(error_text)?;
             Ok(met_or(!locked, || "a process has locked it: a server is using it".into()))

@@ -16,8 +16,8 @@ mod summary;
 
 pub use given_snapshot::GivenSnapshot;
 
-use super::lost_members::describe_assumed_dead;
-use super::plan::{CopyTree, Plan};
+use super::lost_members::{check_hosts_answer, describe_assumed_dead};
+use super::plan::{CopyTree, Plan, Position};
 use super::refusal::{Refusal, RefusalRule};
 use super::situation::{Site, Situation};
 use crate::facts::{CommonFacts, Member};
@@ -34,6 +34,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let common = membership::determine_membership(situation);
     several_clusters::refuse_several_clusters(situation, &common)?;
     if !quorum::assess_quorum(&common).state.is_serving() {
+        check_hosts_answer(situation)?;
         check_declarations(situation, &common)?;
         other_runs::refuse_second_run(situation)?;
     }
@@ -43,11 +44,16 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let chosen = choose::choose_recovery(situation, &common)?;
     let members = common.members.iter().chain(situation.replacements.iter().map(|one| &one.new));
     let members = members.map(|member| chosen.member_plan(member)).collect();
-    let steps = steps::build_steps(&chosen);
-    let plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, chosen.expected_loss()?, steps);
+    let mut steps = steps::build_steps(&chosen);
+    situation.guard_positions(&mut steps, chosen.list_watched_members(), None);
+    let loss = situation.name_newer_copies(chosen.expected_loss()?, chosen.find_source_position());
+    let mut plan = situation.new_plan(&chosen.cluster_id, &chosen.new_cluster_id, loss, steps);
+    plan.source = Some(chosen.describe_source());
+    plan.rollback_limit = Some("It can be rolled back until a client writes to the new cluster.".into());
     let kept = chosen.kept_entries();
     let statements = describe_assumed_dead(&chosen.assumed);
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
+    situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk())?;
     Ok(plan.with_hash())
 }
@@ -99,5 +105,17 @@ impl RecoveryChoice<'_> {
     fn source(&self) -> &Survivor<'_> {
         // `choose` refuses when there is none.
         &self.survivors[0]
+    }
+
+    /// The machine of any other member may be switched off during the run.
+    fn list_watched_members(&self) -> impl Iterator<Item = &Member> {
+        let joiners = self.joiners.iter().map(|(member, _)| *member);
+        joiners.chain([self.seed.member, self.source().member])
+    }
+
+    /// `None` for a snapshot file, which is refused if a member has more.
+    fn find_source_position(&self) -> Option<Position> {
+        let last = self.source().last_entry().filter(|_| self.method != SnapshotMethod::File)?;
+        Some(Position { term: last.term, index: last.index })
     }
 }

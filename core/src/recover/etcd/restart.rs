@@ -96,9 +96,19 @@ impl<'a> RestartChoice<'a> {
                 .into(),
         };
         let id = &self.cluster_id;
-        let steps = steps::build_steps(self);
+        let mut steps = steps::build_steps(self);
+        self.situation.guard_positions(&mut steps, self.members_to_start().map(|(member, _)| member), None);
         let members = self.common.members.iter().map(|member| self.member_plan(member)).collect();
-        Plan { members, notes: self.notes(), ..self.situation.new_plan(id, id, loss, steps) }.with_hash()
+        let source = Some("Each member continues with its own data.".into());
+        let rollback_limit = Some("It can be rolled back until the cluster has a quorum again.".into());
+        Plan {
+            members,
+            source,
+            rollback_limit,
+            notes: self.notes(),
+            ..self.situation.new_plan(id, id, loss, steps)
+        }
+        .with_hash()
     }
 
     fn member_plan(&self, member: &Member) -> MemberPlan {

@@ -118,7 +118,7 @@ impl RecoveryChoice<'_> {
                 sites.push(site);
             }
         }
-        no_other_run_condition(sites.into_iter(), &self.situation.run_id, &self.situation.earlier_runs.over)
+        no_other_run_condition(sites.into_iter(), &self.situation.run_id, &self.situation.earlier_runs)
     }
 
     /// Whether the seed is stopped already when its directory is to be moved.
@@ -191,6 +191,7 @@ impl RecoveryChoice<'_> {
             at: Some(self.seed.site.dirs()),
             record: Some(self.record_path("serving")),
             locks: Some(self.record_path("locks")),
+            compared_voters: (!self.situation.for_scripts).then_some(self.joiners.len()),
         }
         .into()
     }

@@ -5,7 +5,7 @@ use super::{RecoveryChoice, Refusal};
 use crate::facts::Member;
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
 use crate::quote;
-use crate::recover::lost_members::refuse_undecided;
+use crate::recover::lost_members::{describe_unusable_hosts, refuse_undecided};
 use crate::recover::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::recover::token_risk::TokenRisk;
 use crate::value::format_bytes;
@@ -182,6 +182,7 @@ impl RecoveryChoice<'_> {
             .filter(|member| !self.is_joiner(member))
             .map(|member| member.label())
             .collect();
+        notes.extend(describe_unusable_hosts(self.situation));
         if left_out.len() > self.situation.replacements.len() {
             notes.push(format!("Not recovered: {}. {}", left_out.join(", "), self.advise_new_members()));
         }
@@ -254,7 +255,7 @@ impl RecoveryChoice<'_> {
     }
 
     /// How the data is taken, and why so.
-    fn describe_source(&self) -> String {
+    pub(super) fn describe_source(&self) -> String {
         let source = self.source();
         let name = source.member.label();
         match &self.method {

@@ -1,6 +1,6 @@
 //! The files of Consul servers that decide whether they can talk to each other, and that list them.
 
-use super::{HOST_TIMEOUT, find_on_path, open_host, read_trusted_version, read_version};
+use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
 use crate::backend::membership::ListedMembers;
 use crate::facts::ListedMember;
 use crate::format::bbolt::Database;
@@ -46,10 +46,10 @@ pub(super) async fn inspect_consul(
 
 /// The members in the files of the running servers, if all of them have the same. With access control, a server that was restarted
 /// without a leader knows no token, and reports nothing.
-pub async fn read_consul_members(sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
+pub async fn read_consul_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
     let mut lists = Vec::new();
     for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
-        lists.push(read_stored_members(site).await?);
+        lists.push(read_stored_members(hosts, site).await?);
     }
     lists.dedup_by(|one, other| one.keys().eq(other.keys()));
     let [mut members] = <[_; 1]>::try_from(lists).ok()?;
@@ -63,8 +63,8 @@ pub async fn read_consul_members(sites: &BTreeMap<String, Site>) -> Option<Liste
     Some(members).filter(|members| !members.is_empty())
 }
 
-async fn read_stored_members(site: &Site) -> Option<ListedMembers> {
-    let host = open_host(&site.spec).ok()?;
+async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
+    let host = hosts.open(&site.spec).ok()?;
     let mut snapshot = SnapshotMeta::default();
     if let Some((_, dir)) = find_consul_snapshot(host.as_ref(), &site.data_part()).await.ok()? {
         let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;

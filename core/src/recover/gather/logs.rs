@@ -2,8 +2,8 @@
 
 use super::launch::{LayoutExample, candidate_wal_dirs};
 use super::{
-    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, Site, fetch_files, find_lock_holder, inspect_disk,
-    open_host, read_copy,
+    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, Hosts, Site, fetch_files, find_lock_holder, inspect_disk,
+    read_copy,
 };
 use crate::facts::Member;
 use crate::host::Host;
@@ -22,7 +22,12 @@ struct KnownLogDir {
 
 /// Finds the log of every stopped member whose place is not known. A directory counts only if the log in it says that it
 /// is that member's. Where nothing shows that any member keeps its log elsewhere, it is in the data directory.
-pub async fn find_logs(sites: &mut BTreeMap<String, Site>, members: &[Member], scratch: Option<&Path>) {
+pub async fn find_logs(
+    hosts: &Hosts,
+    sites: &mut BTreeMap<String, Site>,
+    members: &[Member],
+    scratch: Option<&Path>,
+) {
     let known: Vec<KnownLogDir> = sites.iter().filter_map(|(name, site)| known_log_dir(name, site)).collect();
     let is_inside = |site: &Site| has_log(site) || site.wal_unknown.is_none() && site.wal_dir.is_none();
     let is_elsewhere = !known.is_empty() || sites.values().any(lacks_log) && !sites.values().any(is_inside);
@@ -36,7 +41,7 @@ pub async fn find_logs(sites: &mut BTreeMap<String, Site>, members: &[Member], s
             continue;
         }
         let scratch = scratch.map(|scratch| scratch.join(format!("log-of-{at}")));
-        let (Some(id), Ok(host)) = (ids.get(name), open_host(&site.spec)) else { continue };
+        let (Some(id), Ok(host)) = (ids.get(name), hosts.open(&site.spec)) else { continue };
         for dir in candidate_dirs(name, site, &known) {
             if read_log_owner(site, host.as_ref(), &dir, scratch.as_deref()).await.as_ref() == Some(id) {
                 use_log_dir(site, host.as_ref(), dir, scratch.as_deref()).await;

@@ -2,7 +2,7 @@
 //! declared data directory.
 
 use super::launch::{self, ServerDirs};
-use super::{HOST_TIMEOUT, open_host};
+use super::{HOST_TIMEOUT, Hosts};
 use crate::facts::{BackendKind, Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
@@ -134,14 +134,14 @@ pub(super) async fn is_in_use(
 
 /// Finds the data directories of members that answer and do not use the declared ones, by the addresses that their processes
 /// were given. Only processes of root and of quorate's user count: anyone can start one with such addresses.
-pub async fn find_data_dirs(sites: &mut BTreeMap<String, Site>, members: &[Member]) {
+pub async fn find_data_dirs(hosts: &Hosts, sites: &mut BTreeMap<String, Site>, members: &[Member]) {
     let deadline = Deadline::after(HOST_TIMEOUT);
     for member in members.iter().filter(|member| member.reachable) {
         let Some(site) = sites.get_mut(&member.name) else { continue };
         if site.is_in_use.known() != Some(&false) || site.other_data_dir.is_some() {
             continue;
         }
-        let Ok(host) = open_host(&site.spec) else { continue };
+        let Ok(host) = hosts.open(&site.spec) else { continue };
         let (Ok(all), Ok(user)) =
             (host.list_processes(&["ETCD_"], deadline).await, host.user_id(deadline).await)
         else {

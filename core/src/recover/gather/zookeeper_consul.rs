@@ -1,15 +1,12 @@
 //! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
 
-use super::{
-    FETCH_TIMEOUT, FREE_SPACE_MARGIN, HOST_TIMEOUT, boot, fetch_files, launch, open_host, read_service_state,
-    server,
-};
-use crate::facts::{BackendKind, Member, Observed, ZookeeperFiles};
+use super::{HOST_TIMEOUT, boot, launch, read_service_state, server};
+use crate::facts::{BackendKind, Observed};
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
 use crate::inventory::{self, InstalledServer};
-use crate::offline::zookeeper::read_zookeeper_files;
+
 use crate::recover::driver::free_space_near;
 use crate::recover::plan::{HostSpec, Ownership, ServiceManager};
 use crate::recover::situation::{MemberDisk, NEXT_DYNAMIC_SUFFIX, ServerConfig, ServiceMismatch, Site};
@@ -155,43 +152,6 @@ async fn read_identity(site: &Site, host: &dyn Host, deadline: Deadline) -> Obse
         Err(HostError::NotFound(_)) => Observed::Known(None),
         Err(error) => Observed::unknown(error.to_string()),
     }
-}
-
-/// The files of ZooKeeper servers that answer, read completely. `scratch` is a private directory for copies from other hosts.
-pub async fn read_server_files(
-    sites: &BTreeMap<String, Site>,
-    members: &[Member],
-    scratch: Option<&Path>,
-) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
-    let mut all = BTreeMap::new();
-    for member in members.iter().filter(|member| member.reachable) {
-        let Some(site) = sites.get(&member.name) else { continue };
-        let scratch = scratch.map(|scratch| scratch.join(&member.id));
-        let read = read_site_files(site, scratch.as_deref()).await;
-        all.insert(member.name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
-    }
-    all
-}
-
-async fn read_site_files(site: &Site, scratch: Option<&Path>) -> Result<Box<ZookeeperFiles>, String> {
-    let log_dir = site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
-    let (data_dir, log_dir) = match (&site.spec, scratch) {
-        (HostSpec::Local, _) => (site.data_dir.clone(), log_dir),
-        (HostSpec::Ssh(_), None) => return Err("its files are on another host".to_owned()),
-        (HostSpec::Ssh(_), Some(scratch)) => {
-            let host = open_host(&site.spec).map_err(|error| error.to_string())?;
-            let data = scratch.join("data");
-            let log = scratch.join("log");
-            let deadline = Deadline::after(FETCH_TIMEOUT);
-            fetch_files(host.as_ref(), &site.data_dir, &data, FREE_SPACE_MARGIN, deadline).await?;
-            if let Some(from) = &log_dir {
-                fetch_files(host.as_ref(), from, &log, FREE_SPACE_MARGIN, deadline).await?;
-            }
-            (data, log_dir.map(|_| log))
-        }
-    };
-    let read = tokio::task::spawn_blocking(move || read_zookeeper_files(&data_dir, log_dir.as_deref()));
-    read.await.map_err(|error| error.to_string())?.map(Box::new).map_err(|error| error.to_string())
 }
 
 /// The servers of this system on that host, as their processes or units show them.

@@ -20,6 +20,9 @@ pub struct CopyRaftDir {
     pub lock_epoch: u64,
     /// Directory on this machine in which the new log is made.
     pub work_dir: PathBuf,
+    /// Raft term of the new entry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
 }
 
 impl Operation for CopyRaftDir {
@@ -43,6 +46,13 @@ impl Operation for CopyRaftDir {
             let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
             publish_dir(host, consent, &part, &self.to, owner).await
         })
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.copy_path(&self.from, &self.to)?;
+        model.change_replica(&self.to, |replica| replica.append(self.term.unwrap_or(replica.term), None));
+        model.create_path(&self.to.join("peers.info"), "")
     }
 }
 
@@ -69,7 +79,13 @@ impl CopyRaftDir {
         let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
         let source = open_host_file(host, &self.from.join(CONSUL_LOG)).await?;
         let database = Database::open(&source).map_err(error_text)?;
-        let log = append_key_write(&database, snapshot_index, LOCK_EPOCH_KEY, &self.lock_epoch.to_string())?;
+        let log = append_key_write(
+            &database,
+            snapshot_index,
+            self.term,
+            LOCK_EPOCH_KEY,
+            &self.lock_epoch.to_string(),
+        )?;
         let mut file = NamedTempFile::new_in(&self.work_dir).map_err(error_text)?;
         std::io::copy(&mut log.open_reader(), &mut file).map_err(error_text)?;
         Ok(file)

@@ -52,4 +52,9 @@ impl Operation for CopyTree {
             host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.copy_path(&self.from, &self.to)
+    }
 }

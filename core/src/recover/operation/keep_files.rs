@@ -60,6 +60,12 @@ impl Operation for KeepFiles {
             driver.write_record(&self.record, &result, consent).await
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        self.dirs.iter().try_for_each(|one| model.copy_path(&one.dir, &one.kept))?;
+        model.create_path(&self.record, "")
+    }
 }
 
 impl KeptDir {

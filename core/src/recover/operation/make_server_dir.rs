@@ -1,6 +1,6 @@
 use super::partial_path::{new_part_path, publish_dir};
 use super::seed_server::make_parent;
-use crate::format::consul::{META_FILE, STATE_FILE};
+use crate::format::consul::{META_FILE, STATE_FILE, build_empty_log};
 use crate::host::HostError;
 use crate::recover::prelude::*;
 use crate::recover::server_logs::CONSUL_LOG;
@@ -18,6 +18,9 @@ pub struct MakeServerDir {
     /// Directory on this machine with the snapshot from which the server starts. Without one, it starts empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<PathBuf>,
+    /// Raft term with which an empty server starts. The survivors take it in their next election.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
 }
 
 impl Operation for MakeServerDir {
@@ -41,16 +44,47 @@ impl Operation for MakeServerDir {
             if let Some(snapshot) = &self.snapshot {
                 send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
             }
+            if let Some(term) = self.term {
+                write_term(host, consent, term, &part).await.map_err(error_text)?;
+            }
             publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
         })
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.create_empty_replica(
+            &self.path,
+            crate::recover::testing::OLD_CLUSTER,
+            self.term.unwrap_or_default(),
+        )?;
+        model.paths.insert(self.proof_path(), crate::recover::testing::OLD_CLUSTER.to_owned());
+        Ok(())
     }
 }
 
 impl MakeServerDir {
     /// It exists from then on. A server deletes old snapshots, and one that is started too early makes an empty directory.
     pub(in crate::recover) fn proof_path(&self) -> PathBuf {
-        self.snapshot.as_ref().map_or_else(|| self.path.clone(), |snapshot| marker_path(&self.path, snapshot))
+        match (&self.snapshot, self.term) {
+            (Some(snapshot), _) => marker_path(&self.path, snapshot),
+            (None, Some(term)) => term_marker_path(&self.path, term),
+            (None, None) => self.path.clone(),
+        }
     }
+}
+
+fn term_marker_path(raft_dir: &Path, term: u64) -> PathBuf {
+    raft_dir.join(format!("recovered-{term}"))
+}
+
+async fn write_term(host: &dyn Host, consent: &Consent, term: u64, raft_dir: &Path) -> Result<(), HostError> {
+    let deadline = Deadline::after(SERVER_TIMEOUT);
+    let log = build_empty_log(term);
+    host.write_new_file(consent, &raft_dir.join(CONSUL_LOG), FileContent::Bytes(&log), 0o600, deadline)
+        .await?;
+    host.write_new_file(consent, &term_marker_path(raft_dir, term), FileContent::Bytes(b""), 0o600, deadline)
+        .await
 }
 
 fn marker_path(raft_dir: &Path, snapshot: &Path) -> PathBuf {

@@ -59,4 +59,9 @@ impl Operation for SaveBackup {
             saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.copy_path(&model.find_data_path(&self.endpoint), &self.to)
+    }
 }

@@ -91,6 +91,13 @@ impl Operation for SeedServer {
             publish_dir(host, consent, &part, &self.to, self.owner).await
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.copy_path(self.from.parent().unwrap_or(&self.from), &self.to)?;
+        model.change_replica(&self.to, |replica| replica.term = self.accepted_epoch);
+        Ok(())
+    }
 }
 
 impl SeedServer {

@@ -61,4 +61,10 @@ impl Operation for StartAlone {
     fn is_idle<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
         Box::pin(async move { self.start().is_idle(driver).await })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.change_replica(&self.raft_dir, |replica| replica.is_alone = true);
+        self.start().simulate(model)
+    }
 }

@@ -1,7 +1,7 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::backend::LOCK_EPOCH_KEY;
 use crate::files::FileSource;
-use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot};
+use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot, build_empty_log};
 use crate::recover::prelude::*;
 use crate::recover::server_logs::CONSUL_LOG;
 use crate::snapshot::WRITE_BYTES;
@@ -70,6 +70,6 @@ impl UnpackBackup {
         let mut state = BufWriter::with_capacity(WRITE_BYTES, file);
         let meta = snapshot.unpack_state(&FileSource::open(&self.from)?, &self.sha256, &mut state)?;
         state.into_inner()?.sync_all()?;
-        Ok([(META_FILE, meta.into_bytes()), (CONSUL_LOG, snapshot.build_empty_log())])
+        Ok([(META_FILE, meta.into_bytes()), (CONSUL_LOG, build_empty_log(self.term))])
     }
 }

@@ -35,6 +35,15 @@ impl Operation for VerifyQuorum {
             driver.write_record(&self.record, &found, consent).await
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        if !self.endpoints.iter().any(|url| model.has_leader(url)) {
+            return Err("there is no leader".into());
+        }
+        model.paths.insert(self.record.clone(), String::new());
+        Ok(())
+    }
 }
 
 fn is_committed_refusal(refused: &Trouble, driver: &LiveDriver) -> bool {

@@ -109,7 +109,7 @@ impl ReseedSteps<'_> {
         }
     }
 
-    pub(super) fn prepare_consul_survivor(&mut self, survivor: StoppedSurvivor<'_>) {
+    pub(super) fn prepare_consul_survivor(&mut self, survivor: StoppedSurvivor<'_>, term: u64) {
         let StoppedSurvivor { member, site } = survivor;
         let name = member.label();
         let raft = site.data_part();
@@ -118,7 +118,7 @@ impl ReseedSteps<'_> {
         let Some(aside) = site.set_data_aside(&self.chosen.situation.run_id) else { return };
         let kept = aside.to.clone();
         self.change_name(&format!("aside-data-{name}"), site, &raft, aside);
-        self.copy_back(&name, site, &kept);
+        self.copy_back(&name, site, &kept, term);
     }
 
     /// The next step waits for the election.
@@ -158,7 +158,7 @@ impl ReseedSteps<'_> {
         self.require(self.chosen.lost_ports_closed());
     }
 
-    fn copy_back(&mut self, name: &str, site: &Site, kept: &std::path::Path) {
+    fn copy_back(&mut self, name: &str, site: &Site, kept: &std::path::Path, term: u64) {
         let host = site.host.as_str();
         let raft = site.data_part();
         let bytes = site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes);
@@ -172,6 +172,7 @@ impl ReseedSteps<'_> {
                 to: raft.clone(),
                 lock_epoch,
                 work_dir: self.evidence_dir(),
+                term: Some(term),
             }
             .into()
         } else {

@@ -8,8 +8,8 @@ use crate::quote::shell_join;
 use crate::recover::check_declarations::check_declarations;
 use crate::recover::earlier_runs::{FINISHED, UnfinishedRun, run_path};
 use crate::recover::lost_members::{
-    check_quorum_state, refuse_silent_server, refuse_startable_member, refuse_starting_server,
-    refuse_unproven_members, resolve_assumed_dead,
+    check_hosts_answer, check_quorum_state, refuse_silent_server, refuse_startable_member,
+    refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::{Site, Situation};
@@ -23,6 +23,7 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
     let common = &situation.facts.common;
     let quorum = quorum::assess_quorum(common);
     check_quorum_state(situation, &quorum)?;
+    check_hosts_answer(situation)?;
     // Before the members: while the kubelet pauses, the server that is left looks lost.
     check_liveness_probes(situation)?;
     refuse_second_run(situation)?;

@@ -2,12 +2,12 @@
 //! once, because raft knows it by its id.
 
 use super::consul_backup::{RestoredData, choose_restored_data};
-use super::steps::ReseedSteps;
+use super::steps::{ReseedSteps, quorum_serves};
 use super::{NewData, ReseedChoice};
 use crate::facts::{ConsulFacts, Member};
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{
-    InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, QuorumServes, SaveBackup, WriteFile,
+    InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, Position, SaveBackup, WriteFile,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::{free_space, path_absent, path_exists};
@@ -21,6 +21,10 @@ const JOIN_TIMEOUT_S: u32 = 60;
 pub(super) struct SentData<'a> {
     pub(super) source: &'a Member,
     pub(super) position: String,
+    /// The last entry of the data, if it is known.
+    pub(super) end: Option<Position>,
+    /// The recovered cluster has this raft term or a higher one, so that no old log wins an election against its own.
+    pub(super) term: u64,
     facts: &'a ConsulFacts,
     /// Whether the survivor sends a snapshot without a leader: not once it was restarted.
     pub(super) sends_snapshot: bool,
@@ -35,12 +39,15 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
     if let Some(backup) = &chosen.situation.files_backup {
         let source = chosen.joiners[0].0;
         let position = backup.position();
+        let restored = choose_restored_data(chosen, backup)?;
         return Ok(NewData::Consul(SentData {
             source,
             position,
+            end: Some(Position { term: restored.term, index: restored.index }),
+            term: restored.term,
             facts,
             sends_snapshot: false,
-            restored: Some(choose_restored_data(chosen, backup)?),
+            restored: Some(restored),
         }));
     }
     let log_end = |member: &Member| {
@@ -64,7 +71,14 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
             "Let the server that is left go on as the only voter: add --alone.",
         ));
     }
-    Ok(NewData::Consul(SentData { source, position, facts, sends_snapshot, restored: None }))
+    let copies = &chosen.situation.copies;
+    let reported = log_end(source).map(|((term, index), _)| Position { term, index });
+    let end =
+        copies.get(&source.name).and_then(|copy| copy.position).max(reported).filter(|end| end.index > 0);
+    let terms = facts.members.iter().filter_map(|native| Some(native.raft.known()?.term));
+    let seen = terms.chain(copies.values().filter_map(|copy| Some(copy.position?.term))).max();
+    let term = chosen.situation.plan_term(seen.unwrap_or_default());
+    Ok(NewData::Consul(SentData { source, position, end, term, facts, sends_snapshot, restored: None }))
 }
 
 pub(super) fn is_node_id(text: &str) -> bool {
@@ -92,6 +106,11 @@ impl SentData<'_> {
             notes.push("Servers of lost members start empty, with their old node ids and at their old addresses: raft counts their \
              votes at once, and the leader sends them all data."
                 .to_owned());
+            notes.push(format!(
+                "The raft term continues above {}: a lost server that starts again with old data loses every election \
+                 against the recovered cluster.",
+                self.term
+            ));
         }
         if !self.sends_snapshot {
             notes.push(format!(
@@ -160,16 +179,17 @@ impl ReseedSteps<'_> {
             path: path.clone(),
             owner: self.chosen.owner_at(site),
             snapshot: restored.map(|restored| self.unpacked_path(restored)),
+            term: restored.is_none().then_some(data.term),
         };
         let proof = make.proof_path();
         self.steps.add(&format!("prepare-{}", member.label()), Phase::Restore, &site.host, make, |step| {
-            step.what = format!("Create the empty directory {}", path.display());
+            step.what = format!("Create {} with an empty log in term {}", path.display(), data.term);
             step.why = "The server stores there what the leader sends. A rollback moves it away.".into();
             step.pre = site.unused_conditions();
+            step.pre.push(path_absent(&site.host, &path));
             if let Some(restored) = restored {
                 step.what = format!("Create {} with the data of the backup", path.display());
                 step.why = "The server starts from it: clients never see an empty cluster.".into();
-                step.pre.push(path_absent(&site.host, &path));
                 step.pre.push(free_space(&site.host, &site.data_dir, restored.snapshot.state_bytes));
             }
             step.effect = vec![path_exists(&site.host, &proof)];
@@ -219,7 +239,7 @@ impl ReseedSteps<'_> {
             step.what = format!("Tell {} the address of {name}, {address}", data.source.label());
             step.why = "Servers look for lost ones only from time to time.".into();
             step.effect = vec![alive.into()];
-            step.effect.extend(voters.map(|voters| QuorumServes { voters }.into()));
+            step.effect.extend(voters.map(quorum_serves));
             step.settle_s = JOIN_TIMEOUT_S;
         });
     }

@@ -4,8 +4,8 @@ use super::ReseedChoice;
 use super::consul::is_node_id;
 use super::steps::ReseedSteps;
 use crate::facts::{ConsulSnapshot, FileFacts, Member};
-use crate::format::consul::TERM_JUMP;
-use crate::recover::jump::{ELECTIONS_PER_SECOND, WRITES_PER_SECOND};
+
+use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{LOCAL_HOST, Phase, UnpackBackup};
 use crate::recover::refusal::Refusal;
@@ -22,7 +22,7 @@ pub(super) struct RestoredData<'a> {
     pub(super) snapshot: &'a ConsulSnapshot,
     /// The cluster continues after it.
     pub(super) index: u64,
-    term: u64,
+    pub(super) term: u64,
     /// Whether lost servers can have given higher indexes, or a higher epoch of fencing tokens.
     pub(super) is_clock_behind: bool,
     /// By name of the member.
@@ -40,9 +40,7 @@ pub(super) fn choose_restored_data<'a>(
     let snapshot = snapshot.ok_or_else(|| refuse_undecided("the backup is not a snapshot of Consul"))?;
     let last = snapshot.index.unwrap_or_default();
     let jump = chosen.situation.plan_jump(last, WRITES_PER_SECOND, chosen.situation.bump);
-    let term = snapshot.term.unwrap_or_default();
-    let term =
-        term.saturating_add(chosen.situation.plan_jump(term, ELECTIONS_PER_SECOND, TERM_JUMP).distance);
+    let term = chosen.situation.plan_term(snapshot.term.unwrap_or_default());
     let mut node_ids = BTreeMap::new();
     for (member, site) in &chosen.joiners {
         let id =

@@ -19,8 +19,8 @@ mod zookeeper;
 mod zookeeper_alone;
 mod zookeeper_guards;
 
-use super::lost_members::describe_assumed_dead;
-use super::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan};
+use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
+use super::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan, Position, RecoveryStart};
 use super::refusal::Refusal;
 use super::situation::{Site, Situation};
 use super::token_risk::TokenRisk;
@@ -55,7 +55,10 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     chosen.restarted = chosen.choose_restart(&data)?;
     let id = &chosen.cluster_id;
     let steps = steps::build_steps(&chosen, &data);
-    let plan = situation.new_plan(id, id, chosen.expected_loss(&data), steps);
+    let loss = situation.name_newer_copies(chosen.expected_loss(&data), data.find_original_end());
+    let mut plan = situation.new_plan(id, id, loss, steps);
+    plan.source = Some(data.describe_source());
+    plan.rollback_limit = Some(chosen.describe_rollback(&data).into());
     let members = chosen.common.members.iter().map(|member| chosen.member_plan(member)).collect();
     let statements = describe_assumed_dead(&chosen.assumed);
     let kept = match &data {
@@ -63,6 +66,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         NewData::Consul(_) => Vec::new(),
     };
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
     Ok(plan.with_hash())
 }
@@ -102,6 +106,42 @@ impl<'a> NewData<'a> {
         match self {
             NewData::Zookeeper(data) => data.source,
             NewData::Consul(data) => data.source,
+        }
+    }
+
+    /// The recovered cluster has this term or epoch, or a higher one.
+    fn first_term(&self) -> u64 {
+        match self {
+            NewData::Zookeeper(data) => data.accepted_epoch + 1,
+            NewData::Consul(data) => data.term,
+        }
+    }
+
+    /// `None` if it is not known where the data ends.
+    fn find_start(&self) -> Option<RecoveryStart> {
+        let source = match self {
+            NewData::Zookeeper(data) => data.end,
+            NewData::Consul(data) => data.end?,
+        };
+        Some(RecoveryStart { source, term: self.first_term() })
+    }
+
+    /// Where the data ends in the numbers of the old cluster: a restore of Consul raises them.
+    fn find_original_end(&self) -> Option<Position> {
+        match self {
+            NewData::Consul(consul::SentData { restored: Some(restored), .. }) => {
+                Some(Position { term: restored.snapshot.term?, index: restored.snapshot.index? })
+            }
+            NewData::Consul(_) | NewData::Zookeeper(_) => self.find_start().map(|start| start.source),
+        }
+    }
+
+    fn describe_source(&self) -> String {
+        match self.backup() {
+            Some(backup) => {
+                format!("The data is the backup {}, up to {}.", backup.path.display(), self.position())
+            }
+            None => format!("The data is that of {}, up to {}.", self.source().label(), self.position()),
         }
     }
 
@@ -212,6 +252,7 @@ impl ReseedChoice<'_> {
         notes.extend(self.describe_restart());
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
+        notes.extend(describe_unusable_hosts(self.situation));
         if !self.left_out.is_empty() {
             let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();
             notes.push(format!(

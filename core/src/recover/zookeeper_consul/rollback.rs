@@ -5,8 +5,8 @@ use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, Member};
 use crate::recover::earlier_runs::run_path;
 use crate::recover::plan::{
-    AnyCondition, KeepFiles, KeptDir, LOCAL_HOST, MemberDirs, NoClientWrite, NotServing, Phase, PutFilesBack,
-    QuorumLost, Undo,
+    AnyCondition, KeepFiles, KeptDir, LOCAL_HOST, NoClientWrite, NotServing, Phase, PutFilesBack, QuorumLost,
+    Undo,
 };
 use crate::recover::server_logs::CONSUL_LOG;
 use crate::recover::site::path_exists;
@@ -50,19 +50,48 @@ impl ReseedSteps<'_> {
                 None => QuorumLost {}.into(),
             };
         };
-        let sites = left.iter().chain(&c.joiners).map(|(_, site)| site);
+        self.no_client_write(data, &left)
+    }
+
+    /// `left`: the survivors that can get their old files back.
+    fn no_client_write(&self, data: &NewData<'_>, left: &[(&Member, &Site)]) -> AnyCondition {
+        let c = self.chosen;
+        let stopped = c.stopped_survivor().map(|survivor| survivor.site);
+        let seeded = c.joiners.iter().map(|(_, site)| *site).chain(stopped);
         NoClientWrite {
-            servers: sites.map(|site| MemberDirs { dir: site.data_part(), ..site.dirs() }).collect(),
-            members: c.common.members.iter().map(|member| member.name.clone()).collect(),
+            servers: left.iter().chain(&c.joiners).map(|(_, site)| site.copy_dirs()).collect(),
+            members: self.list_member_names(),
             kept: left.iter().flat_map(|(member, site)| self.list_kept_dirs(member, site)).collect(),
             after: match data {
-                NewData::Zookeeper(data) => (data.accepted_epoch + 1) << 32,
+                NewData::Zookeeper(_) => data.first_term() << 32,
                 NewData::Consul(_) => data.restored_index().unwrap_or_default(),
             },
             own_entries: u64::from(c.appends_lock_epoch()),
             served: self.record_path("serving"),
+            start: data.find_start(),
+            seeded: seeded.map(Site::copy_dirs).collect(),
         }
         .into()
+    }
+
+    /// For the last step, which has given a server new data: an operator can start it before the run does.
+    pub(super) fn protect_new_data(&mut self, data: &NewData<'_>) {
+        if data.find_start().is_none() {
+            return;
+        }
+        let left = self.chosen.list_restorable_servers(data).unwrap_or_default();
+        let condition = self.no_client_write(data, &left);
+        self.require_for_undo(condition);
+    }
+
+    fn require_for_undo(&mut self, condition: AnyCondition) {
+        if let Some(step) = self.steps.0.last_mut().filter(|step| !step.undo_pre.contains(&condition)) {
+            step.undo_pre.push(condition);
+        }
+    }
+
+    fn list_member_names(&self) -> Vec<String> {
+        self.chosen.common.members.iter().map(|member| member.name.clone()).collect()
     }
 
     fn list_kept_dirs(&self, member: &Member, site: &Site) -> Vec<KeptDir> {
@@ -84,16 +113,13 @@ impl ReseedSteps<'_> {
         let Some(left) = self.chosen.list_restorable_servers(data) else { return };
         for (member, site) in left {
             if !self.chosen.is_stopped(member) {
-                self.keep_files(member, site);
+                self.keep_files(member, site, data);
             }
         }
-        let condition = self.rollback_condition(data);
-        if let Some(step) = self.steps.0.last_mut() {
-            step.undo_pre.push(condition);
-        }
+        self.require_for_undo(self.rollback_condition(data));
     }
 
-    fn keep_files(&mut self, member: &Member, site: &Site) {
+    fn keep_files(&mut self, member: &Member, site: &Site, data: &NewData<'_>) {
         let name = member.label();
         let dirs = self.list_kept_dirs(member, site);
         let [kept, restored] = ["kept", "put-back"].map(|what| self.record_path(&format!("{what}-{name}")));
@@ -103,6 +129,8 @@ impl ReseedSteps<'_> {
             service: site.service.clone(),
             dirs,
             record: restored.clone(),
+            start: data.find_start(),
+            members: self.list_member_names(),
         };
         self.steps.add(&format!("keep-files-{name}"), Phase::Restore, &site.host, keep, |step| {
             step.what = format!("Keep the files of {name} for a rollback");

@@ -5,8 +5,8 @@ use crate::facts::Member;
 use crate::recover::earlier_runs::{FINISHED, REJOINED, StartMarker, no_other_run_condition, run_path};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
 use crate::recover::plan::{
-    AnyCondition, LOCAL_HOST, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch, SameNodeCount,
-    SaveBackup, Step, StepList, Undo, VerifyQuorum,
+    AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
+    SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum,
 };
 use crate::recover::planned_rename::PlannedRename;
 use crate::recover::site::{make_local_dir, path_exists};
@@ -39,7 +39,14 @@ pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<
         }
     }
     list.finish_recovery(data);
+    let answering = chosen.common.members.iter().filter(|member| member.reachable);
+    let lost = chosen.joiners.iter().chain(&chosen.retired).map(|(member, _)| *member);
+    chosen.situation.guard_positions(&mut list.steps.0, answering.chain(lost), Some(data.first_term()));
     list.steps.0
+}
+
+pub(super) fn quorum_serves(voters: usize) -> AnyCondition {
+    QuorumServes { voters, except: Vec::new() }.into()
 }
 
 pub(super) struct ReseedSteps<'a> {
@@ -63,17 +70,22 @@ impl ReseedChoice<'_> {
         vec![self.no_other_run(), QuorumLost {}.into()]
     }
 
+    /// An empty Consul server votes for any log, also for the older one of a lost server that has come back.
+    fn only_survivors_can_lead(&self) -> Vec<AnyCondition> {
+        if self.left_out.is_empty() {
+            return Vec::new();
+        }
+        let endpoints = self.survivors.iter().map(|member| self.client_url(member)).collect();
+        std::iter::once(MembersAnswer { endpoints }.into()).chain(self.lost_ports_closed()).collect()
+    }
+
     /// Also where another run would leave its mark.
     fn no_other_run(&self) -> AnyCondition {
         let joiners = self.joiners.iter().chain(&self.retired).map(|(_, site)| *site);
         let marked = self.marked_site().map(|(_, site)| site);
         let is_joiner = |site: &&Site| self.joiners.iter().any(|(_, joiner)| joiner.dirs() == site.dirs());
         let marked = marked.filter(|site| !is_joiner(site));
-        no_other_run_condition(
-            joiners.chain(marked),
-            &self.situation.run_id,
-            &self.situation.earlier_runs.over,
-        )
+        no_other_run_condition(joiners.chain(marked), &self.situation.run_id, &self.situation.earlier_runs)
     }
 
     /// Where other operators look for a run: at a survivor, else at a member that joins.
@@ -91,7 +103,7 @@ impl ReseedSteps<'_> {
         self.retire_lost_servers();
         match data {
             NewData::Zookeeper(data) => self.prepare_lone_zookeeper(survivor, data),
-            NewData::Consul(_) => self.prepare_consul_survivor(survivor),
+            NewData::Consul(data) => self.prepare_consul_survivor(survivor, data.term),
         }
         self.prepare_rollback(data);
         self.start_alone(survivor, data);
@@ -110,9 +122,10 @@ impl ReseedSteps<'_> {
                 NewData::Zookeeper(data) => self.seed_server(member, site, data),
                 NewData::Consul(data) => self.prepare_consul_server(member, site, data),
             }
+            self.protect_new_data(data);
         }
         if let Some(survivor) = chosen.restarted {
-            self.prepare_consul_survivor(survivor);
+            self.prepare_consul_survivor(survivor, data.first_term());
         }
         self.prepare_rollback(data);
     }
@@ -249,13 +262,16 @@ impl ReseedSteps<'_> {
             step.effect = vec![site.running_condition()];
             // A member that joins in a step of its own serves after that step.
             if data.gossip_address(member).is_none() {
-                step.effect.extend(voters.map(|voters| QuorumServes { voters }.into()));
+                step.effect.extend(voters.map(quorum_serves));
             }
             step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
             step.undo = site.undo_start(Vec::new());
             step.undo_pre = vec![can_roll_back];
         });
         if let NewData::Consul(data) = data {
+            if voters.is_none() && data.restored.is_none() {
+                self.require(self.chosen.only_survivors_can_lead());
+            }
             self.join_server(member, data, voters);
         }
     }
@@ -273,7 +289,7 @@ impl ReseedSteps<'_> {
             step.why = "A server that answers may still refuse writes. The first write also closes the cluster to servers \
                         with older data."
                 .into();
-            step.effect = vec![path_exists(LOCAL_HOST, &record), QuorumServes { voters }.into()];
+            step.effect = vec![path_exists(LOCAL_HOST, &record), quorum_serves(voters)];
             if matches!(data, NewData::Zookeeper(_)) && voters > 1 {
                 step.effect.push(SameNodeCount { servers: voters }.into());
             }
@@ -355,11 +371,13 @@ impl ReseedSteps<'_> {
         let endpoint = c.client_url(data.source());
         let files = data.files();
         let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
+        let except = c.left_out.iter().map(|member| member.id.clone()).filter(|id| !id.is_empty());
+        let all_serve: AnyCondition = QuorumServes { voters, except: except.collect() }.into();
         self.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
             step.what = format!("Save a snapshot of the recovered cluster to {}", to.display());
             step.why = "It is the first backup with the data that was kept.".into();
-            step.pre = vec![QuorumServes { voters }.into()];
-            step.effect = vec![path_exists(LOCAL_HOST, &to), QuorumServes { voters }.into()];
+            step.pre = vec![quorum_serves(voters)];
+            step.effect = vec![path_exists(LOCAL_HOST, &to), all_serve];
             step.settle_s = SERVE_TIMEOUT_S;
         });
         self.mark_rejoined();

@@ -8,7 +8,7 @@ use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::recover::jump::ELECTIONS_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
 use crate::recover::plan::{
-    LOCAL_HOST, MemberDirs, Phase, SaveBackup, SeedServer, SeededFiles, ServerSeeded, WriteFile,
+    LOCAL_HOST, MemberDirs, Phase, Position, SaveBackup, SeedServer, SeededFiles, ServerSeeded, WriteFile,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::site::{free_space, path_absent, path_exists};
@@ -23,6 +23,8 @@ pub(super) struct CopiedData<'a> {
     pub(super) source: &'a Member,
     site: &'a Site,
     pub(super) position: String,
+    /// The last transaction or snapshot of the files.
+    pub(super) end: Position,
     /// The end of its log, one line for each transaction.
     pub(super) last_transactions: Vec<String>,
     bytes: u64,
@@ -48,17 +50,26 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
         read.push((rank_files(member, files)?, member));
     }
     read.sort_by_key(|(rank, _)| *rank);
-    let highest =
-        read.iter().map(|(rank, _)| rank.accepted_epoch.max(rank.zxid >> 32)).max().unwrap_or_default();
-    let (best, source) = read.pop().ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
-    let source_site = chosen.situation.sites.get(&source.name).ok_or_else(|| refuse_unread(source, None))?;
+    let (_, survivor) = *read.last().ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
+    let survivor_site =
+        chosen.situation.sites.get(&survivor.name).ok_or_else(|| refuse_unread(survivor, None))?;
     for (member, site) in &chosen.joiners {
         check_joiner(member, site, chosen.common)?;
-        check_like_survivor(member, site, source_site)?;
+        check_like_survivor(member, site, survivor_site)?;
+        read.extend(rank_stopped_server(chosen.situation, member, site).map(|rank| (rank, *member)));
     }
+    let highest =
+        read.iter().map(|(rank, _)| rank.accepted_epoch.max(rank.zxid >> 32)).max().unwrap_or_default();
+    let best = read
+        .into_iter()
+        .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
+    let (best, source) = best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
+    let source_site = chosen.situation.sites.get(&source.name).ok_or_else(|| refuse_unread(source, None))?;
+    let seen = chosen.situation.copies.get(&source.name).and_then(|copy| copy.position);
     Ok(NewData::Zookeeper(CopiedData {
         source,
         site: source_site,
+        end: Position::from_zxid(best.zxid).max(seen.unwrap_or_default()),
         position: format!("zxid {:#x}", best.zxid),
         last_transactions: last_transactions(chosen.situation, source),
         bytes: source_site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes),
@@ -86,7 +97,9 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
     }
     let position = backup.position();
     let zxid = position.rsplit("0x").next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
-    let epoch = zxid.ok_or_else(|| refuse_undecided("the last zxid of the backup is unknown"))? >> 32;
+    let end =
+        Position::from_zxid(zxid.ok_or_else(|| refuse_undecided("the last zxid of the backup is unknown"))?);
+    let epoch = end.term;
     let accepted = files.epochs.and_then(|epochs| epochs.accepted).unwrap_or_default();
     let jump = chosen.situation.plan_jump(accepted.max(epoch), ELECTIONS_PER_SECOND, EPOCH_JUMP);
     let sizes = files.snapshots.iter().map(|file| file.size_bytes);
@@ -95,6 +108,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         source,
         site,
         position,
+        end,
         last_transactions: files.logs.last().map(|log| log.last_transactions.clone()).unwrap_or_default(),
         bytes: sizes.sum(),
         accepted_epoch: accepted.max(epoch) + jump.distance,
@@ -109,6 +123,23 @@ struct FilesRank {
     current_epoch: u64,
     zxid: u64,
     accepted_epoch: u64,
+}
+
+/// `None` unless its log continues that of the survivors, and a copy of its files starts. A full disk leaves an empty epoch file.
+/// The copy then has no epoch files, and its server takes the epochs from the last transaction.
+fn rank_stopped_server(situation: &Situation, member: &Member, site: &Site) -> Option<FilesRank> {
+    let mut files = situation.server_files.get(&member.name)?.known()?.clone();
+    check_log_is_known(member, &files, Some(site)).ok()?;
+    let epochs = files.epochs.unwrap_or_default();
+    let has_no_number = |file: &str| {
+        file == "currentEpoch" && epochs.current.is_none()
+            || file == "acceptedEpoch" && epochs.accepted.is_none()
+    };
+    if files.damages.iter().any(|damage| has_no_number(&damage.at)) {
+        files.damages.retain(|damage| !damage.at.ends_with("Epoch"));
+        files.epochs = None;
+    }
+    rank_files(member, &files).ok()
 }
 
 fn rank_files(member: &Member, files: &ZookeeperFiles) -> Result<FilesRank, Refusal> {
@@ -150,6 +181,10 @@ impl CopiedData<'_> {
             _ if self.backup.is_some() => {
                 format!("All servers start with the backup, which goes up to {position}.")
             }
+            _ if !self.source.reachable => format!(
+                "{name} is stopped, and has newer data than the servers that are left. All members continue with a copy of \
+                 its files, which go up to {position}."
+            ),
             true => format!("{name} continues with everything up to {position}."),
             false => {
                 format!("The lost members get a copy of the files of {name}, which go up to {position}.")
@@ -183,7 +218,10 @@ impl ReseedSteps<'_> {
         let save = SaveBackup { endpoint: url, files: Some(data.files()), complete: false, to: to.clone() };
         self.steps.add(&format!("copy-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
             step.what = format!("Copy the files of {name} to {}, and verify them", to.display());
-            step.why = "Its server runs on. Without a quorum, its files do not change.".into();
+            step.why = match data.source.reachable {
+                true => "Its server runs on. Without a quorum, its files do not change.".into(),
+                false => "They have the newest data.".into(),
+            };
             step.pre = c.still_as_planned();
             step.pre.push(free_space(LOCAL_HOST, &c.situation.run_dir, data.bytes));
             step.effect = vec![path_exists(LOCAL_HOST, &to)];

@@ -57,6 +57,6 @@ impl Condition for ClusterSilent {
 
     #[cfg(test)]
     fn holds_in(&self, model: &ModelState) -> bool {
-        !self.urls.iter().any(|url| model.serves(url, &self.cluster_id))
+        !self.urls.iter().any(|url| model.running_cluster(url) == Some(&self.cluster_id))
     }
 }

@@ -25,6 +25,11 @@ impl Condition for NoLeftoverAlarm {
             Ok(met_or(leftover.is_empty(), || format!("alarms are set for {}", leftover.join(", "))))
         })
     }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        model.serves(&self.endpoint, &self.cluster_id)
+    }
 }
 
 /// Hex ids of members with alarms that are not in the list.

@@ -11,6 +11,7 @@ use crate::format::etcd::wal::{
 use crate::host::HostError;
 use crate::recover::plan::{AnyOperation, EtcdOperation, MemberDirs, MemberOutcome};
 use crate::recover::prelude::*;
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::time::Duration;
 
@@ -49,6 +50,9 @@ pub struct OnlyOurWrites {
     /// File in which this run notes what ending the locks of the snapshot wrote, on this machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<PathBuf>,
+    /// Number of other voters whose logs a rollback compares with this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub compared_voters: Option<usize>,
 }
 
 impl Condition for OnlyOurWrites {
@@ -255,12 +259,12 @@ fn judge_log(segments: &[LogSegment<'_>], length: usize, ask: &OnlyOurWrites, wa
     }
     let own = seen.identity.map(|own| own.member);
     let mut written = 0;
-    let mut shared = false;
+    let mut voters = BTreeSet::new();
     for entry in LogReplay::new(segments, &seen, None, 0) {
         written += i64::from(is_client_write(&entry.operation, ask.key.as_bytes()));
-        shared |= adds_other_voter(&entry.operation, own);
+        voters.extend(list_new_voters(&entry.operation).into_iter().filter(|voter| Some(*voter) != own));
     }
-    if written == 0 && shared {
+    if written == 0 && voters.len() > ask.compared_voters.unwrap_or(0) {
         return CheckResult::Unknown(format!(
             "another member has a vote too, and may have acknowledged what the log in {} does not hold: start the server, \
              and its revision decides",
@@ -306,12 +310,12 @@ fn is_client_write(operation: &EntryOperation, own: &[u8]) -> bool {
     }
 }
 
-fn adds_other_voter(operation: &EntryOperation, own: Option<u64>) -> bool {
-    let EntryOperation::ConfChange { changes } = operation else { return false };
-    changes.iter().any(|change| {
-        let votes = matches!(change.change, ConfChangeKind::Add | ConfChangeKind::Promote);
-        votes && Some(change.member) != own
-    })
+fn list_new_voters(operation: &EntryOperation) -> Vec<u64> {
+    let EntryOperation::ConfChange { changes } = operation else { return Vec::new() };
+    let votes = changes
+        .iter()
+        .filter(|change| matches!(change.change, ConfChangeKind::Add | ConfChangeKind::Promote));
+    votes.map(|change| change.member).collect()
 }
 
 #[cfg(test)]

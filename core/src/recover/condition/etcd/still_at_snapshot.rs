@@ -43,6 +43,7 @@ impl Condition for StillAtSnapshot {
 
     #[cfg(test)]
     fn holds_in(&self, model: &ModelState) -> bool {
-        model.serves(&self.endpoint, &self.cluster_id)
+        let position = model.find_position(&model.find_data_path(&self.endpoint));
+        model.serves(&self.endpoint, &self.cluster_id) && position == model.find_position(&self.snapshot)
     }
 }

@@ -5,8 +5,8 @@ use super::{RecoverySteps, SERVE_TIMEOUT_S};
 use crate::facts::Member;
 use crate::recover::earlier_runs::run_path;
 use crate::recover::plan::{
-    AddLearner, ClusterWhole, DeleteKey, KeyAbsent, LOCAL_HOST, MemberListed, Phase, Promote, SaveSnapshot,
-    SeedJoiner, SnapshotWhole, Undo, VerifyWhole,
+    AddLearner, ClusterWhole, DeleteKey, KeyAbsent, LOCAL_HOST, MemberListed, NotAhead, Phase, Promote,
+    SaveSnapshot, SeedJoiner, SnapshotWhole, Undo, VerifyWhole,
 };
 use crate::recover::site::{path_absent, path_exists};
 
@@ -43,6 +43,10 @@ impl RecoverySteps<'_> {
         });
         self.seed_joiner(member, site, &peer_url);
         self.put_log_in_place(&name, site);
+        // A rollback comes to this step when the member has stopped. A shell cannot read a log.
+        if let Some(step) = self.steps.0.last_mut().filter(|_| !c.situation.for_scripts) {
+            step.undo_pre.push(NotAhead { at: site.copy_dirs(), of: c.seed.site.copy_dirs() }.into());
+        }
         let start = site.start_service();
         self.steps.add(&format!("start-{name}"), Phase::Rejoin, host, start, |step| {
             step.what = format!("Start {name}; the leader sends it all data");

@@ -27,11 +27,11 @@ impl Operation for DeleteKey {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
+    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
         Box::pin(async move {
             driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
             let deadline = Deadline::after(QUERY_TIMEOUT);
-            driver.etcd()?.delete_key(&self.endpoint, &self.key, deadline).await.map_err(error_text)
+            driver.etcd()?.delete_key(consent, &self.endpoint, &self.key, deadline).await.map_err(error_text)
         })
     }
 

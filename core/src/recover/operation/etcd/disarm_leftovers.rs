@@ -25,12 +25,16 @@ impl Operation for DisarmLeftovers {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
+    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
         Box::pin(async move {
             driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
             let deadline = Deadline::after(QUERY_TIMEOUT);
             for member in find_leftover_alarms(driver, &self.endpoint).await? {
-                driver.etcd()?.disarm_alarms(&self.endpoint, &member, deadline).await.map_err(error_text)?;
+                driver
+                    .etcd()?
+                    .disarm_alarms(consent, &self.endpoint, &member, deadline)
+                    .await
+                    .map_err(error_text)?;
             }
             Ok(())
         })

@@ -40,7 +40,7 @@ impl Operation for MakeRoom {
             let fetch_status = || etcd.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT));
             let work = Deadline::after(TRANSFER_TIMEOUT);
             let before = fetch_status().await.map_err(error_text)?;
-            let compacted = etcd.compact_history(&self.endpoint, before.revision, work).await;
+            let compacted = etcd.compact_history(consent, &self.endpoint, before.revision, work).await;
             compacted.map_err(error_text)?;
             // What a restore marked compacted is dropped by the server on its own account, after its start.
             let mut used = before.db_in_use;
@@ -51,7 +51,7 @@ impl Operation for MakeRoom {
                 stable = if now == used { stable + 1 } else { 0 };
                 used = now;
             }
-            etcd.defragment(&self.endpoint, work).await.map_err(error_text)?;
+            etcd.defragment(consent, &self.endpoint, work).await.map_err(error_text)?;
             let after = fetch_status().await.map_err(error_text)?;
             let found =
                 serde_json::json!({ "before": before.db_size, "after": after.db_size, "quota": after.quota });

@@ -48,6 +48,9 @@ impl Operation for Promote {
 
     #[cfg(test)]
     fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        if !model.replicas.is_empty() && !model.has_leader(&self.peer_url) {
+            return Err("it has not caught up".into());
+        }
         match model.listed.insert(self.peer_url.clone(), true) {
             Some(false) => Ok(()),
             _ => Err("it is not a learner".into()),

@@ -96,7 +96,9 @@ impl Operation for Restore {
     #[cfg(test)]
     fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
         self.wal_dir.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
-        model.create_path(&self.dir, &self.cluster_id)
+        model.copy_path(&self.snapshot, &self.dir)?;
+        model.paths.insert(self.dir.clone(), self.cluster_id.clone());
+        Ok(())
     }
 }
 

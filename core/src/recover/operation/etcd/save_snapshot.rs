@@ -54,6 +54,11 @@ impl Operation for SaveSnapshot {
             recorded.map_err(|error| format!("{}: {error}", self.to.display()))
         })
     }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.copy_path(&model.find_data_path(&self.endpoint), &self.to)
+    }
 }
 
 /// A file that has the name and is no whole snapshot keeps existing under another one.

@@ -106,7 +106,7 @@ impl Operation for SeedJoiner {
     #[cfg(test)]
     fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
         self.new_log.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
-        model.create_path(&self.dir, &self.cluster_id)
+        model.create_empty_replica(&self.dir, &self.cluster_id, 0)
     }
 }
 

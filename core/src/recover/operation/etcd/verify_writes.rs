@@ -36,7 +36,8 @@ impl Operation for VerifyWrites {
             driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
             // A login alone may take seconds on a busy machine.
             let deadline = Deadline::after(SERVER_TIMEOUT);
-            let written = driver.etcd()?.verify_write(&self.endpoint, &self.key, "1", deadline).await;
+            let written =
+                driver.etcd()?.verify_write(consent, &self.endpoint, &self.key, "1", deadline).await;
             let version = written.map_err(|trouble| add_advice(&trouble))?;
             let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
             let found = serde_json::json!({ "cluster_id": status.cluster_id, "member_id": status.member_id,

@@ -1,0 +1,79 @@
+//! A backup belongs to a cluster. A plan names that cluster and the age of the backup, and restores another cluster's only on
+//! request.
+
+use super::plan::{Plan, Statement};
+use super::refusal::{Refusal, RefusalRule};
+use super::situation::Situation;
+use crate::offline::{ClusterOrigin, OriginMatch};
+use crate::value::format_rfc3339;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// What is known of the backup that is given, besides its content.
+#[derive(Debug, Clone)]
+pub struct BackupOrigin {
+    pub cluster: ClusterOrigin,
+    pub taken_at: Option<Timestamp>,
+    /// Whether the operator has allowed a backup of another cluster.
+    pub may_be_foreign: bool,
+}
+
+impl Situation {
+    /// Refuses the plan, or adds the origin of its backup to it.
+    pub(super) fn confirm_backup_origin(&self, plan: &mut Plan) -> Result<(), Refusal> {
+        let Some(origin) = &self.backup_origin else { return Ok(()) };
+        let own = ClusterOrigin::from_facts(&self.facts, &self.machine);
+        let from = origin.cluster.describe();
+        let cluster = &self.cluster;
+        let doubt = match compare_origins(&origin.cluster, &own) {
+            OriginMatch::Same => String::new(),
+            OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),
+            OriginMatch::Different(why) if origin.may_be_foreign => {
+                let says = format!(
+                    "the backup of another cluster replaces the data of {cluster} (--allow-foreign-snapshot)"
+                );
+                plan.statements.push(Statement { member: None, says });
+                format!(" That is another cluster: {why}.")
+            }
+            OriginMatch::Different(why) => {
+                return Err(Refusal::new(
+                    RefusalRule::OtherCluster,
+                    format!("the backup is from {from}, which is not {cluster}: {why}"),
+                    "Use a backup of this cluster: `quorate snapshot list` shows the cluster of each. If the cluster has moved, \
+                     or you want the data of the other one, add --allow-foreign-snapshot.",
+                ));
+            }
+        };
+        let sentences =
+            format!("The backup is from {from}, {}.{doubt}", describe_age(origin.taken_at, self.now));
+        plan.source = Some(format!("{} {sentences}", plan.source.take().unwrap_or_default()));
+        plan.notes.insert(0, sentences);
+        Ok(())
+    }
+}
+
+/// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.
+fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> OriginMatch {
+    let is_chosen = |name: &str| !name.is_empty() && !name.contains(':') && name != own.backend.name();
+    let has_same_id = backup.id.is_some() && backup.id == own.id;
+    match backup.compare(own) {
+        OriginMatch::Unknown(_)
+            if !has_same_id && backup.name != own.name && is_chosen(&backup.name) && is_chosen(&own.name) =>
+        {
+            OriginMatch::Different("it has another name".to_owned())
+        }
+        verdict => verdict,
+    }
+}
+
+fn describe_age(taken_at: Option<Timestamp>, now: Timestamp) -> String {
+    let Some(taken_at) = taken_at else { return "and its age is unknown".to_owned() };
+    let time = format_rfc3339(taken_at);
+    match u64::try_from(now.duration_since(taken_at).as_mins()) {
+        Ok(0) => format!("of {time} (less than a minute ago)"),
+        Ok(minutes) => {
+            format!("of {time} ({} ago)", humantime::format_duration(Duration::from_secs(minutes * 60)))
+        }
+        Err(_) => format!("of {time}, which is later than the clock of this machine"),
+    }
+}

@@ -1,0 +1,73 @@
+//! A step acts on the data that the plan saw. Every planner passes its steps through here.
+
+use super::plan::{AnyOperation, DataLoss, Position, Resource, SeenCopy, Step, Unmoved};
+use super::situation::Situation;
+use crate::facts::Member;
+
+impl Situation {
+    /// Requires that the copies of these members have not moved: before the first step, and before each step that stops or starts
+    /// a server or replaces data. A copy is watched until the plan replaces it. Once a server runs, copies move by design, so a
+    /// step then checks only the copy that it replaces. `own_term` is the first term or epoch of the recovered cluster.
+    pub(super) fn guard_positions<'m>(
+        &self,
+        steps: &mut [Step],
+        members: impl Iterator<Item = &'m Member>,
+        own_term: Option<u64>,
+    ) {
+        // A shell cannot read a log.
+        if self.for_scripts {
+            return;
+        }
+        let names: Vec<&String> = members.map(|member| &member.name).collect();
+        let mut watched: Vec<&SeenCopy> =
+            self.copies.iter().filter(|(name, _)| names.contains(name)).map(|(_, copy)| copy).collect();
+        let mut has_started = false;
+        for (at, step) in steps.iter_mut().enumerate() {
+            let resources = step.action.operation().resources();
+            let (replaced, others): (Vec<&SeenCopy>, Vec<&SeenCopy>) =
+                watched.iter().partition(|copy| resources.iter().any(|resource| replaces(resource, copy)));
+            let changes_servers = resources.iter().any(|resource| matches!(resource, Resource::Servers(_)));
+            let mut guarded = Vec::new();
+            // An attempt that was killed may have moved some of the files.
+            if !matches!(step.action, AnyOperation::MoveLog(_)) {
+                guarded.extend(replaced.iter().copied().cloned());
+            }
+            if !has_started && (at == 0 || changes_servers || !replaced.is_empty()) {
+                guarded.extend(others.iter().copied().cloned());
+            }
+            let starts = matches!(step.action, AnyOperation::StartService(_) | AnyOperation::StartAlone(_));
+            if !guarded.is_empty() {
+                step.pre.push(Unmoved { copies: guarded, own_term: own_term.filter(|_| starts) }.into());
+            }
+            has_started |= starts;
+            watched = others;
+        }
+    }
+
+    /// Adds the stopped members whose disks may have more than the data that is used, which ends at `used`.
+    pub(super) fn name_newer_copies(&self, mut loss: DataLoss, used: Option<Position>) -> DataLoss {
+        let (DataLoss::AtRisk { entries, .. }, Some(used)) = (&mut loss, used) else { return loss };
+        let backend = self.facts.common.backend;
+        let is_stopped =
+            |name: &String| self.sites.get(name).is_some_and(|site| site.running.known() == Some(&false));
+        for (name, copy) in self.copies.iter().filter(|(name, _)| is_stopped(name)) {
+            let dir = copy.at.dir.display();
+            match copy.position {
+                Some(position) if position > used => entries.push(format!(
+                    "The disk of {name} goes further, to {}, and is not used. `quorate inspect {dir}` on {} shows what it has.",
+                    position.describe(backend),
+                    copy.at.host
+                )),
+                Some(_) => {}
+                None => entries.push(format!("The log of {name} in {dir} cannot be read, and may go further.")),
+            }
+        }
+        loss
+    }
+}
+
+fn replaces(resource: &Resource<'_>, copy: &SeenCopy) -> bool {
+    let (Resource::Path(host, changed) | Resource::BuiltPath(host, changed)) = resource else { return false };
+    let mut dirs = std::iter::once(&copy.at.dir).chain(&copy.at.wal_dir);
+    *host == copy.at.host && dirs.any(|dir| dir.starts_with(changed))
+}

@@ -1,0 +1,138 @@
+//! What a plan is made from.
+
+use super::commands;
+use super::planning::{OperatorInput, QUERY_TIMEOUT, observe_options};
+use super::run_dirs::{RunDirs, ScratchDir};
+use crate::backend::consul::{Consul, LockUse};
+use crate::backend::open_backend;
+use crate::cli::Context;
+use crate::cli::failure::Failure;
+use crate::facts::{BackendKind, Facts, Observed};
+use crate::host::local::LocalHost;
+use crate::quorum::{self, QuorumState};
+use crate::recover::driver::free_space_near;
+use crate::recover::earlier_runs::find_earlier_runs;
+use crate::recover::hosts::Hosts;
+use crate::recover::situation::Situation;
+use crate::recover::{gather, zookeeper_consul};
+use crate::target::{DeclaredHost, Target};
+use crate::transport::Deadline;
+
+use crate::value::format_hex;
+use std::collections::BTreeMap;
+
+/// By how much revisions are raised: a week at 1500 writes a second, as etcd's own documentation has it.
+const REVISION_BUMP: u64 = 1_000_000_000;
+
+/// What there is to plan from: what the members say, and what is on their hosts.
+pub(super) async fn observe_situation(
+    target: &Target,
+    operator: OperatorInput<'_>,
+    hosts: &Hosts,
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<Situation, Failure> {
+    let backend = open_backend(target)?;
+    let now = context.now();
+    let ask = observe_options(context);
+    let mut random = [0u8; 12];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
+    let hex = format_hex(&random);
+    let run_id = format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), &hex[..4]);
+    let run_dir = run_dirs.run_dir(&run_id);
+    let mut scratch = None;
+    let (mut facts, mut sites) = if has_remote_hosts(target) {
+        // What is on other hosts is copied here to be read: only where there may be something to recover.
+        let facts = backend.observe(&ask).await;
+        scratch = may_need_recovery(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
+        let sites = gather::inspect_sites(
+            hosts,
+            target.backend,
+            &target.members,
+            scratch.as_ref().map(ScratchDir::path),
+        )
+        .await;
+        (facts, sites)
+    } else {
+        // side by side: what the disks hold is read for as long as the members are given to answer
+        tokio::join!(
+            backend.observe(&ask),
+            gather::inspect_sites(hosts, target.backend, &target.members, None)
+        )
+    };
+    if target.backend == BackendKind::Consul
+        && facts.common.unconfirmed_membership_reason().is_some()
+        && let Some(members) = gather::read_consul_members(hosts, &sites).await
+    {
+        Consul::open(target.clone())?.remember_members(members, &ask);
+        facts = backend.observe(&ask).await;
+    }
+    let members = &facts.common.members;
+    let scratch = scratch.as_ref().map(ScratchDir::path);
+    if target.backend == BackendKind::Etcd {
+        gather::find_data_dirs(hosts, &mut sites, members).await;
+        gather::find_logs(hosts, &mut sites, members, scratch).await;
+    }
+    let copies = if may_need_recovery(&facts) {
+        gather::read_copies(hosts, &mut sites).await
+    } else {
+        BTreeMap::new()
+    };
+    let mut server_files = BTreeMap::new();
+    let mut lock_use = LockUse::default();
+    match target.backend {
+        BackendKind::Etcd => {}
+        BackendKind::Zookeeper => {
+            server_files = gather::read_server_files(hosts, &sites, &copies, members, scratch).await
+        }
+        BackendKind::Consul => {
+            lock_use =
+                Consul::open(target.clone())?.fetch_lock_use(&facts, Deadline::after(QUERY_TIMEOUT)).await;
+        }
+    }
+    let earlier_runs = find_earlier_runs(hosts, &sites, |run| run_dirs.is_run_over(run)).await;
+    let program_here = gather::find_local_program(&sites).await;
+    let free = free_space_near(&LocalHost, &run_dir, Deadline::after(QUERY_TIMEOUT)).await;
+    let mut situation = Situation {
+        token: format!("quorate-{run_id}-{}", &hex[4..]),
+        run_id,
+        now,
+        quorate: env!("CARGO_PKG_VERSION").to_owned(),
+        cluster: target.name.clone(),
+        machine: context.host_name(),
+        earlier_runs,
+        run_dir,
+        run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
+        facts,
+        assumed_dead: operator.dead.to_vec(),
+        assume_no_jobs: operator.assume_no_jobs,
+        replacements: operator.replacements.to_vec(),
+        alone: operator.alone,
+        restart_survivor: operator.restart_survivor,
+        can_repeat_tokens: lock_use.can_repeat_tokens,
+        stored_lock_epoch: lock_use.epoch,
+        has_login: target.auth.is_some() || target.tls.cert.is_some(),
+        has_certificate: target.tls.cert.is_some(),
+        etcdctl: commands::build_etcdctl_call(target, context),
+        sites,
+        copies,
+        server_files,
+        program_here,
+        backup: None,
+        files_backup: None,
+        backup_origin: None,
+        bump: REVISION_BUMP,
+        for_scripts: operator.for_scripts,
+    };
+    zookeeper_consul::adopt_listed_ids(&mut situation);
+    Ok(situation)
+}
+
+fn has_remote_hosts(target: &Target) -> bool {
+    target.members.values().any(|member| matches!(member.host, Some(DeclaredHost::Ssh(_))))
+}
+
+/// Whether there may be something to recover: then what is on other hosts is worth being copied to be read.
+fn may_need_recovery(facts: &Facts) -> bool {
+    matches!(quorum::assess_quorum(&facts.common).state, QuorumState::Lost | QuorumState::Unknown)
+}

@@ -1,0 +1,149 @@
+//! The world changes between the plan and a step.
+
+use super::helpers::Running;
+use super::oracle::data_dir;
+use super::reseed::Store;
+use super::world::World;
+use crate::cluster::wait;
+
+#[track_caller]
+fn roll_back_and_keep_data(world: &World) {
+    let end = world.recover("rollback").exits(0).stdout;
+    assert!(end.contains("has changed meanwhile, and is kept") && !end.contains("as it was"), "{end}");
+}
+
+fn a_run_stops_if_the_old_cluster_has_written_since(backend: &'static str) {
+    let mut world = World::stuck(backend);
+    world.run_until("fence-n2: done");
+    world.serve_for_a_while(2);
+    world.recover("resume").exits(75).says(&[
+        "the data has changed since the plan was made",
+        "n1 has data up to",
+        "recover rollback",
+    ]);
+    roll_back_and_keep_data(&world);
+    world.recover("run").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_run_stops_if_the_old_cluster_has_written_since { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+
+fn a_rollback_keeps_what_the_old_cluster_has_written_since(backend: &'static str) {
+    let mut world = World::stuck(backend);
+    world.leave_out_n3();
+    std::fs::write(world.broken(), "").expect("written");
+    world.recover("run").exits(75).says(&["start-n2 failed"]);
+    world.serve_for_a_while(2);
+    roll_back_and_keep_data(&world);
+    std::fs::remove_file(world.broken()).expect("removed");
+    world.recover("run").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_rollback_keeps_what_the_old_cluster_has_written_since { zookeeper("zookeeper"), consul("consul") });
+
+/// An operator starts a server that has its new data before the run does.
+#[test]
+fn a_rollback_of_zookeeper_does_not_take_new_data_that_has_writes() {
+    let mut world = World::stuck("zookeeper");
+    world.run_until("seed-n2: done");
+    world.cluster.lab("start", &["n2"]);
+    world.write();
+    world.cluster.lab("kill", &["n2"]);
+    world.recover("rollback").exits(4).says(&["a client has written"]);
+}
+
+fn a_plan_that_waited_does_not_run_over_a_finished_recovery(backend: &'static str) {
+    let mut world = World::stuck(backend);
+    let id = world.recover("plan").exits(0).json()["cluster_id"].as_str().expect("an id").to_owned();
+    let mut late = Running::at_a_terminal(&world.cluster, &["recover", "run", "--config", &world.config]);
+    late.says("to continue: ");
+    let screen: Vec<String> = late.text().lines().rev().take(16).map(str::to_owned).collect();
+    for words in ["LOSS: possible", "The data is", "It can be rolled back until"] {
+        assert!(screen.iter().any(|line| line.starts_with(words)), "{words}: {screen:#?}");
+    }
+    let mut other = world.command("run");
+    assert!(
+        other
+            .env("XDG_STATE_HOME", world.cluster.home.path("elsewhere"))
+            .output()
+            .expect("runs")
+            .status
+            .success()
+    );
+    world.write();
+    world.cluster.lab("kill", &["n2", "n3"]);
+    world.cluster.wait_for_quorum_state("lost");
+    late.types(&id);
+    let (code, text) = late.ends();
+    assert!(code == 4 && text.contains("since this plan was made, recovered"), "{code}: {text}");
+    world.cluster.lab("start", &["n2", "n3"]);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_plan_that_waited_does_not_run_over_a_finished_recovery { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+
+/// n2 has writes that n1 lacks, and does not start. n3 is lost.
+fn leave_newer_disk(backend: &'static str) -> World {
+    let mut world = World::healthy(backend);
+    world.cluster.lab("kill", &["n1"]);
+    world.write_through(1);
+    world.lose(&[1, 2]);
+    let dir = data_dir(&world.cluster, 1);
+    std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
+    world.cluster.lab("start", &["n1"]);
+    world.options.push("--assume-dead=n2");
+    wait("n1 answers", || world.recover("plan").code == 0);
+    world
+}
+
+#[test]
+fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
+    let mut world = leave_newer_disk("zookeeper");
+    std::fs::write(data_dir(&world.cluster, 1).join("version-2/currentEpoch"), "")
+        .expect("as a full disk leaves it");
+    let plan = world.recover("run").exits(0).stdout;
+    assert!(plan.contains("n2 is stopped, and has newer data"), "{plan}");
+    world.assert_no_write_is_lost();
+}
+
+#[test]
+fn the_newer_disk_of_a_stopped_consul_server_is_named() {
+    let plan = leave_newer_disk("consul").recover("plan").exits(0).json();
+    assert!(
+        plan["loss"]["entries"].to_string().contains("The disk of n2 goes further, to term"),
+        "{}",
+        plan["loss"]
+    );
+}
+
+#[test]
+fn one_old_consul_server_does_not_outvote_the_recovered_cluster() {
+    let mut world = World::healthy("consul");
+    let read_term = |world: &World, member: usize| {
+        let agent = Store::open(world.cluster.endpoints()[member]).ask_consul("agent/self", None);
+        let agent: serde_json::Value = serde_json::from_str(&agent).expect("JSON");
+        agent["Stats"]["raft"]["term"].as_str().and_then(|term| term.parse::<u64>().ok()).expect("a term")
+    };
+    // More elections than n1 has by itself until it is recovered.
+    let term = read_term(&world, 0) + 25;
+    world.cluster.lab("kill", &["n1", "n2"]);
+    for goal in [term - 12, term] {
+        wait("n3 has had many elections", || read_term(&world, 2) >= goal);
+    }
+    world.cluster.lab("start", &["n2"]);
+    let old = Store::open(world.cluster.endpoints()[2]);
+    wait("n2 and n3 write without n1", || old.put("only-on-the-lost"));
+    world.lose(&[1, 2]);
+    world.cluster.lab("start", &["n1"]);
+    world.leave_out_n3();
+    world.options.push("--restart-survivor=no");
+    wait("n1 answers", || world.recover("plan").code == 0);
+    world.recover("run").exits(0);
+    world.write();
+    world.cluster.lab("kill", &["n1"]);
+    world.bring_back(2);
+    world.write_through(1);
+    world.cluster.lab("start", &["n1"]);
+    world.assert_no_write_is_lost();
+}
