@@ -7,14 +7,15 @@ use std::io::{Read, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 const RENEWALS: u64 = 100_000;
 
 /// A renewal costs several times as much with a real etcd, or with a new connection to Consul for each.
 const SLOW_RENEWALS: u64 = 10_000;
 
-/// The first step is for buffers and connections, which stay.
-const STEP: u64 = 2_000;
+/// Renewals until the buffers and connections exist that stay.
+const WARM_UP: u64 = 2_000;
 
 /// A leak of 32 bytes for each of [`RENEWALS`] is more.
 const MOST_GROWTH_KIB: u64 = 3_000;
@@ -48,19 +49,24 @@ fn renew_for_days(
     let mut holder =
         quorate.env("QUORATE_RENEWAL_PAUSE", "0s").stderr(Stdio::piped()).spawn().expect("quorate starts");
     let mut samples = Vec::new();
-    for step in 1..=renewals / STEP {
-        let mut has_ended = || holder.try_wait().expect("our child").is_some();
-        wait("it renews the lock", || count_renewals() >= step * STEP || has_ended());
-        if has_ended() {
-            break;
+    let mut done = 0;
+    // A busy machine may take any time, as long as the renewals go on.
+    while done < renewals && holder.try_wait().expect("our child").is_none() {
+        if done >= WARM_UP {
+            samples.push(measure(&holder));
         }
-        samples.push(measure(&holder));
+        std::thread::sleep(Duration::from_secs(1));
+        let before = done;
+        wait("it renews the lock", || {
+            done = count_renewals();
+            done > before || holder.try_wait().expect("our child").is_some()
+        });
     }
     if holder.try_wait().expect("our child").is_none() {
         assert!(Command::new("kill").arg(holder.id().to_string()).status().expect("kill runs").success());
     }
     let ran = CommandResult::new(verb.join(" "), &holder.wait_with_output().expect("it ends")).exits(143);
-    assert!(ran.stderr.lines().all(|line| line.starts_with("elected")), "{}", ran.stderr);
+    assert!(done >= renewals && ran.stderr.lines().all(|line| line.starts_with("elected")), "{}", ran.stderr);
     let (first, last) = (samples[0], samples[samples.len() - 1]);
     println!(
         "{} renewals: {} to {} KiB, {} to {} descriptors",
