@@ -24,7 +24,7 @@ fn a_plan_that_waits_for_its_confirmation_leaves_a_recovered_cluster_alone() {
     late.types(&old);
     let (code, text) = late.ends();
     assert!(code == 4 && text.contains("nothing was changed"), "{code}: {text}");
-    assert!(text.contains("another operator has recovered it"), "{text}");
+    assert!(text.contains("since this plan was made, recovered"), "{text}");
     assert_eq!(cluster_id(&cluster.wait_for_quorum_state("healthy").json()), new);
     assert_eq!(Ctl::new(&cluster, 2).keys("w/"), wrote);
 }

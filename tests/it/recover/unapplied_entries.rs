@@ -48,7 +48,8 @@ fn entries_that_are_written_after_the_plan_are_kept_too() {
     wait("the leader steps down", || !sees_leader(&etcd));
     run.types(&cluster_id(&cluster.wait_for_quorum_state("lost").json()));
     let (code, text) = run.ends();
-    assert_eq!(code, 0, "{text}");
+    assert!(code == 4 && text.contains("the data has changed since the plan was made"), "{code}: {text}");
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
     assert_eq!(etcd.keys("w/").into_iter().collect::<Vec<_>>(), ["w/after", "w/before"]);
 }
 
