@@ -110,6 +110,7 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let Some(api) = backend.snapshots() else {
         return Err(Failure::usage(format!("snapshots of {} are not supported yet", target.backend.name())));
     };
+    crate::cli::files::check_destination(&place, context)?;
     let place = resolve_destination(&place, &target.name, args)?;
     let swept =
         remove_abandoned_files(place.directory()).iter().map(|path| path.display().to_string()).collect();
