@@ -18,6 +18,8 @@ use std::collections::BTreeSet;
 const HISTORIES_PER_SCENARIO: u64 = 10;
 /// Runs, resumptions and rollbacks in one history.
 const ATTEMPTS: usize = 5;
+/// Writes with a lower number are older than the plan.
+const FIRST_NEW_WRITE: u32 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ending {
@@ -160,12 +162,14 @@ impl History<'_> {
         }
     }
 
-    /// The plan says that a majority of old servers can serve beside a lone survivor.
+    /// The plan says that a majority of old servers can serve beside a lone survivor. A write from before the plan gets no
+    /// promise by being committed now: either it was never acknowledged, or the plan has stated its loss.
     fn note_promises(&mut self, state: &ModelState) {
         let first = &self.members[0].path;
         for quorum in state.list_quorums() {
             if quorum.contains(first) || !state.is_alone(first) {
-                self.promised.extend(state.replicas[&quorum[0]].writes());
+                let writes = state.replicas[&quorum[0]].writes();
+                self.promised.extend(writes.filter(|write| *write >= FIRST_NEW_WRITE));
             }
         }
     }
@@ -239,8 +243,9 @@ fn play(scenario: &Scenario, empty_plan: &Plan, seed: u64) -> Result<Ending, Str
     let calm = [3, 8, 25][dice.below(3)];
     let promised = scenario.promised.clone();
     let members = &scenario.members;
+    let next_write = FIRST_NEW_WRITE;
     let mut history =
-        History { members, dice, calm, promised, next_write: 100, has_other_run: false, story: Vec::new() };
+        History { members, dice, calm, promised, next_write, has_other_run: false, story: Vec::new() };
     let mut state = scenario.state.clone();
     let mut journal =
         Journal::open_for_plan(empty_plan, Box::new(MemoryStorage::default()), Timestamp::UNIX_EPOCH)
