@@ -2,6 +2,7 @@
 
 mod check;
 mod hazard;
+mod singular;
 mod tally;
 
 pub use crate::value::{Value, format_bytes, format_millis};
@@ -196,13 +197,19 @@ pub fn fill_template(template: &str, values: &[(&'static str, Value)]) -> String
             break;
         };
         let name = &rest[open + 1..open + close];
+        rest = &rest[open + close + 1..];
         match values.iter().find(|(key, _)| *key == name) {
-            Some((_, value)) => sentence.push_str(&value.to_text()),
+            Some((_, value)) => {
+                let text = value.to_text();
+                sentence.push_str(&text);
+                if text == "1" && matches!(value, Value::Count(_) | Value::Number(_)) {
+                    rest = singular::agree_with_one(rest, &mut sentence);
+                }
+            }
             None => {
                 let _ = write!(sentence, "{{{name}}}");
             }
         }
-        rest = &rest[open + close + 1..];
     }
     sentence.push_str(rest);
     sentence
@@ -357,6 +364,20 @@ pub struct Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_thing_is_singular() {
+        for (template, one) in [
+            ("{n} keys", "1 key"),
+            ("{n} requests were slow", "1 request was slow"),
+            ("{n} entries took long, {n} times.", "1 entry took long, 1 time."),
+            ("{n} voters serve", "1 voter serves"),
+            ("term {n} differs", "term 1 differs"),
+        ] {
+            assert_eq!(fill_template(template, &[("n", Value::Count(1))]), one);
+            assert_eq!(fill_template(template, &[("n", Value::Count(2))]), template.replace("{n}", "2"));
+        }
+    }
 
     #[test]
     fn placeholders_inside_values_are_not_filled() {

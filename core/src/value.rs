@@ -55,8 +55,7 @@ impl Value {
             Value::Bytes(n) => format_bytes(*n),
             Value::Millis(n) => format_millis(*n),
             Value::Seconds(n) => format_millis(*n * 1000.0),
-            Value::Days(1) => "1 day".into(),
-            Value::Days(n) => format!("{n} days"),
+            Value::Days(n) => format_count(n, "day"),
             Value::Percent(n) => format!("{}%", format_number(*n)),
             Value::Time(t) => t.strftime("%Y-%m-%d").to_string(),
             Value::Text(s) => s.clone(),
@@ -81,6 +80,20 @@ impl Value {
 
 fn format_number(n: f64) -> String {
     if n.fract() == 0.0 || n.abs() >= 100.0 { format!("{n:.0}") } else { format!("{n:.1}") }
+}
+
+/// `1 key`, `2 keys`, `0 entries`. `noun` is the singular.
+pub fn format_count(count: impl std::fmt::Display, noun: &str) -> String {
+    let count = count.to_string();
+    if count == "1" { format!("1 {noun}") } else { format!("{count} {}", pluralize(noun)) }
+}
+
+pub fn pluralize(noun: &str) -> String {
+    match noun.strip_suffix('y') {
+        Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{stem}ies"),
+        _ if noun.ends_with(['s', 'x']) || noun.ends_with("ch") => format!("{noun}es"),
+        _ => format!("{noun}s"),
+    }
 }
 
 /// The numbers of a version: `3.6.0-rc.1` → 3, 6, 0. Compares as versions do.
@@ -135,5 +148,8 @@ mod tests {
         assert_eq!(Value::Millis(0.42).to_text(), "0.42 ms");
         assert_eq!(Value::Millis(1500.0).to_text(), "1.5 s");
         assert_eq!(Value::Days(1).to_text(), "1 day");
+        let counted =
+            [(1, "key"), (0, "key"), (2, "entry"), (2, "watch")].map(|(n, noun)| format_count(n, noun));
+        assert_eq!(counted, ["1 key", "0 keys", "2 entries", "2 watches"]);
     }
 }

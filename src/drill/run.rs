@@ -15,6 +15,7 @@ use crate::facts::BackendKind;
 use crate::lab::state::Lab;
 use crate::lab::{self, LabError, LabHome, Sandbox, TlsRequest, UpRequest};
 use crate::report::format_rfc3339;
+use crate::value::format_count;
 use jiff::Timestamp;
 use std::cell::RefCell;
 use std::ffi::CStr;
@@ -179,8 +180,7 @@ async fn start_lab(
     now: Timestamp,
 ) -> Result<Lab, DrillError> {
     let server = lab::find_server(request.backend);
-    let members =
-        if request.nodes == 1 { "1 member".to_owned() } else { format!("{} members", request.nodes) };
+    let members = format_count(request.nodes, "member");
     let line = format!("starting {members} of lab {}", request.lab);
     (environment.notify)(ProgressMessage::Line(&line));
     let needs = request.scenario.needs;

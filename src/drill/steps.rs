@@ -11,6 +11,7 @@ use crate::policy::Policy;
 use crate::quorum::{self, Quorum, QuorumState};
 use crate::transport::Deadline;
 use crate::trust;
+use crate::value::format_count;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -234,7 +235,7 @@ impl DrillContext<'_> {
             judged.in_doubt_done
         );
         self.expect(NO_WRITE_LOST, judged.is_consistent(), counted);
-        let backwards = format!("{} times", judged.backwards);
+        let backwards = format_count(judged.backwards, "time");
         self.expect("the cluster's history never goes back for a client", judged.backwards == 0, backwards);
         self.results.borrow_mut().writes = Some(judged);
     }

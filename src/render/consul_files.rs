@@ -7,7 +7,7 @@ use crate::facts::{
     ConsulChecksum, ConsulDataDir, ConsulFiles, ConsulLog, ConsulRaftSnapshot, ConsulSecrets, ConsulSnapshot,
     ConsulVaultStorage, FilesVerdict,
 };
-use crate::value::format_bytes;
+use crate::value::{format_bytes, format_count};
 use anstyle::AnsiColor;
 
 /// Writes what the files hold.
@@ -75,9 +75,9 @@ fn write_snapshot_details(snapshot: &ConsulSnapshot, files: &ConsulFiles, page: 
     }
     let catalog = snapshot.catalog;
     let catalog = [
-        format_count(catalog.nodes, "node", "nodes"),
-        format_count(catalog.services, "service instance", "service instances"),
-        format_count(catalog.checks, "check", "checks"),
+        format_count(catalog.nodes, "node"),
+        format_count(catalog.services, "service instance"),
+        format_count(catalog.checks, "check"),
     ];
     let least = if files.verdict != FilesVerdict::Damaged { "" } else { "at least " };
     page.fact("catalog", &format!("{least}{}", catalog.join(", ")));
@@ -135,7 +135,7 @@ fn write_other_content(snapshot: &ConsulSnapshot, whole: bool, page: &mut Page) 
     };
     page.heading(title);
     let provider = snapshot.mesh_ca.provider.as_deref().unwrap_or(no_ca);
-    let roots = format_count(snapshot.mesh_ca.roots, "root certificate", "root certificates");
+    let roots = format_count(snapshot.mesh_ca.roots, "root certificate");
     page.fact("mesh CA", &format!("{provider}, {roots}"));
     let secrets = Some(format_secrets(&snapshot.secrets)).filter(|found| !found.is_empty());
     page.fact("secrets", secrets.as_deref().unwrap_or(no_secret));
@@ -171,14 +171,14 @@ fn format_secrets(secrets: &ConsulSecrets) -> String {
         .filter(|(count, ..)| *count > 0)
         .map(|(count, one, several)| {
             let more = if *one == "ACL token" { management.as_str() } else { "" };
-            format!("{}{more}", format_count(*count, one, several))
+            format!("{count} {}{more}", if *count == 1 { one } else { several })
         })
         .collect();
     found.join(", ")
 }
 
 fn format_vault(vault: &ConsulVaultStorage, whole: bool) -> String {
-    let below = format!("{} below {}", format_count(vault.keys, "key", "keys"), vault.prefix);
+    let below = format!("{} below {}", format_count(vault.keys, "key"), vault.prefix);
     match vault.missing.as_slice() {
         [] => format!("{below}, with its keyring and seal configuration"),
         missing if whole => format!("{below}; MISSING: {}", missing.join(", ")),
@@ -223,7 +223,10 @@ fn write_log_tail(log: &ConsulLog, page: &mut Page) {
     let kinds: Vec<String> =
         log.behind_by_kind.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
     let kinds = if kinds.is_empty() { String::new() } else { format!(": {}", kinds.join(", ")) };
-    page.fact("in log only", &format!("{} entries after the snapshot{kinds}", log.behind_snapshot));
+    page.fact(
+        "in log only",
+        &format!("{} after the snapshot{kinds}", format_count(log.behind_snapshot, "entry")),
+    );
     if log.behind_changes.is_empty() {
         return;
     }
@@ -233,20 +236,16 @@ fn write_log_tail(log: &ConsulLog, page: &mut Page) {
     page.fact("key changes", &format!("{}{rest}", log.behind_changes[..shown].join(", ")));
 }
 
-fn format_count(count: u64, one: &str, several: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { several })
-}
-
 /// `3 hours ago`, in the largest unit.
 fn format_age(seconds: f64) -> String {
-    let units = [(86_400.0, "day", "days"), (3600.0, "hour", "hours"), (60.0, "minute", "minutes")];
+    let units = [(86_400.0, "day"), (3600.0, "hour"), (60.0, "minute")];
     if seconds < 0.0 {
         return "in the future: a clock is wrong".to_owned();
     }
     let unit = units.iter().find(|(unit, ..)| seconds >= *unit);
     unit.map_or_else(
         || "less than a minute ago".to_owned(),
-        |(unit, one, several)| format!("{} ago", format_count((seconds / unit) as u64, one, several)),
+        |(unit, name)| format!("{} ago", format_count((seconds / unit) as u64, name)),
     )
 }
 

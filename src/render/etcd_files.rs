@@ -7,7 +7,7 @@ use crate::facts::{
     EtcdDatabase, EtcdFiles, EtcdFilesKind, EtcdLog, EtcdPrefix, EtcdStoredMember, IndexSpan, LogEntry,
     LoggedMembershipChange, NoteSeverity, ResourceStorage, StoredDigest,
 };
-use crate::value::format_bytes;
+use crate::value::{format_bytes, format_count};
 use anstyle::AnsiColor;
 
 pub(super) fn write_etcd_files(files: &EtcdFiles, detail: FilesDetail, page: &mut Page) {
@@ -134,7 +134,7 @@ fn write_log(log: &EtcdLog, detail: FilesDetail, page: &mut Page) {
     page.fact("last entry", &last);
     page.fact("commit", &format!("{} in term {}", log.commit, log.term));
     let first = log.first.map_or_else(String::new, |first| format!(", the first is {first}"));
-    let files = if log.files == 1 { "1 file".to_owned() } else { format!("{} files", log.files) };
+    let files = format_count(log.files, "file");
     page.fact("entries", &format!("{}{first}, in {files} of {}", log.entries, format_bytes(log.bytes)));
     if let Some(torn) = &log.torn {
         page.fact("torn end", torn);
@@ -194,8 +194,10 @@ fn write_database(database: &EtcdDatabase, files: &EtcdFiles, page: &mut Page) {
     let term = database.term.map_or_else(String::new, |term| format!(" of term {term}"));
     page.fact("applied", &format!("{index}{term}"));
     let keys = format!(
-        "{at_least}{} in {} revisions, {} of them deletions",
-        database.keys, database.rows, database.tombstones
+        "{at_least}{} in {}, with {}",
+        database.keys,
+        format_count(database.rows, "revision"),
+        format_count(database.tombstones, "deletion")
     );
     page.fact("keys", &keys);
     let used = format_bytes(database.used_bytes);
@@ -258,7 +260,7 @@ fn write_other_content(database: &EtcdDatabase, files: &EtcdFiles, page: &mut Pa
     page.fact("auth", &known(&["auth", "authUsers"], auth));
     let lost = match database.keys_without_lease {
         0 => String::new(),
-        keys => format!("; {keys} keys have a lease that does not exist"),
+        keys => format!("; {} with a lease that does not exist", format_count(keys, "key")),
     };
     page.fact("leases", &known(&["lease"], format!("{}{lost}", database.leases)));
     let versions = [("cluster", &database.cluster_version), ("storage", &database.storage_version)];

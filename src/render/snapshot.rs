@@ -5,7 +5,7 @@ use super::text::escape;
 use crate::facts::BackendKind;
 use crate::offline::{SnapshotContent, SnapshotManifest};
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences, StoredSnapshot};
-use crate::value::format_bytes;
+use crate::value::{format_bytes, format_count};
 
 /// What was saved.
 pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
@@ -14,7 +14,10 @@ pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
     page.field("from", &from);
     let content = &manifest.content;
     let position = describe_position(content);
-    let holds = format!("{position}; {} entries older than the most recent member", manifest.behind_entries);
+    let holds = match manifest.behind_entries {
+        0 => position,
+        behind => format!("{position}; {} behind the newest member", format_count(behind, "entry")),
+    };
     page.field("holds", &holds);
     let checked = match content.backend {
         BackendKind::Etcd => "digest, pages, records",
@@ -36,10 +39,10 @@ fn describe_position(content: &SnapshotContent) -> String {
     match content.backend {
         BackendKind::Etcd => {
             let index = content.raft_index.map_or_else(|| "unknown".to_owned(), |index| index.to_string());
-            format!("revision {position}, raft index {index}, {keys} keys")
+            format!("revision {position}, raft index {index}, {}", format_count(keys, "key"))
         }
-        BackendKind::Zookeeper => format!("zxid {position}, {keys} nodes before its logs"),
-        BackendKind::Consul => format!("raft index {position}, {keys} keys"),
+        BackendKind::Zookeeper => format!("zxid {position}, {} before its logs", format_count(keys, "node")),
+        BackendKind::Consul => format!("raft index {position}, {}", format_count(keys, "key")),
     }
 }
 

@@ -8,7 +8,7 @@ use crate::facts::{
     ZookeeperSnapshotFile, ZookeeperTree,
 };
 use crate::offline::zookeeper::ZookeeperLogLine;
-use crate::value::format_bytes;
+use crate::value::{format_bytes, format_count};
 use anstyle::AnsiColor;
 
 /// Writes what the files hold.
@@ -75,7 +75,7 @@ fn write_start(start: &ZookeeperReplay, files: &ZookeeperFiles, page: &mut Page)
         page.fact("skips", &text);
     }
     let replays = match &start.first_log {
-        Some(log) => format!("{} transactions, starting with {log}", start.transactions),
+        Some(log) => format!("{}, starting with {log}", format_count(start.transactions, "transaction")),
         None => "no log".to_owned(),
     };
     page.fact("replays", &replays);

@@ -4,6 +4,7 @@
 use super::fall::{describe_fall, has_gone_back};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
+use crate::value::format_count;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
@@ -122,7 +123,7 @@ fn reason_by_rule(
         now.saturating_sub(SignedDuration::from_hours(i64::from(days) * 24)).unwrap_or(Timestamp::MIN);
     match taken_at(manifest) {
         None => Some("the time when it was saved is unknown".into()),
-        Some(taken) if taken >= oldest => Some(format!("younger than {days} days")),
+        Some(taken) if taken >= oldest => Some(format!("younger than {}", format_count(days, "day"))),
         Some(_) => None,
     }
 }
@@ -172,10 +173,13 @@ fn describe_last_before(fall: &str) -> String {
 fn reason_to_delete(rule: RetentionRule) -> String {
     match (rule.keep, rule.keep_days) {
         (Some(keep), Some(days)) => {
-            format!("not among the newest {keep} of its cluster, and older than {days} days")
+            format!(
+                "not among the newest {keep} of its cluster, and older than {}",
+                format_count(days, "day")
+            )
         }
         (Some(keep), None) => format!("not among the newest {keep} of its cluster"),
-        (_, days) => format!("older than {} days", days.unwrap_or_default()),
+        (_, days) => format!("older than {}", format_count(days.unwrap_or_default(), "day")),
     }
 }
 

@@ -11,6 +11,7 @@ use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::address::{Address, redact_credentials};
 use crate::transport::tls::TlsMaterial;
+use crate::value::format_count;
 use anstyle::{AnsiColor, Style as Paint};
 use clap::Args;
 use jiff::Timestamp;
@@ -257,7 +258,7 @@ fn write_certificate(at: usize, c: &CertificateReport, page: &mut Page) {
     let left = match c.days_left {
         days if days < 0 => paint_verdict("expired", false, color),
         1 => paint_verdict("1 day left", false, color),
-        days => paint_verdict(&format!("{days} days left"), days >= 30, color),
+        days => paint_verdict(&format!("{} left", format_count(days, "day")), days >= 30, color),
     };
     let purposes: Vec<&str> = [("server", c.server_auth), ("client", c.client_auth), ("CA", c.ca)]
         .into_iter()

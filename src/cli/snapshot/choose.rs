@@ -2,6 +2,7 @@
 
 use crate::facts::{BackendKind, EtcdFacts, Facts, Member, NativeFacts, Role};
 use crate::quorum::{self, Quorum, QuorumState};
+use crate::value::format_count;
 
 /// Entries by which a member may be behind another and still count as equally fresh while writes go on: the members
 /// answered at slightly different moments, and the stream begins later than both.
@@ -181,8 +182,8 @@ pub(super) fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberC
         }
         (1, _) => "the only member that answers".to_owned(),
         (_, Role::Leader) => "the leader: no other voter that answers is as fresh".to_owned(),
-        (n, role) if behind == 0 => format!("a {} as fresh as any of the {n} that answer", role.name()),
-        (n, role) => format!("a {}, {behind} entries behind the newest of {n}", role.name()),
+        (_, _) if behind == 0 => "fully caught up".to_owned(),
+        (_, _) => format!("{} behind the newest member", format_count(behind, "entry")),
     };
     Ok(MemberChoice { member, why })
 }

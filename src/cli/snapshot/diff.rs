@@ -15,6 +15,7 @@ use crate::format::etcd::compute_hash_kv;
 use crate::render::{self, Page};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
 use crate::transport::Deadline;
+use crate::value::format_count;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -34,7 +35,7 @@ use std::time::Duration;
     after_long_help = "Examples:\n  \
     quorate snapshot diff monday.db tuesday.db\n  \
     quorate snapshot diff backup.db prod-etcd\n  \
-    quorate snapshot diff backup.db --endpoints https://10.0.0.1:2379 --cacert ca.pem\n\n\
+    quorate snapshot diff backup.db --endpoints https://10.0.0.1:2379 \\\n    --cacert ca.pem\n\n\
     Exit codes: 0 equal · 1 different · 2 a file is damaged, or a member does not answer · 3 cannot be \
     compared · 64 usage, or not a snapshot"
 )]
@@ -285,7 +286,9 @@ fn explain_missing_hash(trouble: &Trouble, file: &ComparedDatabase, member: &Sna
 }
 
 fn write_report(report: &DiffReport, page: &mut Page) {
-    let keys = |side: &ComparedData| side.keys.map_or_else(String::new, |keys| format!(", {keys} keys"));
+    let keys = |side: &ComparedData| {
+        side.keys.map_or_else(String::new, |keys| format!(", {}", format_count(keys, "key")))
+    };
     for (name, side) in [("A", &report.a), ("B", &report.b)] {
         page.field(name, &format!("{}  revision {}{}", side.name, side.position, keys(side)));
     }
@@ -294,8 +297,10 @@ fn write_report(report: &DiffReport, page: &mut Page) {
         DiffVerdict::Incomparable => "CANNOT BE COMPARED".to_owned(),
         DiffVerdict::Different => match &report.keys {
             Some(d) => format!(
-                "DIFFERENT: {} keys only in A, {} only in B, {} changed",
-                d.only_in_a, d.only_in_b, d.changed
+                "DIFFERENT: {} only in A, {} only in B, {} changed",
+                format_count(d.only_in_a, "key"),
+                d.only_in_b,
+                d.changed
             ),
             None => "DIFFERENT".to_owned(),
         },

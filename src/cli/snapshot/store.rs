@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot list /var/backups/etcd\n  \
-    quorate snapshot list /var/backups/etcd -o json | jq '.snapshots[0].age_seconds'\n\n\
+    quorate snapshot list /backup -o json | jq '.snapshots[0].age_seconds'\n\n\
     Exit codes: 0 listed · 2 the directory cannot be read · 64 usage")]
 pub(in crate::cli) struct ListArgs {
     /// Directory

@@ -17,6 +17,7 @@ use crate::offline::{ReadOptions, SnapshotContent, SnapshotManifest, read_files,
 use crate::quote;
 use crate::snapshot::{ConsulKeys, EtcdKeys, KeyDifferences, KeySource, ZookeeperNodes, compare_keys};
 use crate::transport::Deadline;
+use crate::value::format_count;
 use jiff::Timestamp;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -170,8 +171,10 @@ impl DrillContext<'_> {
             "the backup is what its manifest says: digest, keys and position",
             same,
             format!(
-                "{} keys up to {found}, taken at {}, sha256 {}",
-                saved.keys, manifest.taken_at, content.sha256
+                "{} up to {found}, taken at {}, sha256 {}",
+                format_count(saved.keys, "key"),
+                manifest.taken_at,
+                content.sha256
             ),
         );
     }
@@ -257,7 +260,7 @@ fn asks_for_login(trouble: &Trouble) -> bool {
 
 fn describe_differences(different: &KeyDifferences, keys: u64) -> String {
     if different.is_empty() {
-        return format!("{keys} keys compared");
+        return format!("{} compared", format_count(keys, "key"));
     }
     let examples: Vec<&str> = different.examples.iter().map(|example| example.key.as_str()).collect();
     format!(

@@ -4,6 +4,7 @@ use super::snapshot_ahead::PARTS_TOGETHER;
 use crate::facts::{DATABASE, EtcdFiles, FileNote, MembershipDrift, MembershipDriftKind, NoteSeverity};
 use crate::format::etcd::wal::LogScan;
 use crate::format::etcd::{Discrepancy, SnapFile, SystemRecords, find_discrepancies};
+use crate::value::format_count;
 
 /// Compares the parts and records notes and damage.
 pub(super) fn record_discrepancies(
@@ -125,7 +126,7 @@ fn describe_discrepancy(discrepancy: &Discrepancy, facts: &EtcdFiles) -> Describ
                 .to_owned(),
         ),
         Discrepancy::V2Keys { keys } => {
-            ("v2-keys", WARNING, format!("{keys} keys were written through the v2 API: etcd 3.6 refuses to start"))
+            ("v2-keys", WARNING, format!("the v2 API has written {}: etcd 3.6 refuses to start", format_count(keys, "key")))
         }
         Discrepancy::CommittedNotApplied { first, last } => {
             let what = "committed, but only in the log: a server that starts on this directory applies them, a copy of the \
@@ -207,7 +208,7 @@ fn note_leftovers(facts: &mut EtcdFiles) {
         let keys = database.keys_without_lease;
         add_warning(
             "keys-without-lease",
-            format!("{keys} keys have a lease that does not exist: they never expire"),
+            format!("{} with a lease that does not exist: such keys never expire", format_count(keys, "key")),
         );
     }
     let alarms: Vec<String> =

@@ -13,6 +13,7 @@ use crate::cli::{Context, TargetArgs};
 use crate::facts::{Facts, Member};
 use crate::render::escape;
 use crate::target::{Auth, DeclaredHost, DeclaredMember, DeclaredService, Target};
+use crate::value::format_count;
 use clap::Args;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -29,8 +30,8 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
-    quorate config init                        # the cluster of the server on this machine\n  \
-    quorate config init --ssh root             # also look at the machines of the other members\n  \
+    quorate config init              # the cluster of the server on this machine\n  \
+    quorate config init --ssh root   # also look at the other members' machines\n  \
     quorate config init etcd://10.0.0.1:2379 --name prod-etcd --to -\n\n\
     Exit codes: 0 written · 2 failed · 4 the file exists · 64 usage or configuration")]
 pub(in crate::cli) struct InitArgs {
@@ -92,7 +93,7 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
 fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, MachineAnswer>) -> String {
     let members = facts.common.members.len();
     let complete = machines.values().filter(|found| found.is_ok()).count();
-    let mut text = format!("{}: {members} members\n", path.display());
+    let mut text = format!("{}: {}\n", path.display(), format_count(members, "member"));
     if complete < members {
         let _ = writeln!(
             text,

@@ -22,7 +22,7 @@ use toml::de::{DeTable, DeValue};
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate config show\n  \
-    quorate config show -o json | jq '.settings[] | select(.key | startswith(\"policy.\"))'\n\n\
+    quorate config show -o json \\\n    | jq '.settings[] | select(.key | startswith(\"policy.\"))'\n\n\
     Exit codes: 0 ok · 64 usage or configuration")]
 pub(in crate::cli) struct ShowArgs {
     /// Output: table or json
