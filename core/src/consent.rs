@@ -20,7 +20,7 @@ pub struct ConsentRequest<'a> {
 /// Why there is none.
 #[derive(Debug, thiserror::Error)]
 pub enum ConsentError {
-    #[error("this changes the cluster and needs confirmation: run it in a terminal, or pass --yes")]
+    #[error("there is no terminal to confirm on: pass --yes")]
     NoTerminal,
     #[error("not confirmed: nothing was changed")]
     NotConfirmed,

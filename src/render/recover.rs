@@ -12,6 +12,7 @@ use crate::recover::plan::{
     AnyCondition, AnyOperation, EtcdOperation, HostSpec, MemberOutcome, Phase, Plan, Undo,
 };
 use crate::recover::rehearse::{RehearsalResult, StepRehearsal};
+use crate::value::format_count;
 use std::collections::BTreeSet;
 
 /// Columns of a plan where nothing says how wide the terminal is.
@@ -19,34 +20,71 @@ const DEFAULT_WIDTH: usize = 80;
 /// Entries at risk that a confirmation shows; each can take four lines.
 const REPEATED_ENTRIES: usize = 2;
 
-/// The plan as text: what will be lost first, then the steps with what a person would type.
+/// The plan as text: what will be lost first. With `--verbose`, also the steps with what a person would type.
 pub fn write_plan(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
-    write_line(
-        page,
-        "",
-        &format!("Recovery of {} (cluster {}), run {}", plan.cluster, plan.cluster_id, plan.run_id),
-    );
+    write_line(page, "", &format!("Recovery of {}, cluster {}", plan.cluster, plan.cluster_id));
     write_line(page, "", &format!("LOSS: {}", plan.loss.describe()));
     for entry in plan.loss.entries() {
         write_line(page, "  ", entry);
     }
-    for note in &plan.notes {
-        write_line(page, "", note);
+    if let Some(sentence) = &plan.source {
+        write_line(page, "", sentence);
     }
-    for entry in &plan.kept {
-        write_line(page, "  ", &format!("kept: {entry}"));
+    for same in plan.members.chunk_by(|one, other| one.becomes == other.becomes) {
+        let names: Vec<&str> = same.iter().map(|member| member.name.as_str()).collect();
+        write_line(page, "  ", &format!("{}: {}", names.join(", "), describe_outcome(same[0].becomes)));
     }
+    let is_new =
+        |note: &&String| plan.source.iter().chain(&plan.rollback_limit).all(|said| !said.contains(*note));
+    for note in plan.notes.iter().filter(is_new) {
+        write_line(page, "- ", note);
+    }
+    write_kept_entries(plan, page);
     for statement in &plan.statements {
         write_line(page, "", &format!("Stated: {}", statement.says));
     }
-    for member in &plan.members {
-        write_line(page, "  ", &format!("{}: {}", member.name, describe_outcome(member.becomes)));
-    }
     for (members, command) in list_commands_to_add(plan) {
         write_line(page, "", &format!("To add {members} after the recovery:"));
-        writeln!(page, "     $ {}", escape(command));
+        writeln!(page, "  $ {}", escape(command));
     }
+    if let Some(sentence) = &plan.rollback_limit {
+        write_line(page, "", sentence);
+    }
+    let time =
+        plan.expected_s.map(|seconds| format!(" in about {}", format_estimate(seconds))).unwrap_or_default();
+    let more = if page.style.verbose {
+        format!("Run {}.", plan.run_id)
+    } else {
+        "-v shows each, with its commands.".into()
+    };
+    write_line(page, "", &format!("{}{time}. {more}", format_count(plan.steps.len(), "step")));
+    if page.style.verbose {
+        write_steps(plan, page);
+    }
+}
+
+/// Those of ZooKeeper are only the end of its log; those of etcd are not applied yet.
+fn write_kept_entries(plan: &Plan, page: &mut Page) {
+    let limit = if plan.backend == "zookeeper" { 0 } else { REPEATED_ENTRIES };
+    let shown = page.visible_rows(plan.kept.len(), limit);
+    for entry in &plan.kept[..shown] {
+        write_line(page, "  ", &format!("kept: {entry}"));
+    }
+    if shown > 0 {
+        page.more_rows(plan.kept.len() - shown, "kept");
+    }
+}
+
+/// Rounded up, so that it does not look like a measurement.
+fn format_estimate(seconds: u64) -> String {
+    match seconds {
+        0..=50 => format!("{} s", seconds.div_ceil(10).max(1) * 10),
+        _ => format!("{} min", seconds.div_ceil(60)),
+    }
+}
+
+fn write_steps(plan: &Plan, page: &mut Page) {
     let mut phase: Option<Phase> = None;
     for step in &plan.steps {
         if phase != Some(step.phase) {

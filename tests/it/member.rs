@@ -89,7 +89,7 @@ fn a_cluster_lives(version: &str) {
 
     let planned = member(&cluster, &["add", "n4", "--peer-urls", &peer, "--dry-run"]).exits(0).json();
     assert_eq!(outcomes(&planned), [("add", "not-tried")]);
-    member(&cluster, &["add", "n4", "--peer-urls", &peer]).exits(4).says(&["needs confirmation"]);
+    member(&cluster, &["add", "n4", "--peer-urls", &peer]).exits(4).says(&["no terminal to confirm on"]);
     assert_eq!(ids(&cluster), before, "{version}: nothing was changed");
 
     // The lab has just started: the server wants its members connected for five seconds, and is waited for.

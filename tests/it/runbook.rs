@@ -160,7 +160,7 @@ fn the_page_for_a_stuck_quorum_recovers_a_real_cluster() {
     cluster.run(&["runbook", "run", "etcd-stuck-quorum", &name]).exits(4).says(&[
         "[look]",
         "[change]",
-        "needs confirmation",
+        "no terminal to confirm on",
     ]);
     assert_eq!(cluster.wait_for_quorum_state("lost").json()["clusters"][0]["cluster_id"], old);
     let ran = cluster.run(&["runbook", "run", "etcd-stuck-quorum", &name, "--yes"]).exits(0);

@@ -13,11 +13,12 @@ use std::path::Path;
 pub(super) fn check_declarations(situation: &Situation, common: &CommonFacts) -> Result<(), Refusal> {
     let sites =
         || common.members.iter().filter_map(|member| Some((member, situation.sites.get(&member.name)?)));
-    for (member, site) in sites() {
+    let check_member = |(member, site)| {
         check_service(member, site)?;
         check_data_dir(member, site)?;
-        check_owner(member, site, &common.members)?;
-    }
+        check_owner(member, site, &common.members)
+    };
+    Refusal::join(sites().map(check_member))?;
     for (at, (member, site)) in sites().enumerate() {
         let other = sites().skip(at + 1).find(|(_, other)| {
             other.host == site.host && (other.data_dir == site.data_dir || is_same_log(site, other))

@@ -14,7 +14,7 @@ pub use consul::read_consul_members;
 pub use copies::read_copies;
 pub use logs::find_logs;
 pub use server::find_data_dirs;
-pub use zookeeper_files::read_server_files;
+pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::driver::free_space_near;
 use super::hosts::Hosts;

@@ -11,8 +11,7 @@ use crate::quote;
 pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {
     let stated = assumed.iter().map(|member| {
         let name = member.label();
-        let id = &member.id;
-        let says = format!("member {name} ({id}) is dead and will not start again (--assume-dead)");
+        let says = format!("{name} is dead and will not start again (--assume-dead)");
         Statement { member: Some(name), says }
     });
     stated.collect()
@@ -58,6 +57,14 @@ pub(super) fn resolve_assumed_dead<'a>(
     common: &'a CommonFacts,
 ) -> Result<Vec<&'a Member>, Refusal> {
     let members = &common.members;
+    if members.is_empty() && !situation.assumed_dead.is_empty() {
+        return Err(Refusal::new(
+            RefusalRule::NoSurvivor,
+            "the servers that answer know no members: they may have started without data",
+            "Stop them before they form a new cluster. Start a server that has its data, and make a new plan. If none has, \
+             add --snapshot FILE.",
+        ));
+    }
     let find = |name: &String| {
         members.iter().find(|m| m.name == *name || m.id == *name).ok_or_else(|| {
             let known: Vec<String> = members.iter().map(Member::label).collect();
@@ -75,8 +82,7 @@ pub(super) fn resolve_assumed_dead<'a>(
 pub(super) fn refuse_unproven_members(members: &[(String, String)]) -> Refusal {
     let each: Vec<String> = members.iter().map(|(name, why)| format!("{name} ({why})")).collect();
     let (does, may) = if members.len() == 1 { ("does", "it may") } else { ("do", "they may") };
-    let options: Vec<String> = members.iter().map(|(name, _)| format!("--assume-dead={name}")).collect();
-    let command = format!("quorate recover run {}", quote::shell_join(&options));
+    let command = format!("quorate recover run {}", format_assume_dead(members.iter().map(|(name, _)| name)));
     let refusal = Refusal::new(
         RefusalRule::NotProvenDead,
         format!("{} {does} not answer, but {may} still be running", each.join(" and ")),
@@ -152,19 +158,40 @@ pub(super) fn refuse_starting_server(name: &str, site: &Site, booted_s: u64) -> 
     )
 }
 
-pub(super) fn refuse_startable_member(name: &str, unread: Option<String>) -> Refusal {
-    let is = match unread {
-        None => "is whole".to_owned(),
-        Some(why) => format!("was not read completely, and may be undamaged: {why}"),
+/// Stopped members, each with the reason why its data was not read, if it was not.
+pub(super) fn check_startable_members(members: &[(String, Option<String>)]) -> Result<(), Refusal> {
+    let refuse = |why: String, names: &[&String]| {
+        let option = format_assume_dead(names.iter().copied());
+        let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
+        let instead = format!(
+            "Start {its} first: then the cluster may have a quorum again, and no data is lost. If {it} cannot start, \
+             confirm that with `{option}`."
+        );
+        Err(Refusal::new(RefusalRule::CanBeStarted, why, instead))
     };
-    Refusal::new(
-        RefusalRule::CanBeStarted,
-        format!("{name} is stopped, and its data directory {is}"),
-        format!(
-            "Start its server: then the cluster may have a quorum again, and no data is lost. If it cannot start, \
-             confirm it with `--assume-dead {name}`."
-        ),
-    )
+    let intact: Vec<&String> =
+        members.iter().filter(|(_, unread)| unread.is_none()).map(|(name, _)| name).collect();
+    let of_intact = match intact.as_slice() {
+        [] => Ok(()),
+        [name] => refuse(format!("{name} is stopped, but its data is intact"), &intact),
+        [first @ .., last] => {
+            let first: Vec<&str> = first.iter().map(|name| name.as_str()).collect();
+            refuse(format!("{} and {last} are stopped, but their data is intact", first.join(", ")), &intact)
+        }
+    };
+    let of_unread = members.iter().filter_map(|(name, unread)| {
+        let why = unread.as_ref()?;
+        let why = format!(
+            "{name} is stopped, and its data directory was not read completely, and may be undamaged: {why}"
+        );
+        Some(refuse(why, &[name]))
+    });
+    Refusal::join(std::iter::once(of_intact).chain(of_unread))
+}
+
+fn format_assume_dead<'a>(names: impl Iterator<Item = &'a String>) -> String {
+    let names: Vec<&str> = names.map(String::as_str).collect();
+    quote::shell_join(&[format!("--assume-dead={}", names.join(","))])
 }
 
 pub(super) fn refuse_undecided(why: &str) -> Refusal {

@@ -53,6 +53,9 @@ pub struct Plan {
     /// Until when the run can be rolled back, as a sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollback_limit: Option<String>,
+    /// About how many seconds the run takes if nothing goes wrong.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_s: Option<u64>,
     /// Entries of the log that will be in the new cluster, one line each. Of etcd, those that are not in the database yet:
     /// index, term, what it does, and whether it is known to be committed. Of ZooKeeper, the last ones: zxid, time, type, node.
     pub kept: Vec<String>,

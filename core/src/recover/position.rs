@@ -153,6 +153,19 @@ pub(super) async fn find_transaction(
     Ok(found)
 }
 
+/// The header of the oldest transaction in the logs of ZooKeeper.
+pub(super) async fn find_first_transaction(
+    host: &dyn Host,
+    at: &MemberDirs,
+) -> Result<Option<TxnHeader>, String> {
+    let dir = at.wal_dir.as_ref().unwrap_or(&at.dir);
+    let logs = sort_logs(dir, &list_names(host, dir).await?, parse_log_name);
+    let Some(log) = logs.first() else { return Ok(None) };
+    let source = open_host_file(host, log).await?;
+    let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
+    Ok(reader.next_record().and_then(Result::ok).map(|record| record.header))
+}
+
 /// Continues after damage.
 async fn read_transactions(
     host: &dyn Host,

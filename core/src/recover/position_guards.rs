@@ -8,6 +8,7 @@ impl Situation {
     /// Requires that the copies of these members have not moved: before the first step, and before each step that stops or starts
     /// a server or replaces data. A copy is watched until the plan replaces it. Once a server runs, copies move by design, so a
     /// step then checks only the copy that it replaces. `own_term` is the first term or epoch of the recovered cluster.
+    /// A copy may reach it as soon as a server has new data: an operator can start that one before the run does.
     pub(super) fn guard_positions<'m>(
         &self,
         steps: &mut [Step],
@@ -22,6 +23,7 @@ impl Situation {
         let mut watched: Vec<&SeenCopy> =
             self.copies.iter().filter(|(name, _)| names.contains(name)).map(|(_, copy)| copy).collect();
         let mut has_started = false;
+        let mut has_seeded = false;
         for (at, step) in steps.iter_mut().enumerate() {
             let resources = step.action.operation().resources();
             let (replaced, others): (Vec<&SeenCopy>, Vec<&SeenCopy>) =
@@ -37,9 +39,12 @@ impl Situation {
             }
             let starts = matches!(step.action, AnyOperation::StartService(_) | AnyOperation::StartAlone(_));
             if !guarded.is_empty() {
-                step.pre.push(Unmoved { copies: guarded, own_term: own_term.filter(|_| starts) }.into());
+                step.pre.push(
+                    Unmoved { copies: guarded, own_term: own_term.filter(|_| starts || has_seeded) }.into(),
+                );
             }
             has_started |= starts;
+            has_seeded |= matches!(step.action, AnyOperation::SeedServer(_) | AnyOperation::MakeServerDir(_));
             watched = others;
         }
     }
@@ -53,6 +58,10 @@ impl Situation {
         for (name, copy) in self.copies.iter().filter(|(name, _)| is_stopped(name)) {
             let dir = copy.at.dir.display();
             match copy.position {
+                _ if self.other_histories.contains(name) => entries.push(format!(
+                    "The disk of {name} has the data from before the other servers started empty, and is not used. `quorate inspect {dir}` on {} shows what it has.",
+                    copy.at.host
+                )),
                 Some(position) if position > used => entries.push(format!(
                     "The disk of {name} goes further, to {}, and is not used. `quorate inspect {dir}` on {} shows what it has.",
                     position.describe(backend),

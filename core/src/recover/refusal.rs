@@ -10,6 +10,8 @@ pub struct Refusal {
     pub instead: String,
     /// Members that only the operator can say to be dead. With that, there may be a plan.
     pub unproven: Vec<String>,
+    /// What else stands in the way. These have no further ones.
+    pub others: Vec<Refusal>,
 }
 
 /// The rules, by name.
@@ -49,8 +51,30 @@ pub enum RefusalRule {
 }
 
 impl Refusal {
-    pub(super) fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<String>) -> Refusal {
-        Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new() }
+    pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<String>) -> Refusal {
+        Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new(), others: Vec::new() }
+    }
+
+    /// This one, and the others.
+    pub fn list_reasons(&self) -> impl Iterator<Item = &Refusal> {
+        std::iter::once(self).chain(&self.others)
+    }
+
+    pub(super) fn add(&mut self, mut next: Refusal) {
+        let others = std::mem::take(&mut next.others);
+        for one in std::iter::once(next).chain(others) {
+            if self.list_reasons().all(|known| known.why != one.why) {
+                self.others.push(one);
+            }
+        }
+    }
+
+    /// One refusal for checks that do not depend on each other.
+    pub(super) fn join(results: impl IntoIterator<Item = Result<(), Refusal>>) -> Result<(), Refusal> {
+        let mut refusals = results.into_iter().filter_map(Result::err);
+        let Some(mut first) = refusals.next() else { return Ok(()) };
+        refusals.for_each(|next| first.add(next));
+        Err(first)
     }
 
     pub(super) fn unsupported(why: impl Into<String>) -> Refusal {

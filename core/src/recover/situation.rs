@@ -62,6 +62,8 @@ pub struct Situation {
     pub copies: BTreeMap<String, SeenCopy>,
     /// What the files of ZooKeeper servers hold, by member.
     pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
+    /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
+    pub other_histories: Vec<String>,
     /// The server's program on this machine, with its version: it replays what is on other hosts.
     pub program_here: Observed<(PathBuf, String)>,
     /// A snapshot that is to be used instead of what is left.
@@ -105,6 +107,7 @@ impl Situation {
             loss,
             source: None,
             rollback_limit: None,
+            expected_s: Some(self.estimate_seconds(&steps)),
             kept: Vec::new(),
             statements: Vec::new(),
             members: Vec::new(),

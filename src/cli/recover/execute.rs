@@ -4,8 +4,9 @@ use super::planning::{PlannedRecovery, open_driver, resolve_target};
 use super::run_dirs::RunDirs;
 use super::{ResumeArgs, RunArgs, next_command};
 use crate::cli::failure::{Failure, FailureKind};
+use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, block_on};
-use crate::consent::{Consent, ConsentRequest};
+use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::interrupt;
 use crate::private;
 use crate::quote;
@@ -17,6 +18,9 @@ use crate::recover::journal::{
 use crate::recover::plan::{MemberOutcome, Phase, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
+
+/// An empty line, what is confirmed, and the question.
+const PROMPT_ROWS: usize = 4;
 
 /// Which way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -159,14 +163,24 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         RunMode::Resume => format!("This continues run {} of {}.", plan.run_id, plan.cluster),
         RunMode::Rollback => format!("This undoes run {} of {}.", plan.run_id, plan.cluster),
     };
-    // The plan above is longer than a screen.
     let risks = Page::draw(Style::FILE, |page| render::recover::write_risks(plan, page))?;
-    let what =
-        if way == RunMode::Rollback { what } else { format!("\n{}{what}", String::from_utf8_lossy(&risks)) };
+    let what = match way {
+        RunMode::Rollback => what,
+        RunMode::Run if is_plan_on_screen(plan, context) => format!("\n{what}"),
+        RunMode::Run | RunMode::Resume => format!("\n{}{what}", String::from_utf8_lossy(&risks)),
+    };
     let question = ConsentRequest { what: &what, word: &plan.cluster_id, yes };
-    Consent::obtain(question, |prompt| context.prompt(prompt)).map_err(|denied| {
-        Failure::refused(denied.to_string()).hint("type the id of the cluster, or give --yes")
+    Consent::obtain(question, |prompt| context.prompt(prompt)).map_err(|denied| match denied {
+        ConsentError::NoTerminal => Failure::refused(denied.to_string()),
+        _ => Failure::refused(denied.to_string()).hint("type the id of the cluster, or give --yes"),
     })
+}
+
+/// Whether the loss is still visible at the prompt.
+fn is_plan_on_screen(plan: &Plan, context: &Context) -> bool {
+    let mut page = Page::new(context.style());
+    render::recover::write_plan(plan, &mut page);
+    context.terminal_size().is_some_and(|(_, rows)| page.count_rows() + PROMPT_ROWS <= rows)
 }
 
 struct RunSession<'a> {
@@ -270,8 +284,25 @@ impl RunSession<'_> {
             }
         }
         text.push_str(&format!("Report: {}\n", dir.join("report.md").display()));
+        text.push_str(&self.list_next_steps(context));
         context.print(render::escape_lines(&text).as_bytes())?;
         Ok(0)
+    }
+
+    fn list_next_steps(&self, context: &Context) -> String {
+        let suggest = |verb: &str| {
+            let mut command = format!("`{}`", suggest_command(verb, self.target, &[]));
+            context.complete_advice(&mut command, self.target);
+            command
+        };
+        if self.way == RunMode::Rollback {
+            return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
+        }
+        format!(
+            "Next:\n  1. Check the cluster: {}\n  2. Keep the lost machines off until their old data is gone.\n  3. Restart \
+             clients that cache, and take a backup:\n     `quorate runbook show after-recovery`\n",
+            suggest("check")
+        )
     }
 
     /// The command and the host of a step that renames old data while the new cluster serves.

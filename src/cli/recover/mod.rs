@@ -45,10 +45,10 @@ pub(super) enum RecoverCommand {
 struct PlanningArgs {
     #[command(flatten)]
     target: TargetArgs,
-    /// Member that will not come back
+    /// Members that will not come back
     ///
     /// The plan records this as your statement.
-    #[arg(long, value_name = "MEMBER")]
+    #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     assume_dead: Vec<String>,
     /// No job uses fencing tokens until the recovery ends
     ///
@@ -80,8 +80,8 @@ struct PlanningArgs {
     alone: bool,
     /// Consul: restart the server that is left, so that no fencing token is given twice
     ///
-    /// By default it restarts if writes may be lost, and it has the key `quorate.lock/epoch` or an ACL policy that allows
-    /// sessions, or cannot report that. With `no`, you confirm the same as with --assume-no-jobs.
+    /// Default: yes, if writes may be lost and the cluster may be used for locks. With `no`, you confirm the same as with
+    /// --assume-no-jobs.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true, default_missing_value = "yes")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     #[arg(conflicts_with_all = ["snapshot", "alone"], hide_short_help = true)]
@@ -130,13 +130,15 @@ impl TimeoutArgs {
 }
 
 /// Show what a recovery would do and which data may be lost
+///
+/// With -v, it shows every step and its commands.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
     quorate recover plan prod-etcd\n  \
-    quorate recover plan prod-etcd --assume-dead n3 -o json\n  \
+    quorate recover plan prod-etcd --assume-dead n2,n3 -o json\n  \
     quorate recover plan prod-etcd --replace n3=n4,https://10.0.0.7:2380\n  \
-    quorate recover plan prod-etcd -o script --to ./recovery   # a shell script for each host\n\n\
+    quorate recover plan prod-etcd -o script --to ./recovery   # one for each host\n\n\
     Exit codes: 0 a recovery is possible · 2 failed · 4 refused; the output says what to do instead · 64 \
     usage or configuration")]
 pub(super) struct PlanArgs {
@@ -220,7 +222,7 @@ pub(super) struct ResumeArgs {
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate recover status\n  \
-    quorate recover status prod-etcd          # the runs of one cluster, and whether old members run again\n  \
+    quorate recover status prod-etcd          # also asks its old members\n  \
     quorate recover status RUN -o markdown    # the report of one run\n\n\
     Exit codes: 0 ok · 2 a member of the old cluster runs again, or failed · 3 old members cannot be \
     queried · 64 unknown run or cluster")]

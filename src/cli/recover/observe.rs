@@ -79,11 +79,13 @@ pub(super) async fn observe_situation(
         BTreeMap::new()
     };
     let mut server_files = BTreeMap::new();
+    let mut other_histories = Vec::new();
     let mut lock_use = LockUse::default();
     match target.backend {
         BackendKind::Etcd => {}
         BackendKind::Zookeeper => {
-            server_files = gather::read_server_files(hosts, &sites, &copies, members, scratch).await
+            server_files = gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
+            other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
             lock_use =
@@ -117,6 +119,7 @@ pub(super) async fn observe_situation(
         sites,
         copies,
         server_files,
+        other_histories,
         program_here,
         backup: None,
         files_backup: None,

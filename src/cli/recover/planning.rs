@@ -13,12 +13,13 @@ use crate::host::local::LocalHost;
 use crate::inventory::{self, InstalledServer};
 use crate::offline;
 use crate::quote;
+use crate::recover;
 use crate::recover::driver::{LiveDriver, Timeouts};
 use crate::recover::hosts::{HOST_TIMEOUT, Hosts};
 use crate::recover::plan::{Plan, Resource};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::{Replacement, Situation};
-use crate::recover::{etcd, zookeeper_consul};
+
 use crate::target::{DeclaredHost, DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -131,6 +132,7 @@ pub(super) fn make_plan(
         Err(PlanningError::Refused(refusal))
             if purpose == PlanPurpose::Interactive
                 && !refusal.unproven.is_empty()
+                && refusal.others.iter().all(|other| !other.unproven.is_empty())
                 && confirm_dead_members(&refusal, context)? =>
         {
             plan(&[dead.as_slice(), &refusal.unproven].concat())?
@@ -143,11 +145,26 @@ pub(super) fn make_plan(
             Ok(PlannedRecovery { plan: commands::complete_commands_to_add(plan, &target, context), target })
         }
         Err(PlanningError::Failed(failure)) => Err(failure),
-        Err(PlanningError::Refused(mut refusal)) => {
-            context.complete_advice(&mut refusal.instead, &target);
-            Err(Failure::refused(refusal.why).hint(refusal.instead))
-        }
+        Err(PlanningError::Refused(refusal)) => Err(explain_refusal(&refusal, &target, context)),
     }
+}
+
+/// Several reasons are numbered, and so is what to do about each.
+fn explain_refusal(refusal: &Refusal, target: &Target, context: &Context) -> Failure {
+    let advise = |reason: &Refusal| {
+        let mut instead = reason.instead.clone();
+        context.complete_advice(&mut instead, target);
+        instead
+    };
+    if refusal.others.is_empty() {
+        return Failure::refused(&refusal.why).hint(advise(refusal));
+    }
+    let numbered = || (1..).zip(refusal.list_reasons());
+    let reasons: Vec<String> =
+        numbered().map(|(number, reason)| format!("({number}) {}", reason.why)).collect();
+    let failure = Failure::refused(reasons.join("; "));
+    numbered()
+        .fold(failure, |failure, (number, reason)| failure.hint(format!("({number}) {}", advise(reason))))
 }
 
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.
@@ -175,18 +192,17 @@ fn leave_to_distribution(
     }
     let name = if dir.iter().any(|part| part == "rke2") { "rke2" } else { "k3s" };
     let unit = if name == "rke2" { "rke2-server" } else { name };
-    Err(PlanningError::Refused(Refusal {
-        rule: RefusalRule::Unsupported,
-        why: format!("this etcd belongs to {name}, which has its own way to recover it"),
-        instead: format!(
+    Err(PlanningError::Refused(Refusal::new(
+        RefusalRule::Unsupported,
+        format!("this etcd belongs to {name}, which has its own way to recover it"),
+        format!(
             "First start the lost servers if they still have their disks: that loses nothing. If they are lost for good: \
              on the server with the newest data, run `systemctl stop {unit}`, then `{name} server --cluster-reset` with \
              the options of its unit, then `systemctl start {unit}`. After an earlier reset, delete {db}/reset-flag \
              first. On the other servers, stop {unit}, move {db} away, and start it again.",
             db = dir.parent().unwrap_or(dir).display()
         ),
-        unproven: Vec::new(),
-    }))
+    )))
 }
 
 /// Refuses options that the recovery of this system does not have.
@@ -216,7 +232,7 @@ fn confirm_dead_members(refusal: &Refusal, context: &Context) -> Result<bool, Fa
          data.\nType `{names}` if these members are dead: ",
         refusal.why
     );
-    Ok(context.prompt(&question)?.is_some_and(|typed| typed == names))
+    Ok(context.prompt(&question)?.is_some_and(|typed| typed.replace(", ", " ").replace(',', " ") == names))
 }
 
 /// Why there is no plan.
@@ -271,17 +287,13 @@ pub(in crate::cli) async fn plan_recovery(
     let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
     let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
 
-    let plan_recovery = match target.backend {
-        BackendKind::Etcd => etcd::plan_recovery,
-        BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery,
-    };
-    let mut planned = plan_recovery(&situation);
+    let mut planned = recover::plan_recovery(&situation);
     // A leader that has just lost its followers still appends entries.
     let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
     if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
         situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
 
-        planned = plan_recovery(&situation);
+        planned = recover::plan_recovery(&situation);
     }
     let plan = planned.map_err(|refusal| {
         // The planner knows a run only by its marker.

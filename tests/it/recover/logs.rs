@@ -17,7 +17,10 @@ fn whole_disks_with_a_log_elsewhere_are_not_counted_as_lost() {
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
-    cluster.run(&["recover", "plan"]).exits(4).says(&["its data directory is whole", "Start its server"]);
+    cluster
+        .run(&["recover", "plan"])
+        .exits(4)
+        .says(&["data is intact", "first: then the cluster may have a quorum"]);
 
     // Nothing says where the log is now: that is not a lost disk either.
     for member in [1, 2] {
@@ -36,7 +39,7 @@ fn whole_disks_with_a_log_elsewhere_are_not_counted_as_lost() {
         .home
         .run(&["recover", "plan", "--config", &declared])
         .exits(4)
-        .says(&["n2 is stopped, and its data directory is whole"]);
+        .says(&["n2 is stopped, but its data is intact"]);
 }
 
 #[test]

@@ -58,7 +58,7 @@ fn a_plan_that_waited_does_not_run_over_a_finished_recovery(backend: &'static st
     let id = world.recover("plan").exits(0).json()["cluster_id"].as_str().expect("an id").to_owned();
     let mut late = Running::at_a_terminal(&world.cluster, &["recover", "run", "--config", &world.config]);
     late.says("to continue: ");
-    let screen: Vec<String> = late.text().lines().rev().take(16).map(str::to_owned).collect();
+    let screen: Vec<String> = late.text().lines().rev().take(24).map(str::to_owned).collect();
     for words in ["LOSS: possible", "The data is", "It can be rolled back until"] {
         assert!(screen.iter().any(|line| line.starts_with(words)), "{words}: {screen:#?}");
     }
@@ -145,5 +145,93 @@ fn one_old_consul_server_does_not_outvote_the_recovered_cluster() {
     world.bring_back(2);
     world.write_through(1);
     world.cluster.lab("start", &["n1"]);
+    world.assert_no_write_is_lost();
+}
+
+/// It accepts connections of clients, and answers none.
+#[test]
+fn an_etcd_survivor_that_was_restarted_without_a_quorum_is_recovered() {
+    let mut world = World::stuck("etcd");
+    // Its database then has all entries of its log, and it is stopped only for the swap.
+    world.cluster.lab("kill", &["--signal=TERM", "n1"]);
+    let dir = data_dir(&world.cluster, 1);
+    std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
+    world.cluster.lab("start", &["n2"]);
+    world.bring_back(2);
+    world.write_through(1);
+    world.lose(&[1, 2]);
+    std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
+    world.cluster.lab("start", &["n1"]);
+    world.options.push("--assume-dead=n2");
+    wait("there is a plan", || world.recover("plan").code == 0);
+    let ran = world.recover("run").exits(0);
+    assert!(ran.stderr.contains("-stop-n1: done"), "{}", ran.stderr);
+    world.assert_no_write_is_lost();
+}
+
+#[test]
+fn a_disk_on_which_etcd_started_empty_does_not_prove_that_nothing_is_lost() {
+    let mut world = World::healthy("etcd");
+    world.cluster.lab("kill", &["n1"]);
+    world.write_through(1);
+    world.lose(&[1, 2]);
+    world.cluster.lab("start", &["n2"]);
+    let log = data_dir(&world.cluster, 1).join("member/wal");
+    wait("n2 has a new log", || log.exists());
+    world.cluster.lab("kill", &["--signal=TERM", "n2"]);
+    world.options.push("--assume-dead=n2");
+    let plan = world.recover("plan").exits(0).json();
+    assert_eq!(plan["loss"]["kind"], "at-risk", "{}", plan["loss"]);
+}
+
+/// An operator starts a server that has its new data before the run does, and it stops again.
+fn a_run_goes_on_after_its_cluster_has_served_early(backend: &'static str, prepared: &str) {
+    let mut world = World::stuck(backend);
+    if backend == "consul" {
+        world.options.push("--restart-survivor");
+    }
+    world.run_until(prepared);
+    world.cluster.lab("start", &["n2"]);
+    world.write();
+    world.cluster.lab("kill", &["n2"]);
+    world.cluster.wait_for_quorum_state("lost");
+    world.recover("resume").exits(0);
+    world.assert_no_write_is_lost();
+}
+
+cases!(a_run_goes_on_after_its_cluster_has_served_early {} matrix {
+    zookeeper("zookeeper", "seed-n2: done"),
+    consul("consul", "prepare-n2: done"),
+});
+
+#[test]
+fn a_stopped_zookeeper_server_is_not_given_to_servers_that_started_empty() {
+    let mut world = World::healthy("zookeeper");
+    world.lose(&[1, 2]);
+    world.cluster.lab("kill", &["n1"]);
+    let rename_data = |member: usize| {
+        let dir = data_dir(&world.cluster, member);
+        std::fs::rename(dir.join("version-2"), dir.join("before")).expect("renamed");
+    };
+    for member in [1, 2] {
+        let dir = data_dir(&world.cluster, member);
+        std::fs::rename(dir.with_extension("lost"), &dir).expect("renamed");
+        rename_data(member);
+    }
+    world.cluster.lab("start", &["n2", "n3"]);
+    wait("n2 leads or follows", || {
+        let role = world.cluster.check(&[]).json()["clusters"][0]["members"][1]["role"].take();
+        role == "leader" || role == "follower"
+    });
+    let anew = Store::open(world.cluster.endpoints()[1]);
+    wait("the empty servers take a write", || anew.put("anew"));
+    world.lose(&[2]);
+    world.recover("plan").exits(4).says(&["n1 is stopped, and has the data from before", "Do not start it"]);
+    world.cluster.lab("kill", &["n2"]);
+    let dir = data_dir(&world.cluster, 1);
+    std::fs::rename(dir.join("version-2"), dir.join("anew")).expect("renamed");
+    world.cluster.lab("start", &["n1"]);
+    wait("there is a plan", || world.recover("plan").code == 0);
+    world.recover("run").exits(0);
     world.assert_no_write_is_lost();
 }

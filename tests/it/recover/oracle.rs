@@ -141,7 +141,7 @@ pub(super) fn is_gone(pid: u64) {
 }
 
 /// The data directory of a member.
-pub(super) fn data_dir(cluster: &Cluster, member: usize) -> PathBuf {
+pub(crate) fn data_dir(cluster: &Cluster, member: usize) -> PathBuf {
     PathBuf::from(cluster.lab["members"][member]["data_dir"].as_str().expect("a data directory"))
 }
 

@@ -52,7 +52,7 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
     );
 
     // The id is not typed.
-    refused(cluster.run(&["recover", "run"]), &["needs confirmation"]);
+    refused(cluster.run(&["recover", "run"]), &["no terminal to confirm on"]);
 
     // Another data directory than the server's.
     let wrong = config.replacen(&data_dir(&cluster, 0).display().to_string(), "/nowhere/at/all", 1);

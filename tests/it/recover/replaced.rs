@@ -102,5 +102,5 @@ fn without_an_answer_about_unseen_members_the_recovery_is_refused() {
     run.says("if these members are dead");
     run.types("");
     let (code, text) = run.ends();
-    assert!(code == 4 && text.contains("--assume-dead=n2 --assume-dead=n3"), "{text}");
+    assert!(code == 4 && text.contains("--assume-dead=n2,n3"), "{text}");
 }

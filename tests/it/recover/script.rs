@@ -363,6 +363,9 @@ fn spread(mut plan: serde_json::Value) -> Plan {
         }
     }
     for step in plan["steps"].as_array_mut().expect("steps") {
+        // As in a plan for scripts: a shell cannot read a log.
+        let pre = step["pre"].as_array_mut().expect("conditions");
+        pre.retain(|condition| condition.get("unmoved").is_none());
         let id = step["id"].as_str().expect("an id").to_owned();
         let here = ["keep-", "snapshot-", "verify-online", "verify-whole", "remove-", "add-", "promote-"];
         if !here.iter().any(|slug| id[3..].starts_with(slug)) {

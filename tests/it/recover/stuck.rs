@@ -85,13 +85,16 @@ fn a_cluster_that_can_be_saved_otherwise_is_refused_and_nothing_is_changed() {
     cluster.lab("kill", &["n2", "n3"]);
     cluster.wait_for_quorum_state("lost");
     let before: Vec<_> = [1, 2].map(|member| files(&data_dir(&cluster, member))).into();
-    cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["is whole", "Start its server"]);
+    cluster
+        .run(&["recover", "run", "--yes"])
+        .exits(4)
+        .says(&["data is intact", "first: then the cluster may have a quorum"]);
     let after: Vec<_> = [1, 2].map(|member| files(&data_dir(&cluster, member))).into();
     assert!(before == after, "nothing is changed on disk");
     cluster
         .run(&["recover", "run", "--assume-dead", "n2", "--assume-dead", "n3"])
         .exits(4)
-        .says(&["needs confirmation"]);
+        .says(&["no terminal to confirm on"]);
     let runs = cluster.run(&["recover", "status", "-o", "json"]).json();
     assert_eq!(runs["runs"], serde_json::json!([]), "no run was begun");
 }

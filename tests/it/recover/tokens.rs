@@ -233,7 +233,11 @@ fn other_consul_servers_start_with_a_backup_and_higher_tokens() {
     let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
     cluster.lab("kill", &["n1", "n2", "n3"]);
     take_disks(&cluster, &[0, 1, 2]);
-    let new = take_token_in_killed_recovery(&cluster, "start-n2", &["--snapshot", &backup]);
+    let new = take_token_in_killed_recovery(
+        &cluster,
+        "start-n2",
+        &["--snapshot", &backup, "--allow-foreign-snapshot"],
+    );
     assert!(new.0 > old.0 && new.1 > old.1, "{new:?} after {old:?}");
     cluster.wait_for_quorum_state("healthy");
     has_keys(&cluster, &["after"]);

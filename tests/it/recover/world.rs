@@ -2,6 +2,7 @@
 
 use super::helpers::{with, with_command};
 use super::interrupt::kill_when_it_says;
+use super::kill_helpers::tell;
 use super::oracle::{Ctl, data_dir, take_disks};
 use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::{Cluster, CommandResult, wait};
@@ -110,7 +111,10 @@ impl World {
     /// ZooKeeper gives no session without a quorum.
     fn connect(&self, member: usize) -> Store {
         wait("the member follows a leader", || {
-            let role = self.cluster.check(&[]).json()["clusters"][0]["members"][member]["role"].take();
+            let report = self.cluster.check(&[]).json()["clusters"][0].take();
+            let writes = self.acknowledged.len();
+            tell(&format!("after {writes} writes: {} {}", report["quorum"], report["members"][member]));
+            let role = &report["members"][member]["role"];
             role == "leader" || role == "follower"
         });
         Store::open(self.cluster.endpoints()[member])

@@ -284,9 +284,18 @@ fn reason_not_counted(copy: &EtcdFiles, removed: &MemberIds) -> Option<&'static 
         Some("it is damaged")
     } else if copy.gaps.iter().any(|gap| gap.what.contains("log")) {
         Some("its log could not be read")
+    } else if has_only_first_members(copy) {
+        Some("it never had a leader, and may have replaced a disk that was lost")
     } else {
         None
     }
+}
+
+/// A server that starts on an empty disk writes one entry of term 1 for each member of its --initial-cluster, or none. It has
+/// the ids of the lost one, but not the writes that this one acknowledged.
+fn has_only_first_members(copy: &EtcdFiles) -> bool {
+    let changes = copy.membership.history.len() as u64;
+    copy.log.as_ref().and_then(|log| log.last).is_none_or(|last| last.term <= 1 && last.index <= changes)
 }
 
 /// Describes the last copy of `order`, which begins with the best one.

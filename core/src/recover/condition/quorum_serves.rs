@@ -1,6 +1,7 @@
 use crate::facts::{Facts, Member, TroubleKind};
 use crate::quorum::{self, QuorumState};
 use crate::recover::prelude::*;
+use crate::value::format_count;
 
 /// The cluster has a quorum, and at least so many voters serve.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -15,7 +16,7 @@ pub struct QuorumServes {
 
 impl Condition for QuorumServes {
     fn describe(&self) -> String {
-        format!("the cluster has a quorum, and {} voters serve", self.voters)
+        format!("the cluster has a quorum, with {} serving", format_count(self.voters, "voter"))
     }
 
     fn scope(&self) -> Scope<'_> {

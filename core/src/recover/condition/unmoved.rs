@@ -10,7 +10,7 @@ use futures_util::future::try_join_all;
 pub struct Unmoved {
     /// What the plan saw.
     pub copies: Vec<SeenCopy>,
-    /// A copy may have reached this term or epoch: then an earlier attempt at the step has brought about the quorum.
+    /// A copy may have reached this term or epoch: then it has had a quorum with a server of the recovered cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub own_term: Option<u64>,
 }

@@ -10,7 +10,7 @@ use crate::quote;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
-    check_no_unmanaged_server, check_quorum_state, refuse_silent_server, refuse_startable_member,
+    check_no_unmanaged_server, check_quorum_state, check_startable_members, refuse_silent_server,
     refuse_starting_server, refuse_undecided, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::plan::HostSpec;
@@ -64,14 +64,7 @@ pub(super) fn choose_recovery<'a>(
             &situation.program_here,
         )?,
     };
-    let mut tool = preflight::check_room_and_tools(situation, source, &method, seed, seed_site)?;
-    let mut kept_programs = Vec::new();
-    kept_programs.extend(seed_site.keep_program(&mut tool.0, &situation.run_id));
-    if let SnapshotMethod::Replay { program, .. } = &mut method {
-        let mut local = situation.sites.values().filter(|site| site.spec == HostSpec::Local);
-        kept_programs.extend(local.find_map(|site| site.keep_program(program, &situation.run_id)));
-    }
-    preflight::check_login(situation, source, etcd)?;
+    let tool = preflight::find_tool(situation, source, &method, seed_site);
     let jump = situation.plan_jump(source.revision(), WRITES_PER_SECOND, situation.bump);
     let [_] = seed.peer_urls.as_slice() else {
         return Err(Refusal::unsupported(format!("member {} has several peer URLs", seed.label())));
@@ -85,11 +78,26 @@ pub(super) fn choose_recovery<'a>(
         (site.running.known().is_some() && member.peer_urls.len() == 1).then_some((member, site))
     });
     let joiners: Vec<(&Member, &Site)> = joiners.collect();
-    check_replacements(situation, &joiners)?;
-    check_startable(joiners.iter().copied().chain([(seed, seed_site)]))?;
-    check_mount_owners(joiners.iter().copied().chain([(seed, seed_site)]), seed_site)?;
-    for (member, site) in joiners.iter().copied().chain([(seed, seed_site)]) {
-        site.check_log_known(&member.label())?;
+    let of_members = joiners.iter().copied().chain([(seed, seed_site)]).flat_map(|(member, site)| {
+        [
+            check_startable([(member, site)]),
+            check_mount_owners([(member, site)], seed_site),
+            site.check_log_known(&member.label()),
+        ]
+    });
+    let of_cluster = [
+        preflight::check_room(situation, source, &method, seed, seed_site),
+        tool.clone().map(drop),
+        preflight::check_login(situation, source, etcd),
+        check_replacements(situation, &joiners),
+    ];
+    Refusal::join(of_cluster.into_iter().chain(of_members))?;
+    let mut tool = tool?;
+    let mut kept_programs = Vec::new();
+    kept_programs.extend(seed_site.keep_program(&mut tool.0, &situation.run_id));
+    if let SnapshotMethod::Replay { program, .. } = &mut method {
+        let mut local = situation.sites.values().filter(|site| site.spec == HostSpec::Local);
+        kept_programs.extend(local.find_map(|site| site.keep_program(program, &situation.run_id)));
     }
     Ok(RecoveryChoice {
         situation,
@@ -227,6 +235,8 @@ fn check_quorum_lost(
     // With their disks the cluster has a quorum again: that costs no data.
     let enough = answering + silent().filter(can_vote).count() >= needed;
     let mut unproven = Vec::new();
+    let mut startable = Vec::new();
+    let mut waiting = Vec::new();
     for member in silent() {
         let name = member.label();
         let site = situation.sites.get(&member.name);
@@ -235,14 +245,12 @@ fn check_quorum_lost(
         let may_help = can_vote(&member) && enough;
         let about_to_start = site.and_then(|site| Some((site, site.about_to_start_s?)));
         match runs {
-            Some(true) if !whole || enough => return Err(refuse_silent_server(&name, site)),
+            Some(true) if !whole || enough => waiting.push(Err(refuse_silent_server(&name, site))),
             Some(false) if !may_help => {}
             Some(false) | None if let Some((site, booted_s)) = about_to_start => {
-                return Err(refuse_starting_server(&name, site, booted_s));
+                waiting.push(Err(refuse_starting_server(&name, site, booted_s)));
             }
-            Some(false) => {
-                return Err(refuse_startable_member(&name, unread(member).filter(|_| !whole)));
-            }
+            Some(false) => startable.push((name, unread(member).filter(|_| !whole))),
             Some(_) => {}
             None => {
                 let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not declared");
@@ -250,6 +258,8 @@ fn check_quorum_lost(
             }
         }
     }
+    // These may bring the quorum back, so nobody is asked to call the others dead.
+    Refusal::join(std::iter::once(check_startable_members(&startable)).chain(waiting))?;
     if !unproven.is_empty() {
         return Err(refuse_unproven_members(&unproven));
     }

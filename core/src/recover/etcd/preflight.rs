@@ -10,14 +10,13 @@ use crate::recover::plan::HostSpec;
 use crate::value::format_bytes;
 use std::path::{Path, PathBuf};
 
-/// The tool that restores, if everything else is there too.
-pub(super) fn check_room_and_tools(
+pub(super) fn check_room(
     situation: &Situation,
     source: &Survivor<'_>,
     method: &SnapshotMethod,
     seed: &Member,
     site: &Site,
-) -> Result<(PathBuf, String), Refusal> {
+) -> Result<(), Refusal> {
     let db = source.db_bytes();
     // Before and after the recovery, and one with a higher revision for an old tool.
     let snapshots = 2 + u64::from(site.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
@@ -47,6 +46,16 @@ pub(super) fn check_room_and_tools(
         check_free_space(&at.data_dir, at.free.known().copied(), beside)
             .ok_or_else(|| refuse_undecided(&describe_unknown_space(&at.host, at.free.reason())))??;
     }
+    Ok(())
+}
+
+/// The tool that restores at `site`, and its version.
+pub(super) fn find_tool(
+    situation: &Situation,
+    source: &Survivor<'_>,
+    method: &SnapshotMethod,
+    site: &Site,
+) -> Result<(PathBuf, String), Refusal> {
     let version = source.version().unwrap_or_default();
     if let (Some(at), Some(agreed), true) =
         (source.site, agreed_version(source), method.needs_stopped_server())

@@ -171,13 +171,11 @@ impl RecoveryChoice<'_> {
     pub(super) fn old_server_gone(&self, member: &Member, site: &Site) -> Vec<AnyCondition> {
         let silent =
             ClusterSilent { urls: self.member_urls(member), cluster_id: self.cluster_id.clone(), held: true };
-        let mut gone = vec![silent.into()];
-        gone.extend(
-            site.process.map(|(pid, started_ticks)| {
-                ProcessGone { host: site.host.clone(), pid, started_ticks }.into()
-            }),
-        );
-        gone
+        let gone = site
+            .process
+            .map(|(pid, started_ticks)| ProcessGone { host: site.host.clone(), pid, started_ticks }.into());
+        // The process first: the ports of a server that hangs do not show whether it runs.
+        gone.into_iter().chain([silent.into()]).collect()
     }
 
     /// What going back would lose.

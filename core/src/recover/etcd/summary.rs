@@ -56,37 +56,29 @@ impl RecoveryChoice<'_> {
         let name = source.member.label();
         let copies: Vec<EtcdFiles> = self.survivors.iter().filter_map(|s| s.copy.cloned()).collect();
         let all_read = copies.len() == self.survivors.len() && copies.iter().all(|copy| copy.log.is_some());
+        let mut left = self.survivors.len();
         if all_read {
             let ranking =
                 offline::rank_copies(&copies, None).map_err(|error| refuse_undecided(&error.to_string()))?;
             if let offline::PossibleLoss::Lossless { why, .. } = ranking.loss {
                 return Ok(DataLoss::Lossless { why: format!("{why}. It is the copy of {name}.") });
             }
+            left = left.min(ranking.disks.max(1));
         }
-        let end = source.last_entry().map_or_else(String::new, |last| {
-            format!(" It ends at term {}, index {}.", last.term, last.index)
-        });
-        let left = self.survivors.len();
-        let enough = self.voters - self.needed + 1;
-        let what = format!(
-            "writes that the lost members acknowledged, and that {name} has not received, are \
-                            lost.{end}"
-        );
-        let is = if left == 1 { "is" } else { "are" };
-        let why = if left < enough {
-            format!(
-                "{left} of {} voters {is} left, but {enough} are required to have every acknowledged write: {what}",
-                self.voters
-            )
-        } else if !all_read {
-            format!(
-                "the logs of {left} voters are enough to have every acknowledged write, but not all of them could \
-                 be read: {what}"
-            )
+        let end = source
+            .last_entry()
+            .map_or_else(String::new, |last| format!(" (term {}, index {})", last.term, last.index));
+        let why = if left == 1 && left <= self.voters - self.needed {
+            format!("only {name} survives. Writes after its last entry{end} are lost.")
         } else {
-            format!(
-                "the membership was changing, and {left} voters are not enough for each possible membership: {what}"
-            )
+            let cause = if left <= self.voters - self.needed {
+                format!("only {left} of {} voters survive", self.voters)
+            } else if !all_read {
+                "not all logs of the survivors could be read".to_owned()
+            } else {
+                "the member list was changing, and the survivors are too few for one of the lists".to_owned()
+            };
+            format!("{cause}. Writes after the last entry of {name}{end} are lost.")
         };
         Ok(DataLoss::AtRisk { why, entries: self.unread_entries() })
     }
@@ -146,15 +138,12 @@ impl RecoveryChoice<'_> {
         let mut notes = vec![self.describe_source()];
         notes.extend(self.describe_unused_survivors());
         notes.extend(self.describe_full_database());
-        notes.push(format!(
-            "The new cluster has another id, {}: members of the old cluster cannot join it.",
-            self.new_cluster_id
-        ));
+        notes
+            .push(format!("The new cluster has the id {}. Old members cannot join it.", self.new_cluster_id));
         notes.push(if self.bump > 0 {
             format!(
-                "Revisions continue {} higher, and all older revisions are marked as compacted: watches of clients \
-                 end with an error, and clients read the data again.",
-                self.bump
+                "Revisions jump by {}: watches end with an error, and clients list again.",
+self.bump
             )
         } else {
             format!(
@@ -165,11 +154,10 @@ impl RecoveryChoice<'_> {
                 self.tool.1
             )
         });
-        notes.push(
-            "After a rollback, the old server runs with its old data again. It does not answer clients until it has \
-             a quorum, because etcd opens its client port only then."
-                .into(),
-        );
+        notes.push(format!(
+            "A rollback restarts {} on its old data. It stays unreachable until the old quorum is back.",
+            self.seed.member.label()
+        ));
         if self.seed.site.is_static_pod() {
             notes.push(
                 "The kubelet waits for the API server before it starts etcd again, and the API server waits for etcd: \

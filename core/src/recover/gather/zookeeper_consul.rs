@@ -235,7 +235,7 @@ async fn inspect_data(
     Ok(Some(MemberDisk {
         db_bytes: directory_size(&data, host, deadline).await?,
         owner: Ownership { uid: found.uid, gid: found.gid, mode: found.mode },
-        copy: Observed::unknown("quorate reads only the files of servers that are left"),
+        copy: Observed::unknown("its files are not checked while it is stopped"),
     }))
 }
 

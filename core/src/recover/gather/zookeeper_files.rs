@@ -4,11 +4,14 @@ use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
 use crate::facts::{Member, Observed, ZookeeperFiles};
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::recover::plan::{HostSpec, SeenCopy};
-use crate::recover::position::find_transaction;
+use crate::recover::position::{find_first_transaction, find_transaction};
 use crate::recover::situation::Site;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
+
+/// By how much the clocks of two leaders may differ.
+const CLOCK_SKEW_MS: i64 = 60_000;
 
 /// Of members that answer, and of stopped ones whose log continues the newest of these. `scratch` is a private directory for
 /// copies from other hosts.
@@ -37,6 +40,40 @@ pub async fn read_server_files(
         }
     }
     all
+}
+
+/// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the
+/// same zxids a second time.
+pub async fn find_other_histories(
+    hosts: &Hosts,
+    sites: &BTreeMap<String, Site>,
+    copies: &BTreeMap<String, SeenCopy>,
+    members: &[Member],
+) -> Vec<String> {
+    let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
+    let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
+    let Some(newest) = answering.max_by_key(|(_, copy)| copy.position) else { return Vec::new() };
+    let mut found = Vec::new();
+    for stopped in members.iter().filter(|member| !member.reachable).filter_map(find_copy) {
+        if has_begun_after(hosts, newest, stopped).await == Some(true) {
+            found.push(stopped.1.member.clone());
+        }
+    }
+    found
+}
+
+/// In one history, a transaction with a lower zxid is not younger.
+async fn has_begun_after(
+    hosts: &Hosts,
+    running: (&Site, &SeenCopy),
+    stopped: (&Site, &SeenCopy),
+) -> Option<bool> {
+    let host = hosts.open(&stopped.0.spec).ok()?;
+    let last = find_transaction(host.as_ref(), &stopped.1.at, stopped.1.position?).await.ok()??;
+    let host = hosts.open(&running.0.spec).ok()?;
+    let first = find_first_transaction(host.as_ref(), &running.1.at).await.ok()??;
+    let skew = if first.zxid.0 >> 32 == last.zxid.0 >> 32 { 0 } else { CLOCK_SKEW_MS };
+    Some(first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew))
 }
 
 /// A higher zxid does not show it: servers that were started without data count from the beginning.

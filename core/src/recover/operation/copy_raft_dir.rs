@@ -3,6 +3,7 @@ use crate::backend::LOCK_EPOCH_KEY;
 use crate::format::bbolt::Database;
 use crate::format::consul::append_key_write;
 use crate::recover::prelude::*;
+use crate::recover::raft_db_head::read_last_entry;
 use crate::recover::server_logs::{CONSUL_LOG, find_consul_snapshot, is_present, open_host_file};
 use tempfile::NamedTempFile;
 
@@ -69,8 +70,14 @@ impl CopyRaftDir {
     }
 
     async fn write_log(&self, host: &dyn Host, consent: &Consent, to: &Path) -> Result<(), String> {
-        let log = self.build_log(host).await?;
+        let from = self.from.join(CONSUL_LOG);
         let work = Deadline::after(TRANSFER_TIMEOUT);
+        // The recovered cluster has served already. One more entry would win against writes that only other servers have.
+        let last = read_last_entry(host, &from).await?;
+        if last.zip(self.term).is_some_and(|((last_term, _), term)| last_term >= term) {
+            return host.copy_tree(consent, &from, &to.join(CONSUL_LOG), work).await.map_err(error_text);
+        }
+        let log = self.build_log(host).await?;
         let content = FileContent::File(log.path());
         host.write_new_file(consent, &to.join(CONSUL_LOG), content, 0o600, work).await.map_err(error_text)
     }

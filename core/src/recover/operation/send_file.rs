@@ -16,7 +16,12 @@ pub struct SendFile {
 
 impl Operation for SendFile {
     fn commands(&self) -> Vec<Vec<String>> {
-        vec![to_argv(["scp", "-p", &path_text(&self.from), &format!(":{}", path_text(&self.to))])]
+        vec![to_argv([
+            "scp",
+            "-p",
+            &path_text(&self.from),
+            &format!("{}:{}", self.host, path_text(&self.to)),
+        ])]
     }
 
     /// What quorate has on its own machine is made on this one.

@@ -47,6 +47,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         earlier_runs: EarlierRuns::default(),
         copies: BTreeMap::new(),
         server_files: BTreeMap::new(),
+        other_histories: Vec::new(),
         program_here: Observed::unknown("not asked"),
         sites: sites.collect(),
         facts: Facts {

@@ -8,7 +8,7 @@ use crate::quote::shell_join;
 use crate::recover::check_declarations::check_declarations;
 use crate::recover::earlier_runs::{FINISHED, UnfinishedRun, run_path};
 use crate::recover::lost_members::{
-    check_hosts_answer, check_quorum_state, refuse_silent_server, refuse_startable_member,
+    check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
     refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::refusal::{Refusal, RefusalRule};
@@ -93,28 +93,48 @@ fn check_lost_members<'a>(
     assumed: &[&Member],
 ) -> Result<(), Refusal> {
     let mut unproven = Vec::new();
+    let mut startable = Vec::new();
+    let mut waiting = Vec::new();
     for member in lost {
         let name = member.label();
         let site = situation.sites.get(&member.name);
         let is_assumed = assumed.iter().any(|dead| dead.id == member.id);
         match site.map(|site| (site, &site.running)) {
-            Some((site, Observed::Known(true))) => return Err(refuse_silent_server(&name, Some(site))),
+            Some((site, Observed::Known(true))) => waiting.push(Err(refuse_silent_server(&name, Some(site)))),
             Some((site, _)) if !is_assumed && site.about_to_start_s.is_some() => {
-                return Err(refuse_starting_server(&name, site, site.about_to_start_s.unwrap_or_default()));
+                let booted_s = site.about_to_start_s.unwrap_or_default();
+                waiting.push(Err(refuse_starting_server(&name, site, booted_s)));
+            }
+            Some(_) if !is_assumed && situation.other_histories.contains(&member.name) => {
+                return Err(refuse_other_history(&name));
             }
             Some((site, Observed::Known(false))) if !is_assumed => match &site.disk {
                 Observed::Known(Some(disk)) if disk.db_bytes > 0 => {
-                    return Err(refuse_startable_member(&name, disk.copy.reason().map(str::to_owned)));
+                    startable.push((name, disk.copy.reason().map(str::to_owned)));
                 }
                 Observed::Known(_) => {}
-                Observed::Unknown(why) => return Err(refuse_startable_member(&name, Some(why.clone()))),
+                Observed::Unknown(why) => startable.push((name, Some(why.clone()))),
             },
             Some((_, Observed::Unknown(why))) if !is_assumed => unproven.push((name, why.clone())),
             None if !is_assumed => unproven.push((name, "its host is not declared".to_owned())),
             _ => {}
         }
     }
+    // These may bring the quorum back, so nobody is asked to call the others dead.
+    Refusal::join(std::iter::once(check_startable_members(&startable)).chain(waiting))?;
     if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(&unproven)) }
+}
+
+fn refuse_other_history(name: &str) -> Refusal {
+    Refusal::new(
+        RefusalRule::Undecided,
+        format!("{name} is stopped, and has the data from before the other servers started empty"),
+        format!(
+            "Do not start it now: one side would overwrite the other. To continue with its data, stop the other servers, \
+             rename their directories `version-2`, start {name}, and make a new plan. To continue with their data, add \
+             `--assume-dead={name}`."
+        ),
+    )
 }
 
 fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {

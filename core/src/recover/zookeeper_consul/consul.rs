@@ -103,12 +103,11 @@ impl SentData<'_> {
                     .to_owned(),
             );
         } else {
-            notes.push("Servers of lost members start empty, with their old node ids and at their old addresses: raft counts their \
-             votes at once, and the leader sends them all data."
-                .to_owned());
+            notes.push(
+                "Lost servers start empty, at their old addresses and with their old node ids.".to_owned(),
+            );
             notes.push(format!(
-                "The raft term continues above {}: a lost server that starts again with old data loses every election \
-                 against the recovered cluster.",
+                "The raft term continues above {}: a lost server that returns loses every election.",
                 self.term
             ));
         }

@@ -178,7 +178,20 @@ impl ReseedChoice<'_> {
 
     /// Whether every quorum contains a survivor.
     fn is_lossless(&self) -> bool {
-        self.survivors.len() + self.needed > self.voters
+        self.count_survivors_with_data() + self.needed > self.voters
+    }
+
+    /// A server that has started on an empty disk has the id of a voter, but not the writes that this one acknowledged.
+    fn count_survivors_with_data(&self) -> usize {
+        // Consul writes the first member list in term 1.
+        let first_term = u64::from(self.common.backend == BackendKind::Consul);
+        let has_data = |member: &&&Member| {
+            let on_disk = self.situation.copies.get(&member.name).and_then(|copy| copy.position);
+            let native = self.situation.facts.native.consul().and_then(|facts| facts.find_member(&member.id));
+            let reported = native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_term);
+            on_disk.map(|end| end.term).max(reported).is_none_or(|term| term > first_term)
+        };
+        self.survivors.iter().filter(has_data).count()
     }
 
     fn find_token_risk(&self, data: &NewData<'_>) -> Option<TokenRisk> {
@@ -194,7 +207,7 @@ impl ReseedChoice<'_> {
     }
 
     fn expected_loss(&self, data: &NewData<'_>) -> DataLoss {
-        let left = self.survivors.len();
+        let left = self.count_survivors_with_data();
         let voters = self.voters;
         let source = data.source().label();
         if data.backup().is_some() {
@@ -206,12 +219,13 @@ impl ReseedChoice<'_> {
             return DataLoss::Lossless { why };
         }
         DataLoss::AtRisk {
-            why: format!(
-                "only {left} of {voters} voters {} left. {source} has everything up to {}; writes that only the lost \
-                 voters had are lost",
-                if left == 1 { "is" } else { "are" },
-                data.position()
-            ),
+            why: match left {
+                0 | 1 => format!("only {source} survives. Writes after {} are lost.", data.position()),
+                _ => format!(
+                    "only {left} of {voters} voters survive. {source} has the most data. Writes after {} are lost.",
+                    data.position()
+                ),
+            },
             entries: Vec::new(),
         }
     }
@@ -243,7 +257,7 @@ impl ReseedChoice<'_> {
         };
         notes.extend(match self.alone {
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
-            None => Some("Servers that are left are neither stopped nor changed.".into()),
+            None => Some("The survivors keep running.".into()),
             Some(alone) => Some(format!(
                 "{} becomes the only voter. Until other servers join, the cluster stops if it fails.",
                 alone.member.label()

@@ -322,7 +322,7 @@ impl ReseedSteps<'_> {
             ),
             (NewData::Consul(_), Some(_)) => (
                 "Wait for a leader, and end the sessions and locks that the backup contains",
-                "Their holders may be gone, or may have given them back since.",
+                "Locks in the snapshot are stale.",
             ),
             (NewData::Zookeeper(data), _) if data.needs_lock_epoch => (
                 "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",

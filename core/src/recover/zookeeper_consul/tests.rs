@@ -280,6 +280,23 @@ fn a_consul_server_that_could_not_join_is_not_started() {
 }
 
 #[test]
+fn a_survivor_that_started_empty_does_not_prove_that_nothing_is_lost() {
+    for (last_log_term, is_lossless) in [(2, true), (1, false), (0, false)] {
+        let mut situation = consul_situation(false);
+        let members = &mut situation.facts.common.members;
+        members.push(Member { id: "4".into(), name: "n4".into(), ..members[0].clone() });
+        let server = |id: &str, last_log_term| {
+            let raft = RaftStats { last_log_term, last_log_index: last_log_term, ..RaftStats::default() };
+            ConsulMember { id: id.into(), raft: Observed::Known(raft), ..ConsulMember::default() }
+        };
+        let members = vec![server(&members[0].id, 2), server("4", last_log_term)];
+        situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
+        let loss = plan_recovery(&situation).expect("a plan").loss;
+        assert_eq!(loss.describe().starts_with("none"), is_lossless, "{loss:?}");
+    }
+}
+
+#[test]
 fn failed_elections_do_not_make_a_consul_log_better() {
     let mut situation = consul_situation(false);
     let members = &mut situation.facts.common.members;
@@ -293,7 +310,7 @@ fn failed_elections_do_not_make_a_consul_log_better() {
     let members = vec![server(&members[0].id, 90, 10), server("4", 3, 20)];
     situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
     let loss = format!("{:?}", plan_recovery(&situation).expect("a plan").loss);
-    assert!(loss.contains("n4 has everything up to index 20"), "{loss}");
+    assert!(loss.contains("n4 has the most data. Writes after index 20"), "{loss}");
 }
 
 #[test]

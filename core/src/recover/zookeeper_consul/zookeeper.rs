@@ -191,12 +191,12 @@ impl CopiedData<'_> {
             }
         };
         let epoch = format!(
-            "The next epoch is {}: lost servers that start again with old data lose every election against the \
-             members that are left. A majority of them that reach only each other can still serve old data: keep them off.",
+            "The next epoch is {}: a lost server that returns loses every election. A majority of them can still serve old \
+             data: keep them off.",
             self.accepted_epoch + 1
         );
-        let counters = "If writes are lost, versions of nodes and numbers of sequential nodes can repeat: tell the owners of \
-                        applications that rely on them, such as Kafka and HBase.";
+        let counters = "If writes are lost, node versions and sequence numbers can repeat: tell the owners of clients such \
+                        as Kafka and HBase.";
         vec![copy, epoch, counters.to_owned()]
     }
 

@@ -278,7 +278,8 @@ proptest! {
             let never = ranking.entries_at_risk.iter().filter(|risk| risk.fate == EntryFate::NeverAcknowledged);
             prop_assert!(never.into_iter().all(|risk| risk.entry.index > committed.len() as u64));
         }
-        prop_assert_eq!(survivors.len() > voters - majority_size(voters) && best.last().is_some(),
+        let with_entries = survivors.iter().filter(|at| !logs[**at].is_empty()).count();
+        prop_assert_eq!(with_entries > voters - majority_size(voters),
             matches!(ranking.loss, PossibleLoss::Lossless { .. }));
     }
 }

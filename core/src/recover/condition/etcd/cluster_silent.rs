@@ -35,6 +35,8 @@ impl Condition for ClusterSilent {
             let etcd = driver.etcd()?;
             let asked =
                 self.urls.iter().map(|url| etcd.fetch_cluster_id(url, Deadline::after(PROBE_TIMEOUT)));
+            // A server that was started without a quorum answers only at its peer URL.
+            let mut unknown = None;
             for (url, answer) in self.urls.iter().zip(join_all(asked).await) {
                 match answer {
                     Ok(Some(found)) if found == self.cluster_id => {
@@ -44,14 +46,12 @@ impl Condition for ClusterSilent {
                     // A proxy before a server whose host shows that it does not run.
                     Ok(None) if self.held => {}
                     Err(trouble) if self.held && is_unanswered(&trouble) => {}
-                    Ok(None) => {
-                        return Ok(CheckResult::Unknown(format!("{url} answers, but it is not etcd")));
-                    }
+                    Ok(None) => unknown = unknown.or(Some(format!("{url} answers, but it is not etcd"))),
                     Err(trouble) if is_unreachable(&trouble) => {}
-                    Err(trouble) => return Ok(CheckResult::Unknown(format!("{url}: {trouble}"))),
+                    Err(trouble) => unknown = unknown.or(Some(format!("{url}: {trouble}"))),
                 }
             }
-            Ok(CheckResult::Yes)
+            Ok(unknown.map_or(CheckResult::Yes, CheckResult::Unknown))
         })
     }
 

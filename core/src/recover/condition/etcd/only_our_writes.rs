@@ -11,6 +11,7 @@ use crate::format::etcd::wal::{
 use crate::host::HostError;
 use crate::recover::plan::{AnyOperation, EtcdOperation, MemberDirs, MemberOutcome};
 use crate::recover::prelude::*;
+use crate::value::format_count;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::time::Duration;
@@ -282,7 +283,8 @@ fn judge_write_count(written: i64) -> CheckResult {
             CheckResult::Unknown(format!("its revision is {} below that of the restore", -less))
         }
         more => CheckResult::No(format!(
-            "the new cluster acknowledged {more} writes of clients: going back would lose them"
+            "the new cluster acknowledged {} of clients, which going back would lose",
+            format_count(more, "write")
         )),
     }
 }

@@ -94,8 +94,7 @@ impl RecoverySteps<'_> {
         self.steps.add(&format!("prepare-{name}"), Phase::Rejoin, host, joiner, |step| {
             step.what = format!("Create {} with a log that contains the identity of {name}", data.display());
             step.why =
-                "etcd writes the same at its first start. With it, the server joins only this cluster, whatever its \
-                 --initial-cluster contains."
+                "This makes the server join the new cluster, even if its --initial-cluster is out of date."
                     .into();
             step.pre = vec![path_absent(host, &data), site.stopped_condition()];
             step.effect = vec![c.directory_of_new_cluster(site)];

@@ -239,7 +239,7 @@ impl RecoverySteps<'_> {
         let tokens = if end.epoch.is_some() { ", and raise the epoch of fencing tokens" } else { "" };
         self.steps.add("end-locks", Phase::Start, LOCAL_HOST, end, |step| {
             step.what = format!("End the locks that the snapshot contains{tokens}");
-            step.why = "Their holders may be gone, or may have given them back since.".into();
+            step.why = "Locks in the snapshot are stale.".into();
             step.pre = vec![c.serves_new_cluster(c.seed_url())];
             step.effect = vec![path_exists(LOCAL_HOST, &c.record_path("locks"))];
         });

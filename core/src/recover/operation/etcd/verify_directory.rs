@@ -5,6 +5,7 @@ use crate::format::bbolt::Database;
 use crate::format::etcd::{DatabaseSummary, summarize_database};
 use crate::offline;
 use crate::recover::prelude::*;
+use crate::value::format_count;
 
 /// Reads the restored directory again and writes what it found to `record` on this machine.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,8 +75,10 @@ impl VerifyDirectory {
             || revision < expected.revision
         {
             return Err(format!(
-                "it has {keys} keys at revision {revision}, but the snapshot has {} at {}",
-                expected.keys, expected.revision
+                "it has {} at revision {revision}, but the snapshot has {} at {}",
+                format_count(keys, "key"),
+                expected.keys,
+                expected.revision
             ));
         }
         let same_rows = expected.rows_hash == format!("{:08x}", restored.keys.hash);

@@ -1,0 +1,54 @@
+//! How long a plan takes if nothing goes wrong. It is for the person who waits: no limit depends on it.
+
+use super::plan::{AnyCondition, AnyOperation, HostSpec, ServiceManager, Step};
+use super::situation::Situation;
+use crate::facts::BackendKind;
+
+/// Reading, verifying and writing a copy, on a disk or a network that is not fast.
+const BYTES_PER_SECOND: u64 = 50 << 20;
+/// Copies of the data beside one for each member: the snapshots before and after.
+const SNAPSHOTS: u64 = 2;
+/// The commands of one step on another machine.
+const REMOTE_STEP_MS: u64 = 300;
+/// The kubelet reads its manifests every 20 s.
+const KUBELET_S: u64 = 20;
+
+impl Situation {
+    pub(super) fn estimate_seconds(&self, steps: &[Step]) -> u64 {
+        let (start_s, election_s) = match self.facts.common.backend {
+            BackendKind::Etcd => (2, 2),
+            BackendKind::Zookeeper => (2, 5),
+            BackendKind::Consul => (2, 15),
+        };
+        let services = steps.iter().filter_map(|step| match &step.action {
+            AnyOperation::StartService(start) => Some(&start.service),
+            AnyOperation::StartAlone(start) => Some(&start.service),
+            _ => None,
+        });
+        let starts: Vec<u64> = services
+            .map(|service| match service.manager {
+                ServiceManager::StaticPod(_) => start_s + KUBELET_S,
+                _ => start_s,
+            })
+            .collect();
+        let is_remote = |step: &&Step| {
+            self.sites.values().any(|site| site.host == step.host && site.spec != HostSpec::Local)
+        };
+        let remote_s = steps.iter().filter(is_remote).count() as u64 * REMOTE_STEP_MS / 1000;
+        let copied = self.find_data_bytes(steps).saturating_mul(starts.len() as u64 + SNAPSHOTS);
+        starts.iter().sum::<u64>() + election_s + remote_s + copied / BYTES_PER_SECOND
+    }
+
+    /// The size of a backup shows in the room that is required for it.
+    fn find_data_bytes(&self, steps: &[Step]) -> u64 {
+        if self.backup.is_none() && self.files_backup.is_none() {
+            let disks = self.sites.values().filter_map(|site| site.disk.known()?.as_ref());
+            return disks.map(|disk| disk.db_bytes).max().unwrap_or(0);
+        }
+        let rooms = steps.iter().flat_map(|step| &step.pre).filter_map(|condition| match condition {
+            AnyCondition::FreeSpace(room) => Some(room.bytes),
+            _ => None,
+        });
+        rooms.min().unwrap_or(0)
+    }
+}

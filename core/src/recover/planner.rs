@@ -1,0 +1,68 @@
+//! The planner of each system, and all that it misses at once.
+
+use super::plan::Plan;
+use super::refusal::{Refusal, RefusalRule};
+use super::situation::Situation;
+use super::{etcd, zookeeper_consul};
+use crate::facts::BackendKind;
+
+/// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
+pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
+    let mut refusal = match plan_for_system(situation) {
+        Ok(plan) => return Ok(plan),
+        Err(refusal) => refusal,
+    };
+    let mut supplied = situation.clone();
+    while supply_missing(&mut supplied, &refusal) {
+        if let Err(next) = plan_for_system(&supplied) {
+            refusal.add(next);
+        }
+    }
+    Err(refusal)
+}
+
+fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
+    match situation.facts.common.backend {
+        BackendKind::Etcd => etcd::plan_recovery(situation),
+        BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery(situation),
+    }
+}
+
+/// Returns whether the situation has changed. A member that only has to be started is not taken for dead: what a recovery
+/// would need then is no help, and leads away from the way that loses nothing.
+fn supply_missing(situation: &mut Situation, refusal: &Refusal) -> bool {
+    let mut has_changed = false;
+    for reason in refusal.list_reasons() {
+        for name in &reason.unproven {
+            if !situation.assumed_dead.contains(name) {
+                situation.assumed_dead.push(name.clone());
+                has_changed = true;
+            }
+        }
+        if reason.rule == RefusalRule::NoLogin {
+            has_changed |= !std::mem::replace(&mut situation.has_login, true);
+        }
+    }
+    has_changed
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::Observed;
+    use crate::recover::testing::sample_situation;
+
+    #[test]
+    fn a_refusal_lists_all_that_is_missing() {
+        let mut situation = sample_situation();
+        situation.assumed_dead.clear();
+        situation.sites.retain(|name, _| name == "n1");
+        let site = situation.sites.get_mut("n1").expect("a site");
+        site.free = Observed::Known(1);
+        site.tool = Observed::unknown("not on PATH");
+        let refusal = plan_recovery(&situation).expect_err("refused");
+        let rules: Vec<RefusalRule> = refusal.list_reasons().map(|reason| reason.rule).collect();
+        assert_eq!(rules, [RefusalRule::NotProvenDead, RefusalRule::NoSpace, RefusalRule::NoTool]);
+        assert!(refusal.instead.contains("--assume-dead=n2,n3"), "{}", refusal.instead);
+    }
+}
