@@ -87,3 +87,25 @@ fn two_zookeeper_ensembles_with_one_name() {
     let start = || Cluster::zookeeper("3.9.5", 1, &[]);
     assert_kept_apart(&start(), &start(), "zk");
 }
+
+#[test]
+fn an_etcd_member_that_was_forced_to_lead_alone_is_a_split_brain() {
+    let cluster = crate::cluster::Cluster::etcd("3.6.16", 3);
+    cluster.wait_for_quorum_state("healthy");
+    cluster.lab("kill", &["--signal=TERM", "n3"]);
+    let client = cluster.endpoints()[2];
+    let mut forced = std::process::Command::new(cluster.program())
+        .arg("--data-dir")
+        .arg(crate::recover::oracle::data_dir(&cluster, 2))
+        .args(["--name=n3", "--force-new-cluster", "--listen-peer-urls", &crate::cluster::url()])
+        .args(["--listen-client-urls", client, "--advertise-client-urls", client])
+        .stderr(std::process::Stdio::null())
+        .spawn()
+        .expect("etcd starts");
+    let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+        crate::cluster::wait("both sides have a leader", || cluster.check(&["--only=split-brain"]).code == 2);
+        cluster.run(&["snapshot", "save", "one-side.db"])
+    }));
+    forced.kill().and_then(|()| forced.wait()).expect("it ends");
+    found.expect("the split is found").exits(4).says(&["split brain", "n3 does not list"]);
+}

@@ -1,7 +1,7 @@
 mod consul;
 mod zookeeper;
 
-use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts};
+use crate::facts::{CommonFacts, EndpointOrigin, EtcdFacts, Member};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -51,7 +51,7 @@ fn judge_etcd(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     }
     let is_one = places.len() == 1;
     let outcome = judge_clusters(facts, places);
-    match find_clusters_with_one_id(facts).filter(|_| is_one) {
+    match find_clusters_with_one_id(facts).or_else(|| find_leader_apart(facts)).filter(|_| is_one) {
         Some(problem) => outcome.with_problem(problem),
         None => outcome,
     }
@@ -68,6 +68,26 @@ fn find_clusters_with_one_id(facts: &CommonFacts) -> Option<Problem> {
     let message = "each server at {apart} leads a cluster of its own, but reports the id of this one";
     let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
     (!apart.is_empty()).then(|| problem.with_value("apart", apart))
+}
+
+/// A member that was started with --force-new-cluster keeps the cluster id. A leader that is only cut off keeps the member list.
+fn find_leader_apart(facts: &CommonFacts) -> Option<Problem> {
+    let leaders: Vec<&Member> = facts
+        .members
+        .iter()
+        .filter(|member| member.leader.known() == Some(&Some(member.id.clone())))
+        .collect();
+    let lists = |leader: &Member, other: &Member| {
+        let mut views =
+            facts.views.iter().filter(|view| view.interface == "client" && view.source == leader.id);
+        views.all(|view| view.members.contains_key(&other.id))
+    };
+    let (apart, other) = leaders
+        .iter()
+        .find_map(|leader| Some((leader, leaders.iter().find(|other| !lists(leader, other))?)))?;
+    let message = "{apart} and {other} each lead a cluster with this id, and {apart} does not list {other}";
+    let problem = Problem::new(Severity::Critical, message).with_hazards([Hazard::MemberChange]);
+    Some(problem.with_value("apart", vec![apart.label()]).with_value("other", other.label()))
 }
 
 fn group_addresses(facts: &CommonFacts) -> AddressesByCluster {
@@ -137,7 +157,6 @@ fn describe_cluster(id: &str, urls: &[String], names: &BTreeMap<&String, String>
 mod tests {
     use super::*;
     use crate::checks::testing::{assert_problems, assert_unknown, etcd_cluster};
-    use crate::facts::Member;
     use crate::facts::{Observed, Role};
 
     #[test]

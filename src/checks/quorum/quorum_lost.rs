@@ -63,9 +63,9 @@ const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
 );
 
 const START_LOST_VOTERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start with its own data directory, start it: no data is lost. Never start a voter with an \
-     empty data directory while quorum is lost: empty voters can outvote the voters that have the data. If too many are \
-     lost for good: `quorate recover run` shows the plan and asks first."
+    "If a lost voter can start with its own data directory, start it. Never start a voter with an empty data directory \
+     while quorum is lost: empty voters can outvote the voters that have the data. If that has happened, or if too \
+     many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {

@@ -42,6 +42,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             None if m.leader == Observed::Known(None) => {
                 Some(format!("{} (cut off from the leader)", m.label()))
             }
+            None if quorum.leader.is_some() && m.leader.known().is_some_and(|own| *own != quorum.leader) => {
+                Some(format!("{} (has another leader)", m.label()))
+            }
             None => None,
         })
         .collect();

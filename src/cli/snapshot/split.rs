@@ -14,9 +14,20 @@ impl SaveRun<'_> {
         if self.facts.common.cluster_ids.len() > 1 {
             return Ok(());
         }
-        let selection = Selection { only: vec!["split-brain".into()], ..Selection::default() };
+        let selection = Selection {
+            only: vec!["split-brain".into(), "revision-divergence".into()],
+            ..Selection::default()
+        };
         let findings = checks::evaluate_checks(self.facts, &Policy::default(), &[], &selection);
-        let Some(split) = findings.iter().find(|finding| finding.status == Status::Fail) else {
+        let find_failed =
+            |slug| findings.iter().find(|one| one.status == Status::Fail && one.check.slug == slug);
+        let Some(split) = find_failed("split-brain") else {
+            if let Some(diverged) = find_failed("revision-divergence") {
+                let why = &diverged.summary;
+                self.context.notify(&escape(&format!(
+                    "warning: the members have different data: {why}. Keep the older snapshots, and save each member with --from."
+                )));
+            }
             return Ok(());
         };
         let what = match &split.member {
