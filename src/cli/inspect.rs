@@ -14,7 +14,7 @@ use clap::Args;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Read data directories, logs, snapshots and databases offline
+/// Read data directories, logs and snapshots offline
 ///
 /// Writes nothing and takes no lock, so a server may be running on the files.
 ///

@@ -15,7 +15,7 @@ use progress::ProgressDisplay;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Start, break and remove temporary test clusters of real servers
+/// Start, break and remove test clusters of real servers
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate lab up etcd\n  \
@@ -152,7 +152,7 @@ struct StatusArgs {
     #[arg(long, value_name = "DIR", conflicts_with = "labs")]
     dir: Option<PathBuf>,
     /// Exit with 0 only if this member is running
-    #[arg(long, value_name = "MEMBER")]
+    #[arg(long, value_delimiter = ',', value_name = "MEMBER,…")]
     member: Vec<String>,
     #[command(flatten)]
     output: OutputArgs,

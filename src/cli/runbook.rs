@@ -2,8 +2,10 @@
 
 use super::failure::Failure;
 use super::nearest::closest_match;
+use super::settings::{load_config, parse_backend};
 use super::{Context, OutputFormat};
 use crate::checks;
+use crate::facts::BackendKind;
 use crate::quote;
 use crate::render::{self, escape};
 use crate::runbook::{BlockKind, CommandBlock, PAGES, Page, find_runbook};
@@ -33,13 +35,15 @@ pub(super) struct ListArgs {
 }
 
 /// Show a runbook
+///
+/// On a terminal it is formatted; in a pipe it is Markdown.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate runbook show etcd-stuck-quorum\n  \
-    quorate runbook show etcd-stuck-quorum prod-etcd    # with the cluster's name in its commands\n\n\
+    quorate runbook show quorum-lost prod-etcd   # for a check, with that cluster\n\n\
     Exit codes: 0 ok · 64 unknown runbook")]
 pub(super) struct ShowArgs {
-    /// Name of the runbook
+    /// Name of the runbook, or of a check
     #[arg(value_name = "PAGE")]
     page: String,
     #[command(flatten)]
@@ -57,11 +61,11 @@ pub(super) struct ShowArgs {
 #[command(after_long_help = "Examples:\n  \
     quorate runbook run etcd-stuck-quorum prod-etcd --dry-run\n  \
     quorate runbook run etcd-stuck-quorum prod-etcd\n  \
-    quorate runbook run etcd-replace-member prod-etcd --set member=n3 --set peer_url=https://10.0.0.3:2380\n\n\
+    quorate runbook run etcd-replace-member prod-etcd --set member=n3 \\\n    --set peer_url=https://10.0.0.3:2380\n\n\
     Exit codes: 0 all commands ran · 4 no terminal to ask on · 64 usage or configuration · else the exit \
     code of the change that failed")]
 pub(super) struct RunArgs {
-    /// Name of the runbook
+    /// Name of the runbook, or of a check
     #[arg(value_name = "PAGE")]
     page: String,
     #[command(flatten)]
@@ -162,22 +166,63 @@ fn page_report(page: &'static Page, text: Option<String>) -> RunbookReport {
 }
 
 fn show_page(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
-    let page = resolve_page(&args.page)?;
+    let pages = find_pages(&args.page, &args.values, context)?;
+    let page = pages[0];
     let filled = args.values.fill_quoted(page.text);
     let text = render::escape_lines(&filled);
     let runbooks = vec![page_report(page, Some(filled))];
     let report = RunbooksReport { schema: "quorate.runbooks/v1", runbooks };
-    context.answer(args.output, &report, |out| write!(out, "{text}"))
+    context.answer(args.output, &report, |out| match out.style.width {
+        Some(_) => render::runbook::write_runbook(&text, out),
+        None => write!(out, "{text}"),
+    })?;
+    for other in &pages[1..] {
+        context.notify(&format!(
+            "hint: for another system: `{}`",
+            quote::command_line("quorate runbook show", &[other.name])
+        ));
+    }
+    Ok(0)
 }
 
-fn resolve_page(name: &str) -> Result<&'static Page, Failure> {
-    find_runbook(name).ok_or_else(|| {
-        let failure = Failure::usage(format!("there is no runbook `{name}`"));
-        match closest_match(name, PAGES.iter().map(|page| page.name)) {
+/// The page with this name, or those of the check with this name: one for each system that the target can be. Never empty.
+fn find_pages(name: &str, values: &Placeholders, context: &Context) -> Result<Vec<&'static Page>, Failure> {
+    if let Some(page) = find_runbook(name) {
+        return Ok(vec![page]);
+    }
+    let Some(check) = checks::find_check(name) else {
+        let failure = Failure::usage(format!("there is no runbook `{name}`, and no such check"));
+        let names = PAGES.iter().map(|page| page.name).chain(checks::catalogue().map(|check| check.slug));
+        return Err(match closest_match(name, names) {
             Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
             None => failure.hint("see `quorate runbook list`"),
-        }
-    })
+        });
+    };
+    let meant =
+        guess_backend(values.cluster.as_deref(), context).filter(|meant| check.backends().contains(meant));
+    let backends = meant.map_or_else(|| check.backends(), |meant| vec![meant]);
+    let mut pages: Vec<&Page> =
+        backends.into_iter().filter_map(|backend| check.runbook_page(backend)).collect();
+    pages.dedup();
+    if pages.is_empty() {
+        let explain = quote::command_line("quorate explain", &[name]);
+        return Err(
+            Failure::usage(format!("the check {name} has no runbook")).hint(format!("see `{explain}`"))
+        );
+    }
+    Ok(pages)
+}
+
+/// By the scheme of the target, or from the config file. A runbook is also shown if that file is broken.
+fn guess_backend(target: Option<&str>, context: &Context) -> Option<BackendKind> {
+    if let Some((scheme, _)) = target.and_then(|target| target.split_once("://")) {
+        return parse_backend(scheme.split('+').next()?).ok();
+    }
+    let config = load_config(context).ok()?;
+    let meant = config.clusters.iter().filter(|(name, _)| target.is_none_or(|target| target == *name));
+    let mut backends = meant.map(|(_, cluster)| cluster.backend);
+    let first = backends.next()?;
+    backends.all(|other| other == first).then_some(first)
 }
 
 impl Placeholders {
@@ -223,7 +268,12 @@ impl Placeholders {
 }
 
 fn run_page(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
-    let page = resolve_page(&args.page)?;
+    let pages = find_pages(&args.page, &args.values, context)?;
+    let [page] = pages.as_slice() else {
+        let names: Vec<&str> = pages.iter().map(|page| page.name).collect();
+        return Err(Failure::usage(format!("the check {} has a runbook for each system", args.page))
+            .hint(format!("name one: {}", names.join(", "))));
+    };
     context.notify(page.title());
     for block in page.blocks() {
         for command in &block.commands {
@@ -289,7 +339,7 @@ fn confirm_change(args: &RunArgs, context: &Context) -> Result<bool, Failure> {
     }
     match context.prompt("Type `yes` to run it, anything else to skip it: ")? {
         Some(typed) => Ok(typed == "yes"),
-        None => Err(Failure::refused("this changes something and needs confirmation: run it in a terminal")
+        None => Err(Failure::refused("there is no terminal to confirm on")
             .hint("see the commands with --dry-run, or pass --yes")),
     }
 }

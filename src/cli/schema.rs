@@ -23,7 +23,7 @@ use schemars::{Schema, schema_for};
 #[command(after_long_help = "Examples:\n  \
     quorate schema\n  \
     quorate schema check > check.schema.json\n  \
-    quorate schema config > quorate.schema.json   # for completion and checks in an editor\n\n\
+    quorate schema config > quorate.schema.json   # for completion in an editor\n\n\
     Exit codes: 0 ok · 64 unknown schema")]
 pub(super) struct SchemaArgs {
     /// Name of the schema [default: list all names]

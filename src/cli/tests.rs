@@ -36,6 +36,17 @@ fn short_help_fits_a_screen() {
 }
 
 #[test]
+fn the_main_help_has_every_command_once() {
+    let mut tree = command_tree();
+    let help = tree.render_help().to_string();
+    for command in tree.get_subcommands().filter(|command| command.get_name() != "help") {
+        let name = command.get_name();
+        let jobs = super::help::JOBS.iter().filter(|(_, names)| names.contains(&name)).count();
+        assert!(help.contains(name) && jobs == usize::from(!command.is_hide_set()), "{name}:\n{help}");
+    }
+}
+
+#[test]
 fn long_help_has_examples_and_ends_its_options_with_the_global_ones() {
     for (name, mut command) in list_commands().into_iter().skip(1) {
         let help = command.render_long_help().to_string();
@@ -80,7 +91,14 @@ fn split_words(line: &str) -> Vec<String> {
 fn examples_can_be_typed() {
     for (name, command) in list_commands() {
         let help = command.get_after_long_help().map(ToString::to_string).unwrap_or_default();
-        for example in help.lines().map(str::trim).filter(|line| line.starts_with("quorate ")) {
+        let examples = help.split("\n\n").find(|part| part.starts_with("Examples:")).unwrap_or_default();
+        assert!(
+            examples.lines().all(|line| display_width(line) <= 80),
+            "{name}: help would break a line:\n{examples}"
+        );
+        for example in
+            help.replace("\\\n", " ").lines().map(str::trim).filter(|line| line.starts_with("quorate "))
+        {
             let parsed = command_tree().try_get_matches_from(split_words(example));
             assert!(parsed.is_ok(), "{name}: {example}: {}", parsed.expect_err("a reason"));
         }
@@ -159,8 +177,11 @@ fn find_fault(command: &str) -> Option<String> {
     let target = values("targets").find(|word| !is_target(word) && !is_example(word));
     let check = values("only")
         .chain(values("skip"))
-        .find(|slug| !is_example(slug) && crate::checks::find_check(slug).is_none());
-    let page = values("page").find(|page| !is_example(page) && crate::runbook::find_runbook(page).is_none());
+        .find(|slug| !is_example(slug) && crate::checks::list_selectors().all(|known| known != *slug));
+    let is_page = |name: &str| {
+        crate::runbook::find_runbook(name).is_some() || crate::checks::find_check(name).is_some()
+    };
+    let page = values("page").find(|page| !is_example(page) && !is_page(page));
     let wrong = target.or(check).or(page);
     wrong.map(|word| format!("`{word}` is neither a target, nor a check, nor a runbook"))
 }

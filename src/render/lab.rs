@@ -1,7 +1,7 @@
 //! Labs as people and scripts see them.
 
 use super::Page;
-use super::layout::format_grid;
+use super::grid::format_grid;
 use super::text::escape;
 use crate::lab::state::{Lab, LabMember};
 use crate::lab::{ActionEffect, ActionOutcome, LabEntry};

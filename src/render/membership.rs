@@ -29,7 +29,7 @@ pub fn write_members(report: &MemberListReport, page: &mut Page) {
 fn member_row(member: &ListedMemberReport) -> Vec<String> {
     let text = |text: &Option<String>| text.as_deref().map_or_else(|| "-".into(), escape);
     let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
-    let urls = |urls: &[String]| if urls.is_empty() { "-".into() } else { escape(&urls.join(",")) };
+    let urls = |urls: &[String]| if urls.is_empty() { "-".into() } else { escape(&urls.join(", ")) };
     vec![
         text(&member.name),
         text(&member.id),

@@ -1,6 +1,7 @@
 //! Reports to text. A renderer only renders: no decision, no I/O but the writer it is given.
 
 mod github;
+mod grid;
 mod etcd_files;
 mod files;
 mod json;
@@ -15,6 +16,7 @@ mod nagios;
 mod page;
 mod prometheus;
 pub mod recover;
+pub mod runbook;
 mod sarif;
 pub mod script;
 mod snapshot;

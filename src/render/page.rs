@@ -1,8 +1,9 @@
 //! What renderers write on: text in memory, and the style in which it is drawn.
 
 use super::Style;
+use super::grid::format_grid;
 use super::json::{write_json, write_json_line};
-use super::layout::{format_grid, paint, paint_bold};
+use super::layout::{paint, paint_bold};
 use super::text::{display_width, escape, wrap};
 use anstyle::AnsiColor;
 use serde::Serialize;
@@ -97,7 +98,8 @@ impl Page {
         self.write_beside(&format!("{name:<FIELD_INDENT$}"), FIELD_INDENT, &escape(value));
     }
 
-    fn write_beside(&mut self, mark: &str, indent: usize, text: &str) {
+    /// `indent` is the width of the mark, which can have colours.
+    pub(super) fn write_beside(&mut self, mark: &str, indent: usize, text: &str) {
         let width = self.style.width.map(|width| width.saturating_sub(indent).max(MIN_TEXT_WIDTH));
         for (at, line) in wrap(text, width).iter().enumerate() {
             let line = if at == 0 { format!("{mark}{line}") } else { format!("{:indent$}{line}", "") };
@@ -105,7 +107,7 @@ impl Page {
         }
     }
 
-    /// A table. Where it is wider than the terminal, the columns named by `flexible` wrap.
+    /// A table. Where it is wider than the terminal, the columns named by `flexible` wrap, or some columns move below the others.
     pub fn grid(&mut self, header: &[&str], rows: &[Vec<String>], flexible: &[&str]) {
         for line in format_grid(header, rows, flexible, self.style.width) {
             writeln!(self, "{line}");
@@ -138,6 +140,10 @@ impl Page {
             Some(error) => Err(error),
             None => Ok(std::mem::take(&mut self.bytes)),
         }
+    }
+
+    pub fn count_rows(&self) -> usize {
+        self.bytes.iter().filter(|byte| **byte == b'\n').count()
     }
 
     /// Bytes written since the last [`Page::take`].

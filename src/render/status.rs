@@ -1,7 +1,7 @@
 //! `quorate status` for people: the member table with its numbers.
 
 use super::Page;
-use super::layout::{member_label, stack_grids, write_headline, write_unlisted_note, write_unreachable};
+use super::layout::{member_label, write_headline, write_unlisted_note, write_unreachable};
 use super::table::format_bounds;
 use super::text::escape;
 use crate::finding::format_bytes;
@@ -42,12 +42,7 @@ fn write_members(cluster: &ClusterStatus, page: &mut Page) {
     let header: Vec<&str> = shown.iter().map(|at| HEADER[*at]).collect();
     let of_shown = |row: Vec<String>| shown.iter().filter_map(|at| row.get(*at).cloned()).collect();
     let rows: Vec<Vec<String>> = cluster.members.iter().map(|member| of_shown(member_row(member))).collect();
-    for grid in stack_grids(&header, &rows, page.style.width) {
-        writeln!(page);
-        for line in grid {
-            writeln!(page, "{line}");
-        }
-    }
+    page.table(&header, &rows, &[]);
     writeln!(page);
     page.paragraph(&column_legend(cluster));
     write_unlisted_note(cluster.members.iter().map(|member| member.role), page);

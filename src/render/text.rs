@@ -44,28 +44,53 @@ pub fn display_width(text: &str) -> usize {
 }
 
 /// Breaks `text` into lines of at most `width` columns at spaces, and inside a word only where it is longer than a
-/// line. No `width`: one line.
+/// line. What is between backticks is never broken, so that it can be copied. No `width`: one line.
 pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
     let Some(width) = width else { return vec![text.to_owned()] };
     let mut lines = Vec::new();
     let mut line = String::new();
-    for word in text.split(' ') {
-        if !line.is_empty() && display_width(&line) + 1 + display_width(word) > width {
+    let mut columns = 0;
+    for word in split_words(text) {
+        if !line.is_empty() && columns + 1 + display_width(word) > width {
             lines.push(std::mem::take(&mut line));
+            columns = 0;
         }
         if !line.is_empty() {
             line.push(' ');
+            columns += 1;
         }
+        let is_code = word.matches('`').count() > 1;
         for character in word.chars() {
             let more = UnicodeWidthChar::width(character).unwrap_or(0);
-            if !line.is_empty() && display_width(&line) + more > width {
+            if !is_code && !line.is_empty() && columns + more > width {
                 lines.push(std::mem::take(&mut line));
+                columns = 0;
             }
             line.push(character);
+            columns += more;
         }
     }
     lines.push(line);
     lines
+}
+
+/// At the spaces that are not between a pair of backticks.
+pub(super) fn split_words(text: &str) -> impl Iterator<Item = &str> {
+    let mut backticks_left = text.matches('`').count() / 2 * 2;
+    text.split(move |character| {
+        backticks_left -= usize::from(character == '`' && backticks_left > 0);
+        character == ' ' && backticks_left.is_multiple_of(2)
+    })
+}
+
+/// The words that fit into so many rows, with an ellipsis for the rest.
+pub(super) fn shorten(text: &str, width: Option<usize>, rows: usize) -> String {
+    if wrap(text, width).len() <= rows {
+        return text.to_owned();
+    }
+    let mut lines = wrap(text, width.map(|width| width.saturating_sub(1)));
+    lines.truncate(rows);
+    format!("{}…", lines.join(" ").trim_end_matches([',', ':', ';']))
 }
 
 #[cfg(test)]
@@ -76,6 +101,13 @@ mod tests {
     fn nothing_drives_the_terminal() {
         assert_eq!(escape("n1\x1b[2J\n\u{9b}\u{202e}x"), "n1\\x1b[2J\\x0a\\x9b\\u{202e}x");
         assert_eq!(escape("plain – text"), "plain – text");
+    }
+
+    #[test]
+    fn a_command_stays_on_one_line() {
+        assert_eq!(wrap("run `a b c d`, then e", Some(6)), ["run", "`a b c d`,", "then e"]);
+        assert_eq!(wrap("a `b c d", Some(4)), ["a `b", "c d"]);
+        assert_eq!(shorten("aa bb, cc dd", Some(7), 1), "aa bb…");
     }
 
     #[test]

@@ -13,6 +13,7 @@ use crate::drill::scenarios::SCENARIOS;
 use crate::facts::BackendKind;
 use crate::render::{Page, escape};
 use crate::report::format_rfc3339;
+use crate::value::format_count;
 use clap::builder::PossibleValuesParser;
 use clap::{Args, ValueEnum};
 use schemars::JsonSchema;
@@ -39,7 +40,7 @@ pub(in crate::cli) struct ListArgs {
 #[command(after_long_help = "Examples:\n  \
     quorate drill due --max-age 90d\n  \
     quorate drill due --backend consul\n  \
-    quorate drill due --scenario stuck-quorum --scenario dead-return --server-version 3.6 --fail-on warning\n\n\
+    quorate drill due --scenario stuck-quorum,dead-return --fail-on warning\n\n\
     Exit codes: 0 a recent drill passed · 1 due soon, with --fail-on warning · 2 due: the last one is too \
     old or failed, there is none, or the evidence was changed · 64 usage")]
 pub(in crate::cli) struct DueArgs {
@@ -51,7 +52,8 @@ pub(in crate::cli) struct DueArgs {
         long,
         default_value = due::DEFAULT_SCENARIO,
         value_parser = slugs(),
-        value_name = "SCENARIO",
+        value_delimiter = ',',
+        value_name = "SCENARIO,…",
         hide_possible_values = true,
     )]
     scenario: Vec<String>,
@@ -235,11 +237,12 @@ fn summarize_drill(record: &DrillRecord) -> DrillSummary {
 
 fn write_list(document: &DrillListDocument, page: &mut Page) {
     let row = |s: &ScenarioSummary| {
-        let needs = if s.needs.is_empty() { "-".to_owned() } else { s.needs.join(", ") };
-        vec![s.scenario.to_owned(), s.backends.join(", "), needs, s.about.to_owned()]
+        let needs =
+            if s.needs.is_empty() { String::new() } else { format!(" Needs {}.", s.needs.join(", ")) };
+        vec![s.scenario.to_owned(), format!("{}{needs} For {}.", s.about, s.backends.join(", "))]
     };
     let rows: Vec<Vec<String>> = document.scenarios.iter().map(row).collect();
-    page.grid(&["SCENARIO", "SYSTEMS", "NEEDS", "WHAT HAPPENS"], &rows, &["WHAT HAPPENS"]);
+    page.grid(&["SCENARIO", "WHAT HAPPENS"], &rows, &["WHAT HAPPENS"]);
     if !document.drills.is_empty() {
         let row = |d: &DrillSummary| {
             let seconds = |ms: u64| format!("{:.1} s", ms as f64 / 1000.0);
@@ -336,8 +339,9 @@ pub(super) fn show_drill(args: &ShowArgs, context: &Context) -> Result<u8, Failu
     if args.verify && shelved.breaks.is_empty() {
         let files: usize = shelved.records.iter().map(|record| record.files.len()).sum();
         context.notify(&format!(
-            "{} drills and {files} files are as they were sealed; the chain ends with {}",
-            shelved.records.len(),
+            "{} and {} are as they were sealed; the chain ends with {}",
+            format_count(shelved.records.len(), "drill"),
+            format_count(files, "file"),
             shelved.head.as_deref().unwrap_or("nothing")
         ));
     }

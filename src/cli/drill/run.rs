@@ -44,11 +44,12 @@ use std::time::Duration;
     quorate drill run stuck-quorum\n  \
     quorate drill run stuck-quorum --backend zookeeper\n  \
     quorate drill run stuck-quorum --version 3.5.35 --tls --report html=drill.html\n  \
-    quorate drill run stuck-quorum --verify-with './smoke-test.sh'   # gets $QUORATE_DRILL_ENDPOINTS, $QUORATE_CONFIG\n  \
-    quorate drill run restore --cluster prod-etcd                    # its newest backup\n  \
+    # the command gets $QUORATE_DRILL_ENDPOINTS and $QUORATE_CONFIG:\n  \
+    quorate drill run stuck-quorum --verify-with './smoke-test.sh'\n  \
+    quorate drill run restore --cluster prod-etcd   # its newest backup\n  \
     quorate drill run restore --snapshot /backup/prod-etcd.db --version 3.5.35\n  \
     quorate drill run minority-partition                             # needs root\n  \
-    quorate drill run naive-lock --backend consul                    # why a lock needs fencing tokens\n\n\
+    quorate drill run naive-lock --backend consul   # why a lock needs tokens\n\n\
     Exit codes: 0 passed · 2 failed, or interrupted · 3 no result: something could not be measured · 4 \
     refused: a requirement is missing · 64 usage")]
 pub(in crate::cli) struct RunArgs {

@@ -45,7 +45,7 @@ use std::time::Duration;
 #[command(mut_arg("command", keep_last))]
 #[command(after_long_help = "Examples:\n  \
     quorate lock exec prod-etcd deploy -- ./migrate.sh\n  \
-    quorate lock exec zk://10.0.0.1:2181 backup --wait 0 -- sh -c './backup --fence $FENCE_EPOCH:$FENCE_TOKEN'\n\n\
+    quorate lock exec zk://10.0.0.1:2181 backup --wait 0 \\\n    -- sh -c './backup --fence $FENCE_EPOCH:$FENCE_TOKEN'\n\n\
     Exit codes: that of COMMAND (128+N after signal N, 127 not found) · 123 the lock was lost · \
     124 --wait is over · 125 COMMAND was not started")]
 pub(in crate::cli) struct ExecArgs {

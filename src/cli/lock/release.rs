@@ -31,7 +31,7 @@ pub(in crate::cli) struct ReleaseArgs {
     target: TargetArgs,
     #[command(flatten)]
     kubernetes: KubernetesArgs,
-    /// Release it although its holder has not
+    /// Take the lock from a holder that is still alive
     #[arg(long)]
     force: bool,
     /// Do not ask for confirmation

@@ -48,7 +48,7 @@ pub(super) struct ChangeOptions {
     quorate member add prod-etcd n4 --peer-urls https://10.0.0.4:2380 --dry-run\n  \
     quorate member add prod-zk n4 --peer-urls 10.0.0.4:2888,10.0.0.4:3888\n  \
     quorate member add prod-consul n4\n  \
-    quorate member add prod-etcd n4 --peer-urls https://10.0.0.4:2380 --yes -o json | jq -r '.start.arguments[]'\n\n\
+    quorate member add prod-etcd n4 --peer-urls https://10.0.0.4:2380 \\\n    --yes -o json | jq -r '.start.arguments[]'\n\n\
     Exit codes: 0 added (with --dry-run: possible) · 2 failed, or result unknown · 4 refused, or not \
     confirmed · 64 usage or configuration")]
 pub(in crate::cli) struct AddArgs {

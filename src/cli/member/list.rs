@@ -13,7 +13,7 @@ use clap::Args;
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
     quorate member list prod-etcd\n  \
-    quorate member list etcd://10.0.0.1:2379 -o json | jq -r '.members[] | select(.started | not).id'\n\n\
+    quorate member list etcd://10.0.0.1:2379 -o json \\\n    | jq -r '.members[] | select(.started | not).id'\n\n\
     Exit codes: 0 the list is from the cluster · 3 no member answered: the list is from an earlier run or \
     the config file, or empty · 64 usage or configuration")]
 pub(in crate::cli) struct ListArgs {

@@ -67,7 +67,8 @@ impl ObservedCluster {
         let Some(target) = targets.pop() else { return Err(Failure::usage("no target")) };
         let backend = backend::open_backend(&target)?;
         let facts = block_on(backend.observe(&observe_options(context)))?;
-        Ok(ObservedCluster { target, backend, facts, policy: config.policy })
+        let policy = config.find_policy(&target.name).clone();
+        Ok(ObservedCluster { target, backend, facts, policy })
     }
 
     /// The same for a change: refused where it is not clear which cluster would be changed, or who is in it.

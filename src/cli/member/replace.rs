@@ -24,7 +24,7 @@ use clap::Args;
 )]
 #[command(after_long_help = "Examples:\n  \
     quorate member replace prod-etcd n3\n  \
-    quorate member replace prod-etcd n3 --peer-urls https://10.0.0.9:2380 --name n9\n\n\
+    quorate member replace prod-etcd n3 --name n9 \\\n    --peer-urls https://10.0.0.9:2380\n\n\
     To replace a member that still answers, use `member add`, `member promote` and then `member remove`: the cluster \
     keeps all its voters. If the new member needs the same address, pass --even-if-alive.\n\n\
     Exit codes: 0 replaced (with --dry-run: possible) · 2 failed, or result unknown · 4 refused, or not \

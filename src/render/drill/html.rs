@@ -4,6 +4,7 @@ use super::timeline::{draw_timeline, escape_html};
 use super::{describe_servers, format_duration, recovery_times};
 use crate::drill::evidence::DrillRecord;
 use crate::drill::report::{DrillVerdict, Expectation, ExpectationResult};
+use crate::drill::scenarios::find_scenario;
 use crate::render::Page;
 use crate::value::format_bytes;
 
@@ -21,6 +22,8 @@ h1 { font-size: 24px; margin: 0 0 4px; } h2 { font-size: 17px; margin: 28px 0 8p
 .numbers b { display: block; font-size: 22px; font-variant-numeric: tabular-nums; }
 table { border-collapse: collapse; width: 100%; } td, th { text-align: left; vertical-align: top; padding: 4px 10px 4px 0; \
 border-bottom: 1px solid var(--line); } td.hash { font: 12px/1.6 ui-monospace, monospace; word-break: break-all; }
+.legend { display: flex; flex-wrap: wrap; gap: 4px 20px; list-style: none; padding: 0; font-size: 13px; }
+.legend i { display: inline-block; width: 11px; height: 11px; margin-right: 6px; border-radius: 2px; }
 .scroll { overflow-x: auto; } svg { min-width: 720px; width: 100%; height: auto; font: 12px system-ui, sans-serif; }
 svg text { fill: var(--soft); } svg .name, svg .peak { text-anchor: end; } svg .name { fill: var(--ink); }
 svg .tick { text-anchor: middle; font-size: 11px; } svg .took, svg .peak { font-size: 11px; }
@@ -53,8 +56,12 @@ pub(super) fn write_html(record: &DrillRecord, page: &mut Page) {
         escape_html(&describe_servers(record)),
         escape_html(&report.quorate)
     );
+    if let Some(scenario) = find_scenario(&report.scenario) {
+        writeln!(page, "<p>{}</p>", escape_html(scenario.about));
+    }
     write_numbers(record, page);
     writeln!(page, "<h2>Timeline</h2>\n<div class=\"scroll\">{}</div>", draw_timeline(report));
+    write_legend(record, page);
     writeln!(page, "<h2>Expectations</h2>\n<table>");
     for expectation in &report.expectations {
         write_expectation(expectation, page);
@@ -64,6 +71,27 @@ pub(super) fn write_html(record: &DrillRecord, page: &mut Page) {
     write_recoveries(record, page);
     write_evidence(record, page);
     writeln!(page, "</body>\n</html>");
+}
+
+fn write_legend(record: &DrillRecord, page: &mut Page) {
+    writeln!(page, "<ul class=\"legend soft\">");
+    for (color, meaning) in [
+        ("good", "acknowledged writes per second"),
+        ("bad", "failed writes; dashed: an event"),
+        ("human", "finding the fault and planning"),
+        ("work", "the fault and the repair"),
+        ("around", "setting up and judging the drill"),
+    ] {
+        writeln!(page, "<li><i style=\"background: var(--{color})\"></i>{meaning}</li>");
+    }
+    writeln!(page, "</ul>");
+    if record.report.writes.is_some() {
+        writeln!(
+            page,
+            "<p class=\"soft\">A client writes during the whole drill. <b>Lost</b>: acknowledged, and missing at the end. \
+             <b>Reappeared</b>: an old value is back. <b>Unclear</b>: the client got no answer, so both results are right.</p>"
+        );
+    }
 }
 
 fn verdict_text(verdict: DrillVerdict) -> &'static str {

@@ -1,0 +1,36 @@
+//! The main help: commands by the job that they do.
+
+use clap::Command;
+use std::fmt::Write as _;
+
+/// Commands that are hidden, and share the last row.
+const OTHERS: &str = "doctor, completions, man, schema";
+
+pub(super) const JOBS: [(&str, &[&str]); 5] = [
+    ("Diagnose", &["check", "status", "inspect", "probe", "explain"]),
+    ("Repair", &["recover", "member", "runbook"]),
+    ("Prepare", &["snapshot", "drill", "lab", "size"]),
+    ("Run jobs", &["lock", "elect", "fence"]),
+    ("Set up", &["config"]),
+];
+
+/// The jobs are a column, because headings would not fit a screen.
+pub(super) fn group_commands(tree: Command) -> Command {
+    let mut rows = String::new();
+    for (job, names) in JOBS {
+        for (at, name) in names.iter().enumerate() {
+            let about = tree.find_subcommand(name).and_then(Command::get_about).cloned().unwrap_or_default();
+            let _ = writeln!(rows, "{:<10}{name:<10}{about}", if at == 0 { job } else { "" });
+        }
+    }
+    let template = format!(
+        "{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}\n\n{{options}}{{after-help}}",
+        ""
+    );
+    tree.help_template(template)
+}
+
+/// Examples have at most 80 columns, and must not be broken. A narrower terminal folds them without a line end.
+pub(super) fn choose_width(terminal: Option<usize>) -> usize {
+    terminal.unwrap_or(100).clamp(80, 100)
+}
