@@ -21,7 +21,9 @@ pub(super) fn write_prometheus(report: &CheckReport, page: &mut Page) {
     write_quorum(clusters, page);
     write_members(clusters, page);
     let seconds = report.taken_at.parse::<Timestamp>().map_or(f64::NAN, |t| t.as_second() as f64);
-    let run = |value| Samples::from([(Vec::new(), value)]);
+    // The node exporter drops a series that two files have.
+    let run =
+        |value| clusters.iter().map(|cluster| (sample_labels(cluster, &[]), value)).collect::<Samples>();
     write_gauge("quorate_last_run_timestamp_seconds", "Start time of the last run.", run(seconds), page);
     write_gauge(
         "quorate_last_run_duration_seconds",

@@ -10,6 +10,9 @@ use crate::report::{CheckReport, ClusterReport, FindingReport};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
+/// GitHub rejects the whole file if one result has no location. The file need not exist.
+const NO_CONFIG_FILE: &str = "quorate.toml";
+
 pub(super) fn write_sarif(report: &CheckReport, page: &mut Page) {
     let all: Vec<(&ClusterReport, Case<'_>)> = report
         .clusters
@@ -54,7 +57,7 @@ fn collect_rules(all: &[(&ClusterReport, Case<'_>)]) -> BTreeMap<&'static str, V
     let mut named: BTreeMap<&'static str, RuleFindings> = BTreeMap::new();
     for (cluster, case) in all {
         let backend = BackendKind::ALL.iter().find(|kind| kind.name() == cluster.backend);
-        for finding in case.findings.iter().filter(|f| f.status != Status::Pass) {
+        for finding in case.findings.iter().filter(|f| matches!(f.status, Status::Fail | Status::Unknown)) {
             let worst = finding.severity.unwrap_or(Severity::Info);
             let so_far = named.entry(finding.check).or_insert(RuleFindings { worst, backends: Vec::new() });
             so_far.worst = worst.max(so_far.worst);
@@ -114,7 +117,12 @@ fn security_score(worst: Severity) -> &'static str {
 
 fn case_results(cluster: &ClusterReport, case: &Case<'_>) -> Vec<Value> {
     let reported = case.findings.iter().filter(|f| f.status != Status::Pass);
-    reported.enumerate().map(|(at, finding)| result_json(cluster, finding, at)).collect()
+    // GitHub ignores suppressions, and would open an alert. The other results keep their numbers.
+    reported
+        .enumerate()
+        .filter(|(_, f)| f.status != Status::Waived)
+        .map(|(at, finding)| result_json(cluster, finding, at))
+        .collect()
 }
 
 /// A result; `at` distinguishes several findings of one check about one member.
@@ -129,7 +137,7 @@ fn result_json(cluster: &ClusterReport, finding: &FindingReport, at: usize) -> V
     let fix = finding.remedy.as_ref().map_or_else(String::new, |remedy| format!(" Fix: {remedy}"));
     let member = finding.member.as_deref().map_or_else(String::new, |m| format!(" {m}:"));
     let text = format!("{}:{member} {}{fix}", cluster.name, finding.summary);
-    let mut result = json!({
+    json!({
         "ruleId": finding.check,
         "kind": kind,
         "level": level,
@@ -137,15 +145,7 @@ fn result_json(cluster: &ClusterReport, finding: &FindingReport, at: usize) -> V
         "locations": [location_json(cluster, finding)],
         "partialFingerprints": { "quorateFinding/v1": finding_fingerprint(cluster, finding, at) },
         "properties": { "cluster": escape(&cluster.name), "member": finding.member.as_deref().map(escape) },
-    });
-    if let Some(waiver) = &finding.waiver {
-        result["suppressions"] = json!([{
-            "kind": "external",
-            "status": "accepted",
-            "justification": format!("until {}: {}", waiver.until, escape(&waiver.reason)),
-        }]);
-    }
-    result
+    })
 }
 
 /// What could not be decided is not a result of the cluster but of this run.
@@ -167,16 +167,12 @@ fn location_json(cluster: &ClusterReport, finding: &FindingReport) -> Value {
     let member = finding.member.as_deref().map_or_else(String::new, |m| format!("/{}", escape(m)));
     let logical =
         json!([{ "fullyQualifiedName": format!("{}{member}", escape(&cluster.name)), "kind": "resource" }]);
-    match &cluster.declared_at {
-        None => json!({ "logicalLocations": logical }),
-        Some(place) => json!({
-            "physicalLocation": {
-                "artifactLocation": { "uri": path_uri(&place.file) },
-                "region": { "startLine": place.line },
-            },
-            "logicalLocations": logical,
-        }),
-    }
+    let (file, line) =
+        cluster.declared_at.as_ref().map_or((NO_CONFIG_FILE, 1), |place| (&place.file, place.line));
+    json!({
+        "physicalLocation": { "artifactLocation": { "uri": path_uri(file) }, "region": { "startLine": line } },
+        "logicalLocations": logical,
+    })
 }
 
 fn sarif_level(severity: Severity) -> &'static str {

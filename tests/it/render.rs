@@ -104,7 +104,7 @@ fn drawn(recording: &str, style: Style) -> String {
     };
     let status = StatusReport::new(taken_at, 24.0, facts.iter().map(ClusterStatus::new).collect());
     let judged = facts.into_iter().map(judge).collect();
-    let report = CheckReport::new(taken_at, 24, judged, Severity::Critical);
+    let report = CheckReport::new(taken_at, 24, judged);
     let mut page = Page::new(style);
     (render::find_format("table").expect("exists").write)(&report, &mut page);
     render::write_status(&status, &mut page);
@@ -116,7 +116,10 @@ fn no_line_is_wider_than_the_terminal() {
     for (width, verbose) in (40..130).flat_map(|width| [(width, false), (width, true)]) {
         for recording in ["healthy", "lost", "silent", "hostile"] {
             let text = drawn(recording, Style { color: false, width: Some(width), verbose });
-            let wide = text.lines().find(|line| render::display_width(line) > width);
+            // A command is never broken.
+            let wide = text
+                .lines()
+                .find(|line| render::display_width(line) > width && !line.trim().starts_with('`'));
             assert_eq!(wide, None, "{recording} at {width} columns:\n{text}");
         }
     }
@@ -187,7 +190,12 @@ fn sarif_has_what_code_scanning_wants() {
         let mut fingerprints = Vec::new();
         for result in results {
             assert!(rules.contains(&result["ruleId"].as_str().expect("a rule")), "{name}");
-            assert!(result["message"]["text"].is_string() && result["locations"][0].is_object(), "{name}");
+            let file = &result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"];
+            assert!(result["message"]["text"].is_string() && file.is_string(), "{name}");
+            assert!(
+                *name != "waived" || result["ruleId"] != "quorum-margin",
+                "a waived finding opens an alert"
+            );
             if result["kind"] != "fail" {
                 assert_eq!(result["level"], "none", "{name}: the standard wants it so");
             }
@@ -220,6 +228,11 @@ fn prometheus_text_parses_and_repeats_nothing() {
         once.sort_unstable();
         once.dedup();
         assert_eq!(once.len(), series.len(), "{name}: a series or a HELP comes twice");
+    }
+    for (name, recording, declared) in REPORTS {
+        let text = output(recording, *declared, "prometheus");
+        let is_own = |line: &str| line.starts_with('#') || line.contains("{cluster=\"");
+        assert!(text.lines().all(is_own), "{name}: the file of another cluster has the same series:\n{text}");
     }
     let lost = output("lost", false, "prometheus");
     assert!(lost.contains("check=\"quorum-lost\",member=\"\"} 2"), "{lost}");
