@@ -6,6 +6,12 @@ use std::net::IpAddr;
 /// Removes everything before an `@`: it may be a user name and a password. If the last of several addresses has credentials, the
 /// others are removed too, because a password may contain any separator.
 pub fn redact_credentials(text: &str) -> Cow<'_, str> {
+    // Consul takes a token in the query.
+    if let Some((address, _)) =
+        text.split_once('?').filter(|(_, query)| query.contains('=') && !query.contains('@'))
+    {
+        return Cow::Owned(format!("{}?…", redact_credentials(address)));
+    }
     let Some((before, host)) = text.rsplit_once('@') else { return Cow::Borrowed(text) };
     let scheme = before.split_once("://").map_or("", |(scheme, _)| scheme);
     let plain = !scheme.is_empty() && scheme.chars().all(|c| c.is_ascii_alphanumeric() || c == '+');

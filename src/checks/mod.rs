@@ -4,6 +4,7 @@
 mod access;
 mod at_rest;
 mod backup;
+mod concern;
 mod configuration;
 mod consul_pools;
 mod consul_helpers;
@@ -15,6 +16,7 @@ mod quorum;
 mod remedies_without_quorum;
 mod replication;
 mod resources;
+mod selection;
 #[cfg(test)]
 pub(crate) mod testing;
 #[cfg(test)]
@@ -27,9 +29,11 @@ use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, NO_LEADER_SI
 use crate::finding::{Basis, Check, Family, Finding, Gap, Outcome, Problem, Severity, Status, Value, Waiver};
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
+pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
+pub use selection::{Selection, list_groups, list_selectors};
 
 /// Why a check that needs a member's own disk does not apply.
 const NO_LOCAL_DISK: &str = "no member's disk can be read from this machine (set members.NAME.host = { local = true } \
@@ -79,21 +83,6 @@ pub fn all_thresholds() -> Vec<&'static Threshold> {
     all
 }
 
-/// Which checks to run.
-#[derive(Debug, Clone, Default)]
-pub struct Selection {
-    /// Only these slugs; all when empty.
-    pub only: Vec<String>,
-    pub skip: Vec<String>,
-}
-
-impl Selection {
-    fn includes(&self, check: &Check) -> bool {
-        (self.only.is_empty() || self.only.iter().any(|s| s == check.slug))
-            && !self.skip.iter().any(|s| s == check.slug)
-    }
-}
-
 /// Runs the selected checks. In a run of all checks, one that does not apply returns no finding; every other check
 /// returns at least one.
 pub fn evaluate_checks(
@@ -129,8 +118,10 @@ fn collect_findings(
     selection: &Selection,
 ) -> Vec<Finding> {
     let is_judged = |outcome: &Outcome| matches!(outcome, Outcome::Clear(_) | Outcome::Judged { .. });
-    let show_all = !selection.only.is_empty() || !outcomes.iter().any(|(_, outcome)| is_judged(outcome));
-    let shown = outcomes.into_iter().filter(|(_, outcome)| show_all || is_judged(outcome));
+    let has_judged = outcomes.iter().any(|(_, outcome)| is_judged(outcome));
+    let shown = outcomes
+        .into_iter()
+        .filter(|(check, outcome)| !has_judged || selection.names(check) || is_judged(outcome));
     shown.flat_map(|(check, outcome)| findings_from_outcome(check, outcome, facts, waivers)).collect()
 }
 

@@ -31,8 +31,8 @@ const VALID_WITHOUT_QUORUM: [&str; 23] = [
 ];
 
 /// Words of a remedy that adds, removes, stops or restarts members.
-const CHANGES: [&str; 9] =
-    ["add", "empty", "promote", "remove", "replace", "restart", "start", "stop", "upgrade"];
+const CHANGES: [&str; 10] =
+    ["add", "empty", "promote", "remove", "replace", "restart", "restarts", "start", "stop", "upgrade"];
 
 /// Of those that are valid, the ones that can wait. Where a voter never started, the finding is critical and keeps its remedy.
 const FOR_LATER: [&str; 5] =

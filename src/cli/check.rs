@@ -1,29 +1,35 @@
 //! `quorate check`: every check of the catalogue; the CI gate and the first thing on call.
 
 mod facts_file;
+mod gate;
+mod outputs;
+
+pub(super) use gate::{FailOn, check_selection, check_selector};
+pub(super) use outputs::is_plugin_run;
 
 use super::config::{Config, closest_match};
 use super::failure::{Failure, FailureKind};
 use super::files::write_failure;
 use super::inspect::read_all_files;
-use super::settings::load_settings;
-use super::{Context, TargetArgs};
+use super::settings::{load_config, load_settings, open_all_clusters};
+use super::{Context, TargetArgs, observe_each_cluster};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
 use crate::facts::{Facts, FileFacts, FilesVerdict, Member};
-use crate::finding::{Finding, Severity};
+use crate::finding::Finding;
 use crate::host;
 use crate::quote;
-use crate::render::{self, Page, Style};
+use crate::render;
 use crate::report::waivers::note_expired_waivers;
-use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster};
+use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer};
 use crate::snapshot;
 use crate::target::Target;
+use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
-use clap::{Args, ValueEnum};
 use facts_file::{read_facts, save_facts};
+use gate::Gate;
+use outputs::Outputs;
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -35,8 +41,8 @@ use std::time::Duration;
     quorate check prod-etcd\n  \
     quorate check etcd://10.0.0.1:2379,10.0.0.2:2379 --fail-on warning\n  \
     quorate check --all -o json --report junit=check.xml\n  \
-    quorate check prod-etcd -o nagios\n  \
-    quorate check prod-etcd --report prometheus=/var/lib/node_exporter/quorate.prom\n  \
+    quorate check prod-etcd --only availability -o nagios\n  \
+    quorate check prod-etcd --report prometheus=/var/lib/metrics/prod-etcd.prom\n  \
     quorate check prod-etcd -o markdown >> $GITHUB_STEP_SUMMARY\n  \
     quorate check prod-etcd --before-restart n2 && systemctl restart etcd\n  \
     quorate check --snapshot backup.db\n  \
@@ -63,26 +69,27 @@ pub(super) struct CheckArgs {
     /// Also write the result to a file in another format
     #[arg(long, value_name = "FORMAT=PATH", hide_short_help = true)]
     report: Vec<String>,
-    /// Severity that fails
+    /// Severity that fails [default: critical]
     ///
-    /// The exit code is not 0 if there is a finding of this severity or worse: warning, critical, or never.
-    #[arg(
-        long,
-        value_enum,
-        default_value = "critical",
-        value_name = "SEVERITY",
-        hide_possible_values = true
-    )]
-    fail_on: FailOn,
-    /// Run only these checks
+    /// The exit code is not 0 if there is a finding of this severity or worse: warning, critical, or never. The config file can
+    /// set this, --only, --skip and --timeout for each cluster.
+    #[arg(long, value_enum, value_name = "SEVERITY", hide_possible_values = true)]
+    fail_on: Option<FailOn>,
+    /// Run only these checks or families
+    ///
+    /// Also the groups availability and security. `quorate explain --list` shows all. Neither `only` nor `skip` of the config file
+    /// applies then.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     only: Vec<String>,
-    /// Do not run these checks
+    /// Do not run these checks or families
+    ///
+    /// Also the groups availability and security. A check that is in both, such as certificate-expiry, runs unless both are
+    /// skipped.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     skip: Vec<String>,
-    /// Time limit for everything
-    #[arg(long, default_value = "2s", value_parser = duration, value_name = "DURATION")]
-    timeout: Duration,
+    /// Time limit for everything [default: 2s]
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    timeout: Option<Duration>,
     /// Query twice, with this interval, to measure rates [default: compare with the previous run]
     #[arg(long, value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     window: Option<Duration>,
@@ -118,14 +125,6 @@ pub(super) struct CheckArgs {
     facts: Option<PathBuf>,
 }
 
-/// What makes the exit code non-zero.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum FailOn {
-    Warning,
-    Critical,
-    Never,
-}
-
 /// With a shorter limit, every result would be "unknown".
 const MIN_DURATION: Duration = Duration::from_millis(10);
 
@@ -158,50 +157,165 @@ pub(super) fn run(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
 }
 
 fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
-    let selection = select_checks(args)?;
-    let outputs = parse_outputs(args, context.options.verbose)?;
+    gate::check_options(args)?;
+    let outputs = Outputs::parse(args, context.options.verbose)?;
     if args.save_facts.as_deref() == Some(Path::new("-")) {
         return Err(Failure::usage("--save-facts -: facts are not written to stdout")
             .hint("give a file name, such as --save-facts facts.json"));
     }
-    let began = context.now();
+    let mut run = CheckRun::new(args, context);
     if let Some(path) = &args.snapshot {
-        let config = super::settings::load_config(context)?;
-        let judged = check_file((path, args.wal_dir.as_deref()), &config, &selection, began)?;
-        let report =
-            CheckReport::new(began, 0, vec![ClusterReport::new(&judged, fail_on(args))], fail_on(args));
-        return write_outputs(args, outputs, report, Ok(()), context);
+        let config = load_config(context)?;
+        let gate = Gate::new(args, &config, None)?;
+        let judged = check_file((path, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
+        run.add_report(0, ClusterReport::new(&judged, gate.fail_on.severity()), gate.fail_on);
+    } else if let Some(path) = &args.facts {
+        let config = load_config(context)?;
+        let clusters = read_facts(path)?;
+        run.began = clusters.iter().map(|facts| facts.taken_at).min().unwrap_or(run.began);
+        for (index, facts) in clusters.into_iter().enumerate() {
+            run.judge(index, facts, &config, None)?;
+        }
+    } else {
+        check_clusters(&mut run)?;
     }
-    let (report, saved) = match &args.facts {
-        Some(path) => {
-            let config = super::settings::load_config(context)?;
-            let clusters = read_facts(path)?;
-            let began = clusters.iter().map(|facts| facts.taken_at).min().unwrap_or(began);
-            let mut run = CheckRun::new(args, &config, &selection, began, context);
-            for (index, facts) in clusters.into_iter().enumerate() {
-                run.judge(index, facts, None)?;
-            }
-            run.finish()
-        }
-        None => {
-            let settings = load_settings(&args.target, context)?;
-            let backends = settings.open_backends()?;
-            let mut environments = host::environment::LocalEnvironments::start_listing(&settings.targets)?;
-            let mut run = CheckRun::new(args, &settings.config, &selection, began, context);
-            super::observe_each_cluster(backends, &observe_options(args, context), |index, mut facts| {
-                let target = &settings.targets[index];
-                warn_about_newer_last_run(target, context);
-                host::data_dir::observe_data_dirs(target, &mut facts);
-                let cluster = crate::offline::ClusterOrigin::from_facts(&facts, &context.host_name());
-                facts.common.backups = snapshot::backups::observe_backups(target, &cluster, began);
-                facts.common.drills = super::drill::observe_drills(facts.common.backend, context);
-                environments.observe(&mut facts);
-                run.judge(index, facts, Some(target))
-            })?;
-            run.finish()
-        }
+    run.finish(&outputs)
+}
+
+fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
+    let (args, context) = (run.args, run.context);
+    let (config, opened) = if args.target.all {
+        open_all_clusters(&args.target, context)?
+    } else {
+        let settings = load_settings(&args.target, context)?;
+        let backends = settings.open_backends()?;
+        (settings.config, settings.targets.into_iter().zip(backends).map(Ok).collect())
     };
-    write_outputs(args, outputs, report, saved, context)
+    let mut places = Vec::new();
+    let mut targets = Vec::new();
+    let mut backends = Vec::new();
+    let mut declared = config.clusters.iter();
+    for (place, cluster) in opened.into_iter().enumerate() {
+        match (cluster, declared.next()) {
+            (Ok((target, backend)), _) => {
+                backends.push((backend, Gate::new(args, &config, Some(&target.name))?.timeout));
+                targets.push(target);
+                places.push(place);
+            }
+            // Only with --all, which has the order of the file.
+            (Err(failure), Some((name, cluster))) => {
+                let remedy =
+                    failure.hints.first().map_or("correct that file, or the config file", String::as_str);
+                let declared_at = find_declaration(&config, name);
+                let report = ClusterReport::unchecked(
+                    name,
+                    cluster.backend,
+                    declared_at,
+                    &failure.message,
+                    Some(remedy.to_owned()),
+                );
+                run.add_report(place, report, Gate::new(args, &config, Some(name))?.fail_on);
+            }
+            (Err(failure), None) => return Err(failure),
+        }
+    }
+    let mut environments = host::environment::LocalEnvironments::start_listing(&targets)?;
+    let options = ObserveOptions {
+        timeout: gate::DEFAULT_TIMEOUT,
+        deep: args.deep,
+        keyring: true,
+        window: args.window,
+        state_dir: context.state_dir(),
+        now: context.now(),
+    };
+    observe_each_cluster(backends, &options, |index, mut facts| {
+        let target = &targets[index];
+        warn_about_newer_last_run(target, context);
+        host::data_dir::observe_data_dirs(target, &mut facts);
+        let cluster = crate::offline::ClusterOrigin::from_facts(&facts, &context.host_name());
+        facts.common.backups = snapshot::backups::observe_backups(target, &cluster, run.began);
+        facts.common.drills = super::drill::observe_drills(facts.common.backend, context);
+        environments.observe(&mut facts);
+        run.judge(places[index], facts, &config, Some(target))
+    })
+}
+
+/// Judges clusters one at a time. Facts are many times larger than the report, and are kept only to be saved.
+struct CheckRun<'a> {
+    args: &'a CheckArgs,
+    context: &'a Context,
+    /// By index of the target.
+    reports: BTreeMap<usize, (ClusterReport, FailOn)>,
+    to_save: BTreeMap<usize, Facts>,
+    began: jiff::Timestamp,
+    /// When the first facts were taken.
+    taken_at: Option<jiff::Timestamp>,
+    duration_ms: f64,
+}
+
+impl<'a> CheckRun<'a> {
+    fn new(args: &'a CheckArgs, context: &'a Context) -> CheckRun<'a> {
+        let reports = BTreeMap::new();
+        let to_save = BTreeMap::new();
+        CheckRun { args, context, reports, to_save, began: context.now(), taken_at: None, duration_ms: 0.0 }
+    }
+
+    /// `target` is the cluster as it was named; recorded facts have none.
+    fn judge(
+        &mut self,
+        index: usize,
+        facts: Facts,
+        config: &Config,
+        target: Option<&Target>,
+    ) -> Result<(), Failure> {
+        let gate = Gate::new(self.args, config, Some(&facts.cluster))?;
+        let policy = config.find_policy(&facts.cluster);
+        let mut findings = match &self.args.before_restart {
+            Some(member) => check_before_restart(member, &facts, config)?,
+            None => checks::evaluate_checks(&facts, policy, &config.waivers, &gate.selection),
+        };
+        note_expired_waivers(&mut findings, &facts, &config.waivers);
+        self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began));
+        self.taken_at = Some(self.taken_at.map_or(facts.taken_at, |first| first.min(facts.taken_at)));
+        let declared_at = find_declaration(config, &facts.cluster);
+        let judged = JudgedCluster { facts, findings, declared_at };
+        let mut report = ClusterReport::new(&judged, gate.fail_on.severity());
+        if let Some(target) = target {
+            let remedies = report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut());
+            remedies.for_each(|remedy| self.context.complete_advice(remedy, target));
+        }
+        report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
+            member,
+            is_safe: (report.worst != ClusterVerdict::Unknown)
+                .then(|| !gate.fail_on.is_reached_by(report.worst)),
+        });
+        self.add_report(index, report, gate.fail_on);
+        if self.args.save_facts.is_some() {
+            self.to_save.insert(index, judged.facts);
+        }
+        Ok(())
+    }
+
+    fn add_report(&mut self, index: usize, report: ClusterReport, fail_on: FailOn) {
+        self.reports.insert(index, (report, fail_on));
+    }
+
+    /// Writes the facts and the report; returns the exit code.
+    fn finish(self, outputs: &Outputs) -> Result<u8, Failure> {
+        let CheckRun { args, context, .. } = self;
+        let clusters: Vec<Facts> = self.to_save.into_values().collect();
+        let saved = args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, context));
+        let verdicts: Vec<_> =
+            self.reports.values().map(|(report, fail_on)| (report.worst, *fail_on)).collect();
+        let reports = self.reports.into_values().map(|(report, _)| report).collect();
+        let report = CheckReport::new(self.taken_at.unwrap_or(self.began), self.duration_ms as u64, reports);
+        outputs.write(&CheckReport { replayed: args.facts.is_some(), ..report }, saved, context)?;
+        Ok(match gate::find_exit_code(&verdicts) {
+            _ if outputs.is_plugin() => gate::find_plugin_exit_code(&verdicts),
+            2 if args.before_restart.is_some() => FailureKind::Refused.exit_code(),
+            code => code,
+        })
+    }
 }
 
 fn warn_about_newer_last_run(target: &Target, context: &Context) {
@@ -216,99 +330,18 @@ fn warn_about_newer_last_run(target: &Target, context: &Context) {
     }
 }
 
-fn fail_on(args: &CheckArgs) -> Severity {
-    if args.fail_on == FailOn::Warning { Severity::Warning } else { Severity::Critical }
-}
-
-/// Judges clusters one at a time. Facts are many times larger than the report, and are kept only to be saved.
-struct CheckRun<'a> {
-    args: &'a CheckArgs,
-    config: &'a Config,
-    context: &'a Context,
-    selection: &'a Selection,
-    /// By index of the target.
-    reports: BTreeMap<usize, ClusterReport>,
-    to_save: BTreeMap<usize, Facts>,
-    began: jiff::Timestamp,
-    /// When the first facts were taken.
-    taken_at: Option<jiff::Timestamp>,
-    duration_ms: f64,
-}
-
-impl<'a> CheckRun<'a> {
-    fn new(
-        args: &'a CheckArgs,
-        config: &'a Config,
-        selection: &'a Selection,
-        began: jiff::Timestamp,
-        context: &'a Context,
-    ) -> CheckRun<'a> {
-        let reports = BTreeMap::new();
-        let to_save = BTreeMap::new();
-        CheckRun {
-            args,
-            config,
-            context,
-            selection,
-            reports,
-            to_save,
-            began,
-            taken_at: None,
-            duration_ms: 0.0,
-        }
-    }
-
-    /// `target` is the cluster as it was named; recorded facts have none.
-    fn judge(&mut self, index: usize, facts: Facts, target: Option<&Target>) -> Result<(), Failure> {
-        let config = self.config;
-        let mut findings = match &self.args.before_restart {
-            Some(member) => check_before_restart(member, &facts, config)?,
-            None => checks::evaluate_checks(&facts, &config.policy, &config.waivers, self.selection),
-        };
-        note_expired_waivers(&mut findings, &facts, &config.waivers);
-        self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began));
-        self.taken_at = Some(self.taken_at.map_or(facts.taken_at, |first| first.min(facts.taken_at)));
-        let declared_at = find_declaration(config, &facts.cluster);
-        let judged = JudgedCluster { facts, findings, declared_at };
-        let mut report = ClusterReport::new(&judged, fail_on(self.args));
-        if let Some(target) = target {
-            let remedies = report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut());
-            remedies.for_each(|remedy| self.context.complete_advice(remedy, target));
-        }
-        self.reports.insert(index, report);
-        if self.args.save_facts.is_some() {
-            self.to_save.insert(index, judged.facts);
-        }
-        Ok(())
-    }
-
-    /// The report, and the result of saving the facts.
-    fn finish(self) -> (CheckReport, Result<(), Failure>) {
-        let clusters: Vec<Facts> = self.to_save.into_values().collect();
-        let saved =
-            self.args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, self.context));
-        let reports = self.reports.into_values().collect();
-        (
-            CheckReport::new(
-                self.taken_at.unwrap_or(self.began),
-                self.duration_ms as u64,
-                reports,
-                fail_on(self.args),
-            ),
-            saved,
-        )
-    }
-}
-
 fn check_before_restart(member: &str, facts: &Facts, config: &Config) -> Result<Vec<Finding>, Failure> {
-    checks::check_restart(facts, member, &config.policy, &config.waivers).ok_or_else(|| {
-        let names: Vec<String> = facts.common.members.iter().map(Member::label).collect();
-        let failure = Failure::usage(format!("--before-restart: {} has no member `{member}`", facts.cluster));
-        match closest_match(member, names.iter().map(String::as_str)) {
-            Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
-            None => failure.hint(format!("its members: {}", names.join(", "))),
-        }
-    })
+    checks::check_restart(facts, member, config.find_policy(&facts.cluster), &config.waivers).ok_or_else(
+        || {
+            let names: Vec<String> = facts.common.members.iter().map(Member::label).collect();
+            let failure =
+                Failure::usage(format!("--before-restart: {} has no member `{member}`", facts.cluster));
+            match closest_match(member, names.iter().map(String::as_str)) {
+                Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
+                None => failure.hint(format!("its members: {}", names.join(", "))),
+            }
+        },
+    )
 }
 
 /// Runs the checks that a file can answer.
@@ -340,159 +373,8 @@ fn check_file(
     Ok(JudgedCluster { facts, findings, declared_at: None })
 }
 
-/// Writes the report in all requested formats; returns the exit code. `saved` is the result of saving the facts.
-fn write_outputs(
-    args: &CheckArgs,
-    outputs: Outputs,
-    report: CheckReport,
-    saved: Result<(), Failure>,
-    context: &Context,
-) -> Result<u8, Failure> {
-    let report = CheckReport { replayed: args.facts.is_some(), ..report };
-    let written =
-        saved.and_then(|()| outputs.reports.iter().try_for_each(|output| output.write(&report, context)));
-    let plugin = args.output == NAGIOS;
-    if plugin {
-        // A monitor reads one line: either the result or the reason why there is none.
-        written?;
-        print_report(outputs.stdout, &report, context)?;
-        return Ok(plugin_exit_code(&report, args.fail_on));
-    }
-    // Print the result even if a file cannot be written.
-    print_report(outputs.stdout, &report, context)?;
-    written?;
-    if args.before_restart.is_none() {
-        return Ok(exit_code(&report, args.fail_on));
-    }
-    // Commands after `&&` rely on this answer: a guard that says no, or does not know, is never silenced.
-    let fail_on = if args.fail_on == FailOn::Never { FailOn::Critical } else { args.fail_on };
-    let code = exit_code(&report, fail_on);
-    Ok(if code == 2 { FailureKind::Refused.exit_code() } else { code })
-}
-
-fn print_report(
-    format: &render::CheckFormat,
-    report: &CheckReport,
-    context: &Context,
-) -> Result<(), Failure> {
-    let bytes = Page::draw(context.style(), |page| (format.write)(report, page))?;
-    context
-        .print(&bytes)
-        .map_err(|error| Failure::failed(format!("cannot write the result to stdout: {error}")))
-}
-
 fn find_declaration(config: &Config, cluster: &str) -> Option<ConfigLocation> {
     let path = config.path.as_ref()?;
     let declared = config.clusters.get(cluster)?;
     Some(ConfigLocation { file: path.display().to_string(), line: declared.line })
-}
-
-fn observe_options(args: &CheckArgs, context: &Context) -> ObserveOptions {
-    ObserveOptions {
-        timeout: args.timeout,
-        deep: args.deep,
-        keyring: true,
-        window: args.window,
-        state_dir: context.state_dir(),
-        now: context.now(),
-    }
-}
-
-fn select_checks(args: &CheckArgs) -> Result<Selection, Failure> {
-    for (flag, slug) in args.only.iter().map(|s| ("--only", s)).chain(args.skip.iter().map(|s| ("--skip", s)))
-    {
-        if checks::find_check(slug).is_none() {
-            let failure = Failure::usage(format!("{flag}: there is no check `{slug}`"));
-            return Err(match closest_match(slug, checks::catalogue().map(|c| c.slug)) {
-                Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
-                None => failure.hint("see `quorate explain --list`"),
-            });
-        }
-    }
-    let lists = |list: &[String], slug: &str| list.iter().any(|listed| listed == slug);
-    let selected = |slug| (args.only.is_empty() || lists(&args.only, slug)) && !lists(&args.skip, slug);
-    if !checks::catalogue().any(|check| selected(check.slug)) {
-        let why = if args.only.is_empty() {
-            "--skip names all checks"
-        } else {
-            "--skip names all checks of --only"
-        };
-        return Err(Failure::usage(format!("no check is left: {why}"))
-            .hint("leave out --skip, or name a check with --only that is not skipped"));
-    }
-    Ok(Selection { only: args.only.clone(), skip: args.skip.clone() })
-}
-
-/// Destinations of the result.
-struct Outputs {
-    stdout: &'static render::CheckFormat,
-    reports: Vec<ReportFile>,
-}
-
-/// One `--report FORMAT=PATH`.
-struct ReportFile {
-    format: &'static render::CheckFormat,
-    path: PathBuf,
-    verbose: bool,
-}
-
-impl ReportFile {
-    fn write(&self, report: &CheckReport, context: &Context) -> Result<(), Failure> {
-        let style = Style { verbose: self.verbose, ..Style::FILE };
-        let bytes = Page::draw(style, |page| (self.format.write)(report, page))?;
-        super::files::replace_file(&self.path, &bytes, context)
-            .map_err(|error| write_failure("--report: cannot write the report", &self.path, &error))
-    }
-}
-
-fn parse_outputs(args: &CheckArgs, verbose: bool) -> Result<Outputs, Failure> {
-    let format = |name: &str| {
-        render::find_format(name).ok_or_else(|| {
-            let names: Vec<&str> = render::FORMATS.iter().map(|f| f.name).collect();
-            Failure::usage(format!("there is no output format `{name}`"))
-                .hint(format!("write one of: {}", names.join(", ")))
-        })
-    };
-    let mut reports = Vec::new();
-    for report in &args.report {
-        let Some((name, path)) = report.split_once('=').filter(|(_, path)| !path.is_empty()) else {
-            return Err(Failure::usage(format!(
-                "--report {report}: write FORMAT=PATH, such as junit=check.xml"
-            )));
-        };
-        reports.push(ReportFile { format: format(name)?, path: PathBuf::from(path), verbose });
-    }
-    Ok(Outputs { stdout: format(&args.output)?, reports })
-}
-
-fn exit_code(report: &CheckReport, fail_on: FailOn) -> u8 {
-    let Some(worst) = report.worst.map(|w| w.verdict) else { return 3 };
-    match (worst, fail_on) {
-        (_, FailOn::Never) | (ClusterVerdict::Ok, _) | (ClusterVerdict::Warning, FailOn::Critical) => 0,
-        (ClusterVerdict::Warning, FailOn::Warning) => 1,
-        (ClusterVerdict::Critical, _) => 2,
-        (ClusterVerdict::Unknown, _) => 3,
-    }
-}
-
-const NAGIOS: &str = "nagios";
-
-/// Monitors know four codes; a warning is always 1 to them.
-fn plugin_exit_code(report: &CheckReport, fail_on: FailOn) -> u8 {
-    match report.worst.map(|w| w.verdict) {
-        _ if fail_on == FailOn::Never => 0,
-        Some(ClusterVerdict::Ok) => 0,
-        Some(ClusterVerdict::Warning) => 1,
-        Some(ClusterVerdict::Critical) => 2,
-        Some(ClusterVerdict::Unknown) | None => 3,
-    }
-}
-
-/// Whether a command line asks to behave as a monitoring plugin: then whatever fails before there is a result must
-/// exit 3 and say so on stdout, the only place a monitor reads.
-pub(super) fn is_plugin_run(args: &[OsString]) -> bool {
-    let words: Vec<&str> = args.iter().filter_map(|arg| arg.to_str()).collect();
-    let asked = |pair: &[&str]| matches!(pair, ["-o" | "--output", NAGIOS]);
-    let joined = |word: &&str| matches!(*word, "-onagios" | "-o=nagios" | "--output=nagios");
-    words.contains(&"check") && (words.windows(2).any(asked) || words.iter().any(joined))
 }

@@ -1,6 +1,7 @@
 //! The config file: read, checked and explained. Every error names the file, the line, the key, and what to write.
 
 pub(super) mod commands;
+mod gate;
 mod validate;
 mod raw;
 
@@ -11,19 +12,20 @@ use crate::checks;
 use crate::facts::BackendKind;
 use crate::finding::Waiver;
 use crate::format::kubernetes;
-use crate::policy::{Limit, Policy, Threshold};
+use crate::policy::Policy;
 use crate::quote::shell_join;
 use crate::stored::StoredFormat;
 use crate::target::{DeclaredHost, DeclaredMember, DeclaredService, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
+pub use gate::{ClusterGate, parse_bytes};
 use raw::{RawCluster, RawConfig, RawMember, RawWaiver};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
-/// Version 1 is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 1);
+/// The version is not written: released readers reject unknown keys.
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 2);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -34,6 +36,13 @@ pub struct Config {
     pub clusters: BTreeMap<String, ClusterConfig>,
     pub policy: Policy,
     pub waivers: Vec<Waiver>,
+}
+
+impl Config {
+    /// The thresholds for the cluster with this name; those of `[policy]` if the file does not have it.
+    pub fn find_policy(&self, cluster: &str) -> &Policy {
+        self.clusters.get(cluster).and_then(|cluster| cluster.gate.policy.as_ref()).unwrap_or(&self.policy)
+    }
 }
 
 /// One cluster of the file.
@@ -55,6 +64,7 @@ pub struct ClusterConfig {
     /// Where its snapshots are kept.
     pub snapshots: Option<PathBuf>,
     pub members: BTreeMap<String, DeclaredMember>,
+    pub gate: ClusterGate,
 }
 
 /// The file's JSON schema; the keys of `[policy]` are the thresholds of the catalogue.
@@ -69,6 +79,7 @@ pub fn config_schema() -> schemars::Schema {
     });
     let policy = serde_json::json!({
         "type": "object",
+        "description": "Thresholds for all clusters",
         "properties": keys.collect::<serde_json::Map<_, _>>(),
         "additionalProperties": false,
     });
@@ -109,15 +120,13 @@ pub fn parse_config(text: &str, path: &Path) -> Result<Config, Failure> {
         .check_header(&toml::from_str(text).unwrap_or_default())
         .map_err(|newer| Failure::usage(format!("{}: {newer}", path.display())))?;
     let raw: RawConfig = toml::from_str(text).map_err(|error| at.syntax_failure(&error))?;
-    let mut config = Config { path: Some(path.to_owned()), ..Config::default() };
+    let policy = at.parse_policy(&raw.policy, Policy::default())?;
+    let mut config = Config { path: Some(path.to_owned()), policy, ..Config::default() };
     for (name, cluster) in raw.clusters {
-        let checked = at.parse_cluster(name.get_ref(), at.line_number(&name.span()), cluster)?;
+        let gate = at.parse_gate(name.get_ref(), &cluster, &config.policy)?;
+        let checked = at.parse_cluster(name.get_ref(), at.line_number(&name.span()), cluster, gate)?;
         config.clusters.insert(name.into_inner(), checked);
     }
-    for (key, value) in raw.policy {
-        at.parse_threshold(&key, &value, &mut config.policy)?;
-    }
-    validate::check_threshold_order(&config.policy)?;
     for waiver in raw.waivers {
         config.waivers.push(at.parse_waiver(waiver, &config.clusters)?);
     }
@@ -161,7 +170,13 @@ impl ConfigSource<'_> {
         }
     }
 
-    fn parse_cluster(&self, name: &str, line: usize, raw: RawCluster) -> Result<ClusterConfig, Failure> {
+    fn parse_cluster(
+        &self,
+        name: &str,
+        line: usize,
+        raw: RawCluster,
+        gate: ClusterGate,
+    ) -> Result<ClusterConfig, Failure> {
         let backend = match raw.backend.get_ref().as_str() {
             "etcd" => BackendKind::Etcd,
             "zookeeper" => BackendKind::Zookeeper,
@@ -233,6 +248,7 @@ impl ConfigSource<'_> {
                 .map(|prefix| kubernetes::normalize_prefix(prefix.get_ref())),
             snapshots: raw.snapshots.map(|dir| self.resolve_path(&dir)),
             members,
+            gate,
         })
     }
 
@@ -335,28 +351,6 @@ impl ConfigSource<'_> {
         }
     }
 
-    fn parse_threshold(
-        &self,
-        key: &Spanned<String>,
-        value: &Spanned<toml::Value>,
-        policy: &mut Policy,
-    ) -> Result<(), Failure> {
-        let known = checks::all_thresholds();
-        let Some(threshold) = known.iter().find(|t| t.key == key.get_ref()) else {
-            let nearest = closest_match(key.get_ref(), known.iter().map(|t| t.key));
-            let failure = self.failure_at(key.span(), format!("policy.{}: unknown key", key.get_ref()));
-            return Err(match nearest {
-                Some(nearest) => failure.hint(format!("write `{nearest}` instead")),
-                None => failure.hint("see `quorate explain --list` for the thresholds of every check"),
-            });
-        };
-        let limit = parse_limit(threshold, value.get_ref()).map_err(|write| {
-            self.failure_at(value.span(), format!("policy.{}: wrong value", threshold.key)).hint(write)
-        })?;
-        policy.set(threshold.key, limit, self.format_location(key.span()));
-        Ok(())
-    }
-
     fn parse_waiver(
         &self,
         raw: Spanned<RawWaiver>,
@@ -391,62 +385,6 @@ impl ConfigSource<'_> {
         }
         Ok(Waiver { check: raw.check, cluster: raw.cluster, member: raw.member, until, reason: raw.reason })
     }
-}
-
-/// Reads a threshold's value in its own unit; the error is what to write instead.
-fn parse_limit(threshold: &Threshold, value: &toml::Value) -> Result<Limit, String> {
-    let number = match value {
-        toml::Value::Integer(n) => Some(*n as f64),
-        toml::Value::Float(n) => Some(*n),
-        _ => None,
-    };
-    let text = value.as_str();
-    let duration = || text.and_then(|t| humantime::parse_duration(t).ok()).map(|d| d.as_secs_f64());
-    let limit = match threshold.default {
-        Limit::Millis(_) => {
-            duration().map(|s| Limit::Millis(s * 1000.0)).ok_or("write a duration such as \"10ms\" or \"1s\"")
-        }
-        Limit::Days(_) => {
-            duration().map(|s| Limit::Days(s / 86_400.0)).ok_or("write a duration such as \"30d\"")
-        }
-        Limit::Percent(_) => number
-            .or_else(|| text.and_then(|t| t.trim_end_matches('%').trim().parse().ok()))
-            .filter(|p| (0.0..=100.0).contains(p))
-            .map(Limit::Percent)
-            .ok_or("write a percentage such as 80 or \"80%\""),
-        Limit::Bytes(_) => number
-            .map(|n| n as u64)
-            .or_else(|| text.and_then(parse_bytes))
-            .map(Limit::Bytes)
-            .ok_or("write a size such as \"100MiB\""),
-        Limit::Count(_) => number.map(Limit::Count).ok_or("write a number"),
-        Limit::PerSecond(_) => number.map(Limit::PerSecond).ok_or("write a number of events per second"),
-    };
-    let limit = limit.map_err(str::to_owned)?;
-    if limit.number() < 0.0 || !limit.number().is_finite() {
-        Err("write a number that is not negative".into())
-    } else {
-        Ok(limit)
-    }
-}
-
-/// `100MiB`, `2GB`, `512` → bytes.
-pub fn parse_bytes(text: &str) -> Option<u64> {
-    let digits = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
-    let number: f64 = text[..digits].parse().ok()?;
-    let factor: f64 = match text[digits..].trim().to_ascii_lowercase().as_str() {
-        "" | "b" => 1.0,
-        "k" | "kib" => 1024.0,
-        "kb" => 1e3,
-        "m" | "mib" => 1_048_576.0,
-        "mb" => 1e6,
-        "g" | "gib" => 1_073_741_824.0,
-        "gb" => 1e9,
-        "t" | "tib" => 1_099_511_627_776.0,
-        "tb" => 1e12,
-        _ => return None,
-    };
-    Some((number * factor) as u64)
 }
 
 /// The expected key nearest to the unknown one in a serde message: "unknown key `x`, expected one of `a`, `b`".

@@ -8,11 +8,12 @@ use crate::facts::BackendKind;
 use crate::finding::{Check, Value};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::render::{self, Page};
+use crate::value::format_count;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// Explain a check: what it tests, its limits, how to fix findings
+/// Explain a check, its limits, and how to fix its findings
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate explain quorum-lost\n  \
@@ -46,8 +47,10 @@ pub(super) struct ExplainReport {
 struct CheckExplanation {
     /// Slug.
     check: &'static str,
-    /// Group.
+    /// Its family, such as `quorum`.
     family: &'static str,
+    /// `availability`, `security`, or both.
+    groups: &'static [&'static str],
     /// The question it answers.
     question: &'static str,
     /// Why it matters.
@@ -124,6 +127,7 @@ fn explain_check(check: &Check, policy: &Policy) -> CheckExplanation {
     CheckExplanation {
         check: check.slug,
         family: check.family.name(),
+        groups: checks::list_groups(check),
         question: check.question,
         why: check.why,
         remedy: check.backends().first().map_or("", |backend| check.remedy(*backend)),
@@ -190,7 +194,7 @@ fn unit_name(limit: Limit) -> &'static str {
 pub(in crate::cli) fn format_limit(limit: Limit) -> String {
     match limit {
         Limit::Millis(ms) => Value::Millis(ms).to_text(),
-        Limit::Days(days) => format!("{} days", Value::Number(days).to_text()),
+        Limit::Days(days) => format_count(Value::Number(days).to_text(), "day"),
         Limit::Percent(percent) => Value::Percent(percent).to_text(),
         Limit::Bytes(bytes) => Value::Bytes(bytes).to_text(),
         // As it is: a threshold of 0.05 must not read 0.1.
@@ -203,6 +207,8 @@ fn write_list(checks: &[CheckExplanation], page: &mut Page) {
     let rows: Vec<Vec<String>> =
         checks.iter().map(|c| vec![c.check.to_owned(), c.family.to_owned(), c.question.to_owned()]).collect();
     page.grid(&["CHECK", "FAMILY", "QUESTION"], &rows, &["QUESTION"]);
+    writeln!(page);
+    page.paragraph("--only and --skip of `quorate check` take checks, families, and the groups availability and security.");
 }
 
 fn write_checks(checks: &[CheckExplanation], page: &mut Page) {
@@ -210,7 +216,8 @@ fn write_checks(checks: &[CheckExplanation], page: &mut Page) {
         if at > 0 {
             writeln!(page);
         }
-        writeln!(page, "{}  {} · {}", check.check, check.family, check.backends.join(", "));
+        let [groups, backends] = [check.groups, &check.backends].map(|names| names.join(", "));
+        page.paragraph(&format!("{}  {} · {groups} · {backends}", check.check, check.family));
         page.paragraph(check.question);
         writeln!(page);
         write_section("why", &[check.why.to_owned()], page);

@@ -10,6 +10,8 @@ mod explain;
 pub mod failure;
 mod fence;
 mod files;
+mod fleet;
+mod help;
 mod inspect;
 mod lab;
 mod lock;
@@ -33,30 +35,21 @@ pub use context::Context;
 pub use settings::TargetArgs;
 
 use crate::address::{redact_argument, redact_credentials, redact_urls};
-use crate::backend::fleet::{max_observations, observe_fleet};
-use crate::backend::{Backend, ObserveOptions};
-use crate::facts::Facts;
 use clap::error::ContextValue;
-use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use failure::{Failure, FailureKind};
+use fleet::observe_each_cluster;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::mpsc;
-use std::time::Duration;
 
 /// Operations toolkit for consensus clusters: etcd, ZooKeeper, Consul
 #[derive(Debug, Parser)]
-#[command(name = "quorate", version = env!("QUORATE_VERSION"), max_term_width = 100, arg_required_else_help = true)]
-#[command(
-    // Without headings, and with four commands on one line, the short help fits a screen.
-    help_template = "{about}\n{usage-heading} {usage}\n{subcommands}\n  \
-        also:     completions, doctor, man, schema\n\n{options}{after-help}",
-    after_long_help = "Examples:\n  \
+#[command(name = "quorate", version = env!("QUORATE_VERSION"),  arg_required_else_help = true)]
+#[command(after_long_help = "Examples:\n  \
         quorate check etcd://10.0.0.1:2379\n  \
         quorate lab up etcd      # a temporary cluster to try it on\n\n\
         Exit codes: 0 ok · 1 warning (with --fail-on warning) · 2 critical or failed · 3 undecided · \
-        4 refused · 64 usage or configuration · 75 incomplete, can be resumed"
-)]
+        4 refused · 64 usage or configuration · 75 incomplete, can be resumed")]
 pub struct App {
     #[command(flatten)]
     global: GlobalArgs,
@@ -104,7 +97,7 @@ enum Command {
     Status(status::StatusArgs),
     Inspect(inspect::InspectArgs),
     Lab(lab::LabArgs),
-    /// Measure disk fsync and commit latency; show a listener's TLS
+    /// Measure fsync and commit latency; show a listener's TLS
     #[command(subcommand)]
     Probe(probe::ProbeCommand),
     /// List, add, remove, promote and replace members safely
@@ -113,7 +106,7 @@ enum Command {
     /// Save, verify, compare and prune snapshots
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
-    /// Recover a cluster that lost its quorum: plan, run, roll back
+    /// Recover a cluster that has lost its quorum
     #[command(subcommand)]
     Recover(recover::RecoverCommand),
     /// Run a command while no other client does
@@ -125,7 +118,7 @@ enum Command {
     /// Make a database refuse writers that have lost their lock
     #[command(subcommand)]
     Fence(fence::FenceCommand),
-    /// Practise recovery on temporary clusters and keep the evidence
+    /// Practise recovery on a test cluster; keep the evidence
     #[command(subcommand)]
     Drill(drill::DrillCommand),
     /// Write, show and check the config file
@@ -162,7 +155,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     }
     let plugin = check::is_plugin_run(&args);
     let passes_code_on = lock::passes_code_on(&args);
-    let app = match parse_arguments(&args) {
+    let app = match parse_arguments(&args, context) {
         Ok(app) => app,
         Err(error) if plugin && error.use_stderr() => {
             return print_plugin_unknown(&describe_clap_error(&error), context);
@@ -199,9 +192,10 @@ enum FrequentCommand {
 }
 
 /// Help and errors always come from the whole tree.
-fn parse_arguments(args: &[OsString]) -> Result<App, clap::Error> {
+fn parse_arguments(args: &[OsString], context: &Context) -> Result<App, clap::Error> {
     let Ok(FrequentApp { global, command }) = FrequentApp::try_parse_from(args) else {
-        return App::try_parse_from(args);
+        let tree = command_tree().term_width(help::choose_width(context.width));
+        return App::from_arg_matches_mut(&mut tree.try_get_matches_from(args)?);
     };
     let command = match command {
         FrequentCommand::Check(args) => Command::Check(*args),
@@ -229,7 +223,7 @@ fn print_plugin_unknown(message: &str, context: &Context) -> u8 {
 
 /// The clap definition, for help, completions and manual pages.
 pub(crate) fn command_tree() -> clap::Command {
-    App::command()
+    help::group_commands(App::command())
 }
 
 /// The two formats of most commands.
@@ -306,48 +300,6 @@ fn report_failure(failure: &Failure, context: &Context) -> u8 {
     }
     failure.kind.exit_code()
 }
-
-/// How much longer than its deadline a query may take.
-const OBSERVE_GRACE: Duration = Duration::from_secs(5);
-
-/// Queries clusters, and calls `on_facts` with the index of each one as soon as it is complete. A thread does the queries,
-/// and is abandoned if it does not end. The deadline inside bounds the wait for servers; this limit also bounds the time
-/// to parse their answers.
-pub(crate) fn observe_each_cluster(
-    backends: Vec<Box<dyn Backend>>,
-    options: &ObserveOptions,
-    mut on_facts: impl FnMut(usize, Facts) -> Result<(), Failure>,
-) -> Result<(), Failure> {
-    let look = options.timeout + options.window.unwrap_or_default();
-    let limit = look * max_observations(backends.len()) + OBSERVE_GRACE;
-    let (sender, observed) = mpsc::channel();
-    let options = options.clone();
-    let clusters = backends.len();
-    std::thread::Builder::new().stack_size(MAIN_STACK_BYTES).spawn(move || {
-        // After the limit, nothing receives.
-        let send = |index, facts| _ = sender.send(Ok((index, facts)));
-        if let Err(failure) = block_on(observe_fleet(&backends, &options, send)) {
-            let _ = sender.send(Err(failure));
-        }
-    })?;
-    for _ in 0..clusters {
-        let (index, facts) = observed.recv_timeout(limit).unwrap_or_else(|_| {
-            let limit = humantime::format_duration(limit);
-            Err(Failure {
-                kind: FailureKind::Undecided,
-                message: format!("the answers of the servers could not be read within {limit}"),
-                hints: vec![
-                    "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
-                ],
-            })
-        })?;
-        on_facts(index, facts)?;
-    }
-    Ok(())
-}
-
-/// The stack that a main thread has on Linux.
-const MAIN_STACK_BYTES: usize = 8 << 20;
 
 /// A runtime for one command: one thread is enough for a cluster, and starts fastest.
 pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> Result<T, Failure> {

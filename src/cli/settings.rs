@@ -181,6 +181,44 @@ pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Sett
     Ok(Settings { config, targets })
 }
 
+/// For `--all`: every cluster, with its connection or the reason why the files that the config file names give none. An error
+/// in an option is that of the whole run.
+pub(super) fn open_all_clusters(
+    args: &TargetArgs,
+    context: &Context,
+) -> Result<(Config, Vec<OpenedCluster>), Failure> {
+    let settings = Settings { config: load_config(context)?, targets: Vec::new() };
+    check_has_clusters(&settings.config)?;
+    let open = |name: &str, cluster: &ClusterConfig, args: &TargetArgs| {
+        let target = declared_target(name, cluster, args)?;
+        let backend = settings.open_backend(&target)?;
+        Ok((target, backend))
+    };
+    let mut opened = Vec::new();
+    for (name, cluster) in &settings.config.clusters {
+        opened.push(match open(name, cluster, args) {
+            Ok((target, backend)) => {
+                credentials::warn_if_exposed(&target, context);
+                Ok((target, backend))
+            }
+            Err(failure) => match open(name, cluster, &TargetArgs::default()) {
+                Err(own) if own.message == failure.message => Err(own),
+                Ok(_) | Err(Failure { .. }) => return Err(failure),
+            },
+        });
+    }
+    Ok((settings.config, opened))
+}
+
+pub(super) type OpenedCluster = Result<(Target, Box<dyn Backend>), Failure>;
+
+fn check_has_clusters(config: &Config) -> Result<(), Failure> {
+    if config.clusters.is_empty() {
+        return Err(Failure::usage("--all: there is no cluster in the config file").hint(no_target_hint()));
+    }
+    Ok(())
+}
+
 /// The cluster with this name in the config file of a lab.
 pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<Target, Failure> {
     let config = config::read_config(path, context.sudo_uid())?;
@@ -193,11 +231,7 @@ pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<
 
 fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Result<Vec<Target>, Failure> {
     if args.all {
-        if config.clusters.is_empty() {
-            return Err(
-                Failure::usage("--all: there is no cluster in the config file").hint(no_target_hint())
-            );
-        }
+        check_has_clusters(config)?;
         return config.clusters.iter().map(|(name, cluster)| declared_target(name, cluster, args)).collect();
     }
     if !args.endpoints.is_empty() {
@@ -343,12 +377,12 @@ fn ad_hoc_target(
 fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Failure> {
     // Check the whole text first: the password itself may contain a comma.
     let all = endpoints.join(",");
-    if all.contains('@') {
+    if all.contains(['@', '?']) {
         return Err(Failure::usage(format!(
-            "endpoint `{}`: a URL must not contain credentials",
+            "a URL must not contain credentials, or a query: {}",
             redact_credentials(&all)
         ))
-        .hint("give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD"));
+        .hint("give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; for Consul, --token-file FILE"));
     }
     for (at, endpoint) in endpoints.iter().enumerate() {
         if endpoints[..at].contains(endpoint) {
@@ -363,6 +397,9 @@ fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Fai
 
 /// Reads an endpoint as its backend's users write it; the error says what to write instead.
 pub(super) fn parse_endpoint(backend: BackendKind, endpoint: &str) -> Result<Address, String> {
+    if endpoint.contains('?') {
+        return Err("a URL must not have a query; give a token with --token-file FILE".to_owned());
+    }
     match backend {
         BackendKind::Zookeeper => four_letter::parse_server_address(endpoint, false),
         BackendKind::Etcd | BackendKind::Consul => Address::parse_endpoint(endpoint, false, 1),

@@ -15,7 +15,7 @@ use std::io;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Show members: role, version, lag, fsync latency, certificates
+/// Show members: role, version, lag, fsync, certificates
 ///
 /// Reads only. Of all checks, it runs only the one for the quorum.
 #[derive(Debug, Args)]
@@ -60,6 +60,7 @@ pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
     let Some(interval) = args.watch else {
         let options = observe_options(args, context);
         let mut fleet = Fleet::default();
+        let backends = backends.into_iter().map(|backend| (backend, options.timeout)).collect();
         observe_each_cluster(backends, &options, |index, facts| {
             fleet.add(index, &facts, options.now);
             Ok(())

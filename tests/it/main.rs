@@ -33,6 +33,8 @@ mod load_balancer;
 mod lock;
 mod inspect;
 mod local_servers;
+mod first_screen;
+mod gate_settings;
 mod hazards;
 mod hints;
 mod host;

@@ -21,6 +21,7 @@ fn a_password_in_an_argument_or_a_variable_is_not_printed() {
     let lines = [
         "status|etcd://HOST|--user|root:canary",
         "status|zk://HOST|--user=root:canary",
+        "check|consul://HOST?token=canary",
         "check|etcd://HOST|--user|root:canary|-o|nagios",
         "check|etcd://HOST|--user|root:canary|--password-file|password",
         "config|init|etcd://HOST|--user|root:canary|--password-file|password|--to|-",

@@ -94,7 +94,7 @@ fn find_environment(
             Observed::Known(flags.collect())
         }
         Some(None) => Observed::unknown("only root and the user that runs the server can read them"),
-        None => Observed::unknown("they can be read only on its own machine"),
+        None => Observed::unknown("run quorate on its machine to read them"),
     }
 }
 

@@ -18,6 +18,9 @@ pub(super) const CHECK: Check = Check {
     }],
 };
 
+const PASS_TOKEN: &str = "Pass a token with --token-file FILE, CONSUL_HTTP_TOKEN, or auth.token_file in the config file. It \
+                          needs read access to operator, keyring, agent_prefix \"\" and node_prefix \"\".";
+
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let mut denied: BTreeMap<&str, (&str, usize)> = BTreeMap::new();
     for (path, why) in consul.members.iter().flat_map(|m| &m.denied) {
@@ -28,16 +31,17 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     }
     let mut tally = Tally::new();
     for (path, (why, servers)) in denied {
-        let message = if consul.token {
-            "the token has no permission for {path} on {servers} servers: {why}"
+        let problem = if consul.token {
+            Problem::new(
+                Severity::Warning,
+                "the token has no permission for {path} on {servers} servers: {why}",
+            )
         } else {
-            "{path} needs a token on {servers} servers: {why}"
+            Problem::new(Severity::Warning, "{path} needs a token on {servers} servers")
+                .with_remedy(PASS_TOKEN)
         };
         tally.add_problem(
-            Problem::new(Severity::Warning, message)
-                .with_value("path", path)
-                .with_value("why", why)
-                .with_value("servers", servers),
+            problem.with_value("path", path).with_value("why", why).with_value("servers", servers),
         );
     }
     tally.add_evidence("token", if consul.token { "given" } else { "none" });

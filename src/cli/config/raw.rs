@@ -9,12 +9,15 @@ use toml::Spanned;
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawConfig {
+    /// Clusters by the name that commands take as TARGET
     #[serde(default)]
     #[schemars(with = "BTreeMap<String, RawCluster>")]
     pub(super) clusters: BTreeMap<Spanned<String>, RawCluster>,
+    /// Thresholds for all clusters
     #[serde(default)]
     #[schemars(with = "BTreeMap<String, serde_json::Value>")]
     pub(super) policy: BTreeMap<Spanned<String>, Spanned<toml::Value>>,
+    /// Known findings that do not fail a check until a date
     #[serde(default)]
     #[schemars(with = "Vec<RawWaiver>")]
     pub(super) waivers: Vec<Spanned<RawWaiver>>,
@@ -26,12 +29,16 @@ pub(super) struct RawConfig {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawCluster {
+    /// `etcd`, `zookeeper` or `consul`
     #[schemars(with = "String")]
     pub(super) backend: Spanned<String>,
+    /// Client addresses, such as `https://10.0.0.1:2379`; for ZooKeeper `HOST:2181`, with TLS `zk+tls://HOST:2281`
     #[schemars(with = "Vec<String>")]
     pub(super) endpoints: Vec<Spanned<String>>,
+    /// Certificates for the connections
     #[serde(default)]
     pub(super) tls: RawTls,
+    /// Login
     #[serde(default)]
     pub(super) auth: RawAuth,
     /// kube-apiserver's `--etcd-prefix`, where it is not `/registry`
@@ -39,6 +46,25 @@ pub(super) struct RawCluster {
     pub(super) kubernetes_prefix: Option<Spanned<String>>,
     /// Directory of its snapshots: `check` reports the age of the newest one
     pub(super) snapshots: Option<PathBuf>,
+    /// `check` runs only these checks, families or groups, as with `--only`
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    pub(super) only: Vec<Spanned<String>>,
+    /// `check` does not run these checks, families or groups, as with `--skip`
+    #[serde(default)]
+    #[schemars(with = "Vec<String>")]
+    pub(super) skip: Vec<Spanned<String>>,
+    /// Severity that makes `check` fail, as with `--fail-on`: `warning`, `critical` (default) or `never`
+    #[schemars(with = "Option<String>")]
+    pub(super) fail_on: Option<Spanned<String>>,
+    /// Time limit of `check`, as with `--timeout`; default: `"2s"`
+    #[schemars(with = "Option<String>")]
+    pub(super) timeout: Option<Spanned<String>>,
+    /// Thresholds for this cluster, over those of `[policy]`
+    #[serde(default)]
+    #[schemars(with = "BTreeMap<String, serde_json::Value>")]
+    pub(super) policy: BTreeMap<Spanned<String>, Spanned<toml::Value>>,
+    /// What quorate cannot ask the members themselves, by the name of the member
     #[serde(default)]
     pub(super) members: BTreeMap<String, RawMember>,
 }
@@ -46,13 +72,18 @@ pub(super) struct RawCluster {
 #[derive(Deserialize, Default, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawTls {
+    /// CA certificates (PEM) that verify the servers; default: those of the system
     #[schemars(with = "Option<PathBuf>")]
     pub(super) ca: Option<Spanned<PathBuf>>,
+    /// Client certificate (PEM)
     #[schemars(with = "Option<PathBuf>")]
     pub(super) cert: Option<Spanned<PathBuf>>,
+    /// Key of the client certificate (PEM, not encrypted)
     #[schemars(with = "Option<PathBuf>")]
     pub(super) key: Option<Spanned<PathBuf>>,
+    /// Name to expect in the certificates of the servers, instead of the host
     pub(super) server_name: Option<String>,
+    /// Connect even if the certificate of a server is invalid; `check` still reports it
     #[serde(default)]
     pub(super) insecure_skip_verify: bool,
 }
@@ -60,10 +91,13 @@ pub(super) struct RawTls {
 #[derive(Deserialize, Default, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawAuth {
+    /// User of etcd or ZooKeeper
     #[schemars(with = "Option<String>")]
     pub(super) user: Option<Spanned<String>>,
+    /// File that contains the password of the user
     #[schemars(with = "Option<PathBuf>")]
     pub(super) password_file: Option<Spanned<PathBuf>>,
+    /// File that contains the ACL token of Consul
     #[schemars(with = "Option<PathBuf>")]
     pub(super) token_file: Option<Spanned<PathBuf>>,
 }
@@ -81,6 +115,7 @@ pub(super) struct RawMember {
     /// Client URL
     #[schemars(with = "Option<String>")]
     pub(super) endpoint: Option<Spanned<String>>,
+    /// URL of its metrics, where they are not at the client URL; needs `endpoint`
     #[schemars(with = "Option<String>")]
     pub(super) metrics: Option<Spanned<String>>,
     /// URL of ZooKeeper's AdminServer, where it is not on port 8080.
@@ -104,28 +139,40 @@ pub(super) struct RawMember {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawHost {
+    /// `true` for the machine on which quorate runs
     #[serde(default)]
     pub(super) local: bool,
+    /// Destination for `ssh`, such as `root@10.0.0.1`
     pub(super) ssh: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawService {
+    /// Name of its systemd unit
     pub(super) systemd: Option<String>,
+    /// Manifest of its static pod
     pub(super) static_pod: Option<PathBuf>,
+    /// Shell command that starts it, on its machine; needs `stop` and `status`
     pub(super) start: Option<String>,
+    /// Shell command that stops it
     pub(super) stop: Option<String>,
+    /// Shell command that exits with 0 while it runs
     pub(super) status: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawWaiver {
+    /// Name of the check
     pub(super) check: String,
+    /// Only for this cluster; default: all
     pub(super) cluster: Option<String>,
+    /// Only for this member; default: all
     pub(super) member: Option<String>,
+    /// Last day, such as `2027-01-31` (UTC). After it, the finding is back with a note
     #[schemars(with = "String")]
     pub(super) until: toml::Value,
+    /// Why, such as the number of a ticket
     pub(super) reason: String,
 }

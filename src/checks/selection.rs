@@ -1,0 +1,83 @@
+//! Which checks to run: by name, by family, or by group.
+
+use super::{Concern, catalogue, find_concern};
+use crate::finding::{Check, Family};
+
+const AVAILABILITY: &str = "availability";
+const SECURITY: &str = "security";
+
+/// Checks of other families that also find holes.
+const ALSO_SECURITY: [&str; 2] = ["unsafe-flags", "version-known-bug"];
+
+/// Each word is one of [`list_selectors`].
+#[derive(Debug, Clone, Default)]
+pub struct Selection {
+    /// All checks when empty.
+    pub only: Vec<String>,
+    pub skip: Vec<String>,
+}
+
+impl Selection {
+    pub fn includes(&self, check: &Check) -> bool {
+        let groups = list_groups(check);
+        let has = |words: &[String], word: &str| words.iter().any(|own| own == word);
+        let names = |words: &[String]| has(words, check.slug) || has(words, check.family.name());
+        let is_wanted =
+            self.only.is_empty() || names(&self.only) || groups.iter().any(|group| has(&self.only, group));
+        // `--skip security` must not hide the certificate that stops the cluster next week.
+        is_wanted && !names(&self.skip) && !groups.iter().all(|group| has(&self.skip, group))
+    }
+
+    /// Whether the user asks for this very check, and not only for its family or group.
+    pub(super) fn names(&self, check: &Check) -> bool {
+        self.only.iter().any(|word| word == check.slug)
+    }
+}
+
+/// One or both.
+pub fn list_groups(check: &Check) -> &'static [&'static str] {
+    match find_concern(check) {
+        Concern::Hardening => &[SECURITY],
+        _ if matches!(check.family, Family::Transport | Family::Access | Family::AtRest) => {
+            &[AVAILABILITY, SECURITY]
+        }
+        _ if ALSO_SECURITY.contains(&check.slug) => &[AVAILABILITY, SECURITY],
+        Concern::Availability | Concern::Data => &[AVAILABILITY],
+    }
+}
+
+/// Every word that selects checks. Families come more than once.
+pub fn list_selectors() -> impl Iterator<Item = &'static str> {
+    catalogue().flat_map(|check| [check.slug, check.family.name()]).chain([AVAILABILITY, SECURITY])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn select(only: &str, skip: &str) -> Vec<&'static str> {
+        let split = |words: &str| words.split_whitespace().map(str::to_owned).collect();
+        let selection = Selection { only: split(only), skip: split(skip) };
+        catalogue().filter(|check| selection.includes(check)).map(|check| check.slug).collect()
+    }
+
+    #[test]
+    fn a_word_has_one_meaning() {
+        for check in catalogue() {
+            assert_eq!(list_selectors().filter(|word| *word == check.slug).count(), 1, "{}", check.slug);
+        }
+    }
+
+    #[test]
+    fn families_and_groups_select_their_checks() {
+        assert_eq!(select("at-rest", "snapshot-secrets"), ["encryption-at-rest", "data-dir-permissions"]);
+        let has = |only, skip, slug| select(only, skip).contains(&slug);
+        assert!(has("availability", "", "quorum-lost") && has("availability", "", "snapshot-age"));
+        assert!(has("security", "", "client-tls") && !has("security", "", "quorum-lost"));
+        assert!(has("security", "", "certificate-expiry") && has("", "security", "certificate-expiry"));
+        assert!(!has("", "transport", "certificate-expiry"));
+        assert_eq!(select("", "security"), select("availability", ""));
+        assert_eq!(select("availability security", ""), select("", ""));
+        assert!(select("", "availability security").is_empty());
+    }
+}

@@ -1,0 +1,106 @@
+//! Which checks run on a cluster, and what makes the exit code: an option wins over the config file.
+
+use super::{CheckArgs, Config, Failure, closest_match};
+use crate::checks::{self, ClusterVerdict, Selection};
+use crate::finding::Severity;
+use clap::ValueEnum;
+use std::time::Duration;
+
+pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What makes the exit code non-zero.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(in crate::cli) enum FailOn {
+    Warning,
+    Critical,
+    Never,
+}
+
+impl FailOn {
+    pub(super) fn severity(self) -> Severity {
+        if self == FailOn::Warning { Severity::Warning } else { Severity::Critical }
+    }
+
+    pub(super) fn is_reached_by(self, verdict: ClusterVerdict) -> bool {
+        match self {
+            FailOn::Warning => verdict >= ClusterVerdict::Warning,
+            FailOn::Critical => verdict > ClusterVerdict::Warning,
+            FailOn::Never => false,
+        }
+    }
+}
+
+/// The settings in force for one cluster.
+pub(super) struct Gate {
+    pub(super) selection: Selection,
+    pub(super) fail_on: FailOn,
+    pub(super) timeout: Duration,
+}
+
+impl Gate {
+    pub(super) fn new(args: &CheckArgs, config: &Config, cluster: Option<&str>) -> Result<Gate, Failure> {
+        let declared = cluster.and_then(|name| config.clusters.get(name)).map(|cluster| &cluster.gate);
+        let mut selection = Selection { only: args.only.clone(), skip: args.skip.clone() };
+        if let Some(declared) = declared.filter(|_| args.only.is_empty()) {
+            selection.only.clone_from(&declared.selection.only);
+            if args.skip.is_empty() {
+                selection.skip.clone_from(&declared.selection.skip);
+            } else {
+                check_selection(&selection, "--skip")?;
+            }
+        }
+        let fail_on = match args.fail_on.or(declared.and_then(|gate| gate.fail_on)) {
+            // Commands after `&&` rely on this answer: a guard that says no, or does not know, is never silenced.
+            Some(FailOn::Never) if args.before_restart.is_some() => FailOn::Critical,
+            fail_on => fail_on.unwrap_or(FailOn::Critical),
+        };
+        let timeout = args.timeout.or(declared.and_then(|gate| gate.timeout)).unwrap_or(DEFAULT_TIMEOUT);
+        Ok(Gate { selection, fail_on, timeout })
+    }
+}
+
+pub(super) fn check_options(args: &CheckArgs) -> Result<(), Failure> {
+    args.only.iter().try_for_each(|word| check_selector(word, "--only"))?;
+    args.skip.iter().try_for_each(|word| check_selector(word, "--skip"))?;
+    check_selection(&Selection { only: args.only.clone(), skip: args.skip.clone() }, "--skip")
+}
+
+/// `place` is the option or key that has the word.
+pub(in crate::cli) fn check_selector(word: &str, place: &str) -> Result<(), Failure> {
+    if checks::list_selectors().any(|known| known == word) {
+        return Ok(());
+    }
+    let failure = Failure::usage(format!("{place}: there is no check `{word}`, and no such family or group"));
+    Err(match closest_match(word, checks::list_selectors()) {
+        Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
+        None => failure.hint("see `quorate explain --list`"),
+    })
+}
+
+pub(in crate::cli) fn check_selection(selection: &Selection, place: &str) -> Result<(), Failure> {
+    if checks::catalogue().any(|check| selection.includes(check)) {
+        return Ok(());
+    }
+    let which = if selection.only.is_empty() { "" } else { " that are selected" };
+    Err(Failure::usage(format!("no check is left: {place} names all checks{which}"))
+        .hint("skip fewer checks, or select one that is not skipped"))
+}
+
+/// Of the worst cluster that fails by its own setting.
+pub(super) fn find_exit_code(clusters: &[(ClusterVerdict, FailOn)]) -> u8 {
+    find_worst_code(clusters.iter().filter(|(verdict, fail_on)| fail_on.is_reached_by(*verdict)))
+}
+
+/// Monitors know four codes; a warning is always 1 to them.
+pub(super) fn find_plugin_exit_code(clusters: &[(ClusterVerdict, FailOn)]) -> u8 {
+    find_worst_code(clusters.iter().filter(|(_, fail_on)| *fail_on != FailOn::Never))
+}
+
+fn find_worst_code<'a>(clusters: impl Iterator<Item = &'a (ClusterVerdict, FailOn)>) -> u8 {
+    match clusters.map(|(verdict, _)| *verdict).max() {
+        None | Some(ClusterVerdict::Ok) => 0,
+        Some(ClusterVerdict::Warning) => 1,
+        Some(ClusterVerdict::Critical) => 2,
+        Some(ClusterVerdict::Unknown) => 3,
+    }
+}
