@@ -1,5 +1,7 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-sweep test-install test-kubernetes bench dist lint completions
+.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes bench dist static lint completions
+
+host = $(shell rustc -vV | sed -n 's/^host: //p')
 
 # three real etcd members: two are permanently lost, and the cluster is recovered with every key
 demo:
@@ -26,6 +28,10 @@ test-install:
 	@scripts/setup all
 	@scripts/test-install
 
+# the files of `make dist`, installed and used on a clean Debian machine. Needs root and Debian 12.
+test-dist: dist
+	@scripts/test-dist
+
 # recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 15 minutes.
 test-kubernetes:
 	@scripts/setup all
@@ -37,10 +43,15 @@ bench:
 	@scripts/setup all
 	@scripts/bench
 
-# what is handed out: one static binary. The target is named so that build scripts and macros stay dynamic.
-dist:
+# what is handed out, in dist/: the static program as an archive, a .deb, an .rpm and a container image
+dist: static
+	@scripts/setup dist
+	scripts/package "$${CARGO_TARGET_DIR:-target}/$(host)/dist/quorate"
+
+# only the program. The target is named so that build scripts and macros stay dynamic.
+static:
 	@scripts/setup build
-	RUSTFLAGS="-C target-feature=+crt-static -C relocation-model=static" cargo build --profile dist --target $$(rustc -vV | sed -n 's/^host: //p')
+	RUSTFLAGS="-C target-feature=+crt-static -C relocation-model=static" cargo build --locked --profile dist --target $(host)
 
 lint:
 	@scripts/setup all
