@@ -35,8 +35,8 @@ pub(super) struct DoctorReport {
     schema: &'static str,
     /// Version of this quorate.
     quorate: &'static str,
-    /// Servers for the lab: from environment variables, from PATH, then those installed by `scripts/servers`, newest
-    /// first.
+    /// Servers for the lab: from environment variables, from PATH, from quorate's cache (newest first), then from the
+    /// distribution's package.
     servers: Vec<ServerReport>,
     /// Programs that some commands use.
     tools: Vec<ToolReport>,
@@ -53,7 +53,7 @@ struct ServerReport {
     server: &'static str,
     /// Its version; `null` if it is missing or does not report one.
     version: Option<String>,
-    /// Where it was found: the environment variable, `PATH`, `installed`; `null` if it is missing.
+    /// Where it was found: the environment variable, `PATH`, `installed`, `package`; `null` if it is missing.
     from: Option<&'static str>,
     /// Its path.
     path: Option<String>,
@@ -74,6 +74,8 @@ struct ToolReport {
     version: Option<String>,
     /// Why it was not run.
     note: Option<&'static str>,
+    #[serde(skip)]
+    debian_package: &'static str,
 }
 
 /// The state directory.
@@ -103,7 +105,7 @@ async fn examine_machine(context: &Context) -> DoctorReport {
     }
 }
 
-/// Every server that can be found: by environment, on PATH, and installed by `scripts/servers`.
+/// Every server that can be found: by environment, on PATH, in the cache, and from a package.
 async fn find_servers(context: &Context) -> Vec<ServerReport> {
     // Each asks programs for their version and waits for them: all at once, on threads of their own.
     let searches = lab::SERVER_PROGRAMS.iter().map(|program| {
@@ -117,10 +119,8 @@ async fn find_servers(context: &Context) -> Vec<ServerReport> {
 fn find_server(program: &ServerProgram, search: &ServerSearch<'_>) -> Vec<ServerReport> {
     let candidates = search.list_candidates(program);
     if candidates.is_empty() {
-        let server = program.server;
-        let variable = program.variable;
-        let note = Some(format!("not found: install it with `scripts/servers {server}`, or set {variable}"));
-        return vec![ServerReport { server, version: None, from: None, path: None, note }];
+        let note = Some(format!("not found: {}", program.installation_advice(None)));
+        return vec![ServerReport { server: program.server, version: None, from: None, path: None, note }];
     }
     candidates.into_iter().map(|candidate| server_report(program, candidate)).collect()
 }
@@ -139,6 +139,7 @@ fn server_report(program: &ServerProgram, candidate: ServerCandidate) -> ServerR
     let (from, path) = match candidate.origin {
         ProgramOrigin::Environment => (program.variable, candidate.path.as_path()),
         ProgramOrigin::Path => ("PATH", candidate.path.as_path()),
+        ProgramOrigin::Package => ("package", candidate.path.as_path()),
         // The directory that `scripts/servers` created also contains other programs of that version.
         ProgramOrigin::Cache => ("installed", candidate.path.parent().unwrap_or(&candidate.path)),
     };
@@ -146,19 +147,19 @@ fn server_report(program: &ServerProgram, candidate: ServerCandidate) -> ServerR
     ServerReport { server: program.server, version: candidate.version.ok(), from: Some(from), path, note }
 }
 
-/// Program, its purpose, and the arguments that print its version.
-const TOOLS: &[(&str, &str, &[&str])] = &[
-    ("protoc", "building quorate", &["--version"]),
-    ("fio", "comparison with `probe disk`", &["--version"]),
-    ("ssh", "members on other machines", &["-V"]),
-    ("strace", "tests that stop quorate between system calls", &["--version"]),
-    ("shellcheck", "tests of generated scripts", &["--version"]),
-    ("java", "ZooKeeper labs", &["-version"]),
-    ("ip", "labs with network partitions (`lab up --isolated`)", &["-V"]),
+/// Program, its Debian package, its purpose, and the arguments that print its version.
+const TOOLS: &[(&str, &str, &str, &[&str])] = &[
+    ("protoc", "protobuf-compiler", "building quorate", &["--version"]),
+    ("fio", "fio", "comparison with `probe disk`", &["--version"]),
+    ("ssh", "openssh-client", "members on other machines", &["-V"]),
+    ("strace", "strace", "the drill slow-disk", &["--version"]),
+    ("shellcheck", "shellcheck", "tests of generated scripts", &["--version"]),
+    ("java", "default-jre-headless", "ZooKeeper labs", &["-version"]),
+    ("ip", "iproute2", "labs with network partitions (`lab up --isolated`)", &["-V"]),
 ];
 
 async fn find_tool(
-    (program, needed_for, ask): &(&'static str, &'static str, &[&str]),
+    (program, debian_package, needed_for, ask): &(&'static str, &'static str, &'static str, &[&str]),
     context: &Context,
 ) -> ToolReport {
     let path = ServerSearch { env: &context.env, cwd: &context.cwd }.find_on_path(program);
@@ -167,7 +168,8 @@ async fn find_tool(
         Some(_) => (None, Some(FOREIGN_NOTE)),
         None => (None, None),
     };
-    ToolReport { tool: program, needed_for, path: path.map(|p| p.display().to_string()), version, note }
+    let path = path.map(|p| p.display().to_string());
+    ToolReport { tool: program, needed_for, path, version, note, debian_package }
 }
 
 /// Timeout for printing a version: long enough for Java on a cold disk.
@@ -201,7 +203,7 @@ fn write_report(report: &DoctorReport, page: &mut Page) {
             let place = match (&s.path, &s.note) {
                 (Some(path), None) => escape(path),
                 (Some(path), Some(note)) => format!("{}: {note}", escape(path)),
-                (None, note) => cell(note),
+                (None, _) => "not found".to_owned(),
             };
             vec![s.server.to_owned(), cell(&s.version), s.from.unwrap_or("-").to_owned(), place]
         })
@@ -211,7 +213,7 @@ fn write_report(report: &DoctorReport, page: &mut Page) {
         .iter()
         .map(|t| {
             let version = match (&t.path, t.note) {
-                (None, _) => "missing".to_owned(),
+                (None, _) => format!("missing (package {})", t.debian_package),
                 (Some(path), Some(note)) => format!("{}: {note}", escape(path)),
                 (Some(path), None) => escape(t.version.as_ref().unwrap_or(path)),
             };
@@ -226,4 +228,20 @@ fn write_report(report: &DoctorReport, page: &mut Page) {
     writeln!(page, "\nstate       {} ({verdict})", cell(&report.state_dir.path));
     let limit = report.open_files_limit.map_or_else(|| "unlimited".into(), |limit| limit.to_string());
     writeln!(page, "open files  {limit}");
+    write_installation_advice(report, page);
+}
+
+/// Below the tables, where no command or URL is broken by the end of a cell.
+fn write_installation_advice(report: &DoctorReport, page: &mut Page) {
+    for program in lab::SERVER_PROGRAMS {
+        if report.servers.iter().any(|found| found.server == program.server && found.version.is_some()) {
+            continue;
+        }
+        writeln!(page, "\nFor labs and drills of {}, install it in one of these ways:", program.server);
+        for command in program.install_commands {
+            writeln!(page, "  {command}");
+        }
+        writeln!(page, "  download it from {}", program.download_url);
+        writeln!(page, "    and set {} to {}", program.variable, program.form.describe_value());
+    }
 }

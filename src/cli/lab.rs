@@ -33,6 +33,8 @@ enum LabCommand {
     /// Start a cluster and wait until every member is ready
     #[command(
         after_long_help = "Examples:\n  quorate lab up etcd\n  quorate lab up etcd --nodes 5 --tls --name five\n  quorate lab up zookeeper --isolated\n\n\
+                           The lab uses the servers of this machine: $QUORATE_ETCD, $QUORATE_CONSUL or $QUORATE_ZOOKEEPER (a directory of \
+                           jars), else those on PATH, else Debian's ZooKeeper. `quorate doctor` lists them.\n\n\
                            The servers use ports from 20000 to 31999; QUORATE_LAB_PORTS=FIRST-LAST changes this."
     )]
     Up(UpArgs),
@@ -108,7 +110,7 @@ struct UpArgs {
     isolated: bool,
     /// Also start a Kubernetes API server that uses this etcd
     ///
-    /// The program kube-apiserver must be on PATH, or installed with `scripts/servers kube-apiserver`. The lab has a kubeconfig
+    /// The program kube-apiserver must be on PATH, or named by $QUORATE_KUBE_APISERVER. The lab has a kubeconfig
     /// for kubectl and for `quorate lock exec k8s://`.
     #[arg(long, conflicts_with = "isolated")]
     with_apiserver: bool,

@@ -217,7 +217,7 @@ fn a_stolen_port_is_replaced_by_another() {
 }
 
 #[test]
-fn a_missing_server_names_the_script_that_gets_it() {
+fn a_missing_version_names_the_download() {
     let home = Home::new();
     let output = home
         .quorate()
@@ -226,7 +226,7 @@ fn a_missing_server_names_the_script_that_gets_it() {
         .env("PATH", "/nonexistent")
         .output()
         .expect("quorate starts");
-    CommandResult::new("lab up".into(), &output).exits(2).says(&["3.99.1", "scripts/servers etcd@3.99.1"]);
+    CommandResult::new("lab up".into(), &output).exits(2).says(&["3.99.1", "etcd-io/etcd/releases"]);
     assert!(home.has_no_lab());
 }
 

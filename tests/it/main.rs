@@ -43,6 +43,7 @@ mod layers;
 mod machines;
 mod member;
 mod member_replaced;
+mod missing_servers;
 mod needs;
 mod packaging;
 mod newer_formats;

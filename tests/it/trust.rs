@@ -246,7 +246,7 @@ fn a_program_on_path_that_another_user_can_change_is_not_run() {
         ran
     };
     assert!(run("doctor -o json").stdout.contains("another user could have changed it"));
-    run("lab up etcd --nodes 1 --with-apiserver").exits(2).says(&["scripts/servers kube-apiserver"]);
+    run("lab up etcd --nodes 1 --with-apiserver").exits(2).says(&["set QUORATE_KUBE_APISERVER"]);
     run("drill run naive-lock").says(&["redis-server", "other users"]);
     run("drill run slow-disk").says(&["strace", "other users"]);
 }

@@ -23,6 +23,8 @@ const PROGRAM: ServerProgram = ServerProgram {
         version_prefix: "Kubernetes",
     },
     default_version: "1.34.3",
+    install_commands: &[],
+    download_url: "https://kubernetes.io/releases/download/",
 };
 
 /// For the user `admin`. The server listens on the loopback interface only.

@@ -18,6 +18,8 @@ pub const PROGRAM: ServerProgram = ServerProgram {
         version_prefix: "Consul",
     },
     default_version: "1.14.11",
+    install_commands: &[],
+    download_url: "https://releases.hashicorp.com/consul/",
 };
 
 /// Consul 1.12 and later: older versions have no `tls` stanza.

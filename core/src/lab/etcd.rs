@@ -15,6 +15,8 @@ pub const PROGRAM: ServerProgram = ServerProgram {
         version_prefix: "etcd Version:",
     },
     default_version: "3.6.16",
+    install_commands: &["apt install etcd-server etcd-client", "dnf install etcd"],
+    download_url: "https://github.com/etcd-io/etcd/releases",
 };
 
 /// etcd 3.4 to 3.7.

@@ -1,5 +1,5 @@
 //! Finds server programs on this machine, in the order of `scripts/servers`: environment variables, PATH, installed
-//! before. Downloads nothing.
+//! before, the distribution's package. Downloads nothing.
 
 use crate::transport::Deadline;
 use crate::trust;
@@ -20,6 +20,27 @@ pub struct ServerProgram {
     pub form: ProgramForm,
     /// The preferred version among those that `scripts/servers` installed.
     pub default_version: &'static str,
+    /// Commands that install it from a distribution.
+    pub install_commands: &'static [&'static str],
+    /// The vendor's page with all versions.
+    pub download_url: &'static str,
+}
+
+impl ServerProgram {
+    /// A distribution has only one version, so it is not advised if `version` is given.
+    pub fn installation_advice(&self, version: Option<&str>) -> String {
+        let download = format!(
+            "download {} from {} and set {} to {}",
+            version.unwrap_or("it"),
+            self.download_url,
+            self.variable,
+            self.form.describe_value()
+        );
+        if version.is_some() || self.install_commands.is_empty() {
+            return download;
+        }
+        format!("run `{}`, or {download}", self.install_commands.join("` or `"))
+    }
 }
 
 #[derive(Debug)]
@@ -37,6 +58,8 @@ pub enum ProgramForm {
         prefix: &'static str,
         /// A program of the unpacked release, with the jars in `../lib`.
         script: &'static str,
+        /// Where the distribution's package has them, among the jars of other packages.
+        package_dir: &'static str,
     },
 }
 
@@ -47,6 +70,14 @@ impl ProgramForm {
             ProgramForm::Jars { .. } => "a directory of jars",
         }
     }
+
+    /// The value of the variable, for a user who has unpacked the vendor's release.
+    pub fn describe_value(&self) -> String {
+        match self {
+            ProgramForm::Executable { program, .. } => format!("the program {program}"),
+            ProgramForm::Jars { .. } => "the directory of its jars (lib)".to_owned(),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +86,8 @@ pub enum ProgramOrigin {
     Path,
     /// Installed by `scripts/servers`.
     Cache,
+    /// Jars of the distribution. Its programs are on PATH.
+    Package,
 }
 
 impl ProgramOrigin {
@@ -64,6 +97,7 @@ impl ProgramOrigin {
             ProgramOrigin::Environment => "environment",
             ProgramOrigin::Path => "PATH",
             ProgramOrigin::Cache => "cached",
+            ProgramOrigin::Package => "package",
         }
     }
 }
@@ -101,38 +135,42 @@ pub enum Unusable {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
-    #[error("{server}{} was not found in {looked}", version.as_ref().map(|v| format!(" {v}")).unwrap_or_default())]
+    #[error(
+        "{}{} was not found in {looked}",
+        program.server,
+        version.as_ref().map(|v| format!(" {v}")).unwrap_or_default()
+    )]
     Missing {
-        /// Its name for `scripts/servers`.
-        server: &'static str,
+        program: &'static ServerProgram,
         version: Option<String>,
         /// The places that were searched.
         looked: String,
         found: Vec<String>,
     },
-    #[error("{variable} is set to {}, which does not report a version of {server}", path.display())]
-    Broken {
-        variable: &'static str,
-        /// Its name for `scripts/servers`.
-        server: &'static str,
-        path: PathBuf,
-    },
+    #[error(
+        "{} is set to {}, which does not report a version of {}",
+        program.variable,
+        path.display(),
+        program.server
+    )]
+    Broken { program: &'static ServerProgram, path: PathBuf },
+    #[error("{server} needs java, which was not found in PATH")]
+    NoJava { server: &'static str },
 }
 
 impl ServerError {
     pub fn hint(&self) -> String {
         match self {
-            ServerError::Missing { server, version, found, .. } => {
-                let wanted =
-                    version.as_ref().map_or_else(|| (*server).to_owned(), |v| format!("{server}@{v}"));
+            ServerError::Missing { program, version, found, .. } => {
                 let others =
                     if found.is_empty() { String::new() } else { format!("; found: {}", found.join(", ")) };
-                format!("run `scripts/servers {wanted}` in quorate's source directory{others}")
+                format!("{}{others}", program.installation_advice(version.as_deref()))
             }
-            ServerError::Broken { variable, server, .. } => {
-                format!(
-                    "set {variable} to the program {server}, or unset it and run `scripts/servers {server}`"
-                )
+            ServerError::Broken { program, .. } => {
+                format!("set {} to {}, or unset it", program.variable, program.form.describe_value())
+            }
+            ServerError::NoJava { .. } => {
+                "run `apt install default-jre-headless` or `dnf install java-headless`".to_owned()
             }
         }
     }
@@ -153,17 +191,25 @@ impl ServerSearch<'_> {
         program: &'static ServerProgram,
         version: Option<&str>,
     ) -> Result<InstalledServer, ServerError> {
+        let found = self.choose_candidate(program, version)?;
+        if matches!(program.form, ProgramForm::Jars { .. }) && self.find_on_path("java").is_none() {
+            return Err(ServerError::NoJava { server: program.server });
+        }
+        Ok(found)
+    }
+
+    fn choose_candidate(
+        &self,
+        program: &'static ServerProgram,
+        version: Option<&str>,
+    ) -> Result<InstalledServer, ServerError> {
         let wanted =
             |found: &InstalledServer| version.is_none_or(|v| v.trim_start_matches('v') == found.version);
         if let Some(named) = self.named_by_environment(program) {
             match usable_server(program, named.clone()) {
                 Some(found) if wanted(&found) => return Ok(found),
                 Some(_) => {}
-                None => {
-                    let variable = program.variable;
-                    let server = program.server;
-                    return Err(ServerError::Broken { variable, server, path: named.path });
-                }
+                None => return Err(ServerError::Broken { program, path: named.path }),
             }
         }
         if let Some(found) =
@@ -171,16 +217,17 @@ impl ServerSearch<'_> {
         {
             return Ok(found);
         }
-        let cached: Vec<InstalledServer> = self
+        let installed: Vec<InstalledServer> = self
             .list_cached(program)
             .into_iter()
+            .chain(self.installed_by_package(program))
             .filter_map(|candidate| usable_server(program, candidate))
             .collect();
-        let preferred = cached.iter().find(|f| version.is_none() && f.version == program.default_version);
-        match preferred.or_else(|| cached.iter().find(|f| wanted(f))) {
+        let preferred = installed.iter().find(|f| version.is_none() && f.version == program.default_version);
+        match preferred.or_else(|| installed.iter().find(|f| wanted(f))) {
             Some(found) => Ok(found.clone()),
             None => Err(ServerError::Missing {
-                server: program.server,
+                program,
                 version: version.map(str::to_owned),
                 looked: self.searched_places(program),
                 found: self.list_candidates(program).into_iter().filter_map(|s| s.version.ok()).collect(),
@@ -194,6 +241,7 @@ impl ServerSearch<'_> {
             .into_iter()
             .chain(self.installed_on_path(program))
             .chain(self.list_cached(program))
+            .chain(self.installed_by_package(program))
             .collect()
     }
 
@@ -207,9 +255,15 @@ impl ServerSearch<'_> {
     }
 
     fn searched_places(&self, program: &ServerProgram) -> String {
-        let cache = self.cache_dir().map(|dir| dir.join(program.server).display().to_string());
-        let places = [Some(program.variable.to_owned()), Some("PATH".to_owned()), cache];
-        places.into_iter().flatten().collect::<Vec<_>>().join(", ")
+        let mut places = vec![program.variable.to_owned(), "PATH".to_owned()];
+        // Only a checkout of quorate fills the cache.
+        if let Some(cache) = self.cache_dir().filter(|dir| dir.is_dir()) {
+            places.push(cache.join(program.server).display().to_string());
+        }
+        if let ProgramForm::Jars { package_dir, .. } = program.form {
+            places.push(package_dir.to_owned());
+        }
+        places.join(", ")
     }
 
     /// A program name without a slash is searched on PATH, as in a shell.
@@ -230,17 +284,18 @@ impl ServerSearch<'_> {
             ProgramForm::Executable { program, .. } => self.find_on_path(program)?,
             ProgramForm::Jars { script, .. } => {
                 let script = self.find_on_path(script)?.canonicalize().ok()?;
-                // The package of a distribution has the jars elsewhere, and is not used.
+                // The package of a distribution has the jars elsewhere.
                 Some(script.parent()?.parent()?.join("lib")).filter(|lib| lib.is_dir())?
             }
         };
-        // Other users may be able to write to a directory on PATH. A program that the user names is not checked.
-        let version = match trust::find_foreign_writer(&path) {
-            Ok(None) => read_version(program, &path),
-            Ok(Some(_)) => Err(Unusable::Foreign),
-            Err(_) => Err(Unusable::Absent),
-        };
-        Some(ServerCandidate { version, path, origin: ProgramOrigin::Path })
+        Some(examine_unnamed(program, path, ProgramOrigin::Path))
+    }
+
+    fn installed_by_package(&self, program: &ServerProgram) -> Option<ServerCandidate> {
+        let ProgramForm::Jars { prefix, package_dir, .. } = program.form else { return None };
+        let dir = self.cwd.join(package_dir);
+        find_jar_version(&dir, prefix)?;
+        Some(examine_unnamed(program, dir, ProgramOrigin::Package))
     }
 
     fn cache_dir(&self) -> Option<PathBuf> {
@@ -277,6 +332,16 @@ impl ServerSearch<'_> {
         versions.sort_by(|(a, _), (b, _)| b.cmp(a));
         versions.into_iter().map(|(_, candidate)| candidate).collect()
     }
+}
+
+/// Other users may be able to write to a directory on PATH. A program that the user names is not checked.
+fn examine_unnamed(program: &ServerProgram, path: PathBuf, origin: ProgramOrigin) -> ServerCandidate {
+    let version = match trust::find_foreign_writer(&path) {
+        Ok(None) => read_version(program, &path),
+        Ok(Some(_)) => Err(Unusable::Foreign),
+        Err(_) => Err(Unusable::Absent),
+    };
+    ServerCandidate { version, path, origin }
 }
 
 fn usable_server(program: &'static ServerProgram, candidate: ServerCandidate) -> Option<InstalledServer> {
@@ -341,120 +406,4 @@ fn find_jar_version(dir: &Path, prefix: &str) -> Option<String> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::lab::zookeeper;
-    use std::os::unix::fs::PermissionsExt;
-
-    const PROGRAM: ServerProgram = ServerProgram {
-        server: "fake",
-        variable: "QUORATE_FAKE",
-        form: ProgramForm::Executable {
-            program: "fake",
-            version_argument: "--version",
-            version_prefix: "fake Version:",
-        },
-        default_version: "3.6.16",
-    };
-
-    fn write_program(dir: &Path, says: &str) -> PathBuf {
-        std::fs::create_dir_all(dir).expect("directory");
-        let path = dir.join("fake");
-        std::fs::write(&path, format!("#!/bin/sh\necho '{says}'\n")).expect("script");
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).expect("mode");
-        path
-    }
-
-    type Environment = BTreeMap<String, String>;
-
-    fn search(env: &Environment) -> ServerSearch<'_> {
-        ServerSearch { env, cwd: Path::new("/nowhere") }
-    }
-
-    fn environment(pairs: &[(&str, &Path)]) -> Environment {
-        pairs.iter().map(|(name, path)| ((*name).to_owned(), path.display().to_string())).collect()
-    }
-
-    #[test]
-    fn looks_in_the_environment_then_on_path_then_in_the_cache() {
-        let dir = tempfile::tempdir().expect("directory");
-        let cache = dir.path().join("cache");
-        for version in ["3.4.23", "3.6.16", "3.10.1"] {
-            write_program(&cache.join("fake").join(version), "");
-        }
-        let bin = write_program(&dir.path().join("bin"), "fake Version: 3.5.0");
-        let own = write_program(&dir.path().join("own"), "fake Version: 3.7.3");
-        let all = environment(&[
-            ("QUORATE_SERVERS", &cache),
-            ("PATH", bin.parent().expect("parent")),
-            ("QUORATE_FAKE", &own),
-        ]);
-        let version =
-            |wanted, env: &Environment| search(env).find_server(&PROGRAM, wanted).map(|f| f.version).ok();
-        assert_eq!(version(None, &all), Some("3.7.3".into()));
-        assert_eq!(version(Some("3.5.0"), &all), Some("3.5.0".into()));
-        assert_eq!(version(Some("3.4.23"), &all), Some("3.4.23".into()));
-        assert_eq!(version(Some("9.9.9"), &all), None);
-        let only_cache = environment(&[("QUORATE_SERVERS", &cache)]);
-        assert_eq!(version(None, &only_cache), Some("3.6.16".into()), "the default before the newest");
-        assert_eq!(search(&all).list_candidates(&PROGRAM).len(), 5);
-        let missing = search(&all).find_server(&PROGRAM, Some("9.9.9")).expect_err("no such version");
-        assert!(missing.hint().contains("scripts/servers fake@9.9.9"), "{}", missing.hint());
-    }
-
-    #[test]
-    fn a_named_program_that_is_something_else_is_an_error() {
-        let dir = tempfile::tempdir().expect("directory");
-        let own = write_program(dir.path(), "hello");
-        let env = environment(&[("QUORATE_FAKE", &own)]);
-        assert!(matches!(search(&env).find_server(&PROGRAM, None), Err(ServerError::Broken { .. })));
-    }
-
-    #[test]
-    fn a_named_program_may_be_relative_or_a_bare_name() {
-        let dir = tempfile::tempdir().expect("directory");
-        let path = write_program(&dir.path().join("bin"), "fake Version: 3.5.0");
-        let find = |named: &str| {
-            let env = environment(&[("QUORATE_FAKE", Path::new(named)), ("PATH", Path::new("bin"))]);
-            ServerSearch { env: &env, cwd: dir.path() }
-                .find_server(&PROGRAM, None)
-                .map(|found| found.path)
-                .ok()
-        };
-        assert_eq!([find("./bin/fake"), find("fake")], [Some(dir.path().join("./bin/fake")), Some(path)]);
-        assert_eq!(find("absent"), None);
-    }
-
-    #[test]
-    fn jars_tell_their_version_by_name() {
-        let dir = tempfile::tempdir().expect("directory");
-        let jars = |at: &str, names: &[&str]| {
-            let dir = dir.path().join(at);
-            std::fs::create_dir_all(&dir).expect("directory");
-            names.iter().for_each(|name| std::fs::write(dir.join(name), "").expect("jar"));
-            dir
-        };
-        let own = jars("own", &["zookeeper-jute-3.9.4.jar", "zookeeper-3.9.4.jar"]);
-        jars("cache/zookeeper/3.9.5/lib", &["zookeeper-3.9.5.jar"]);
-        jars("cache/zookeeper/3.9.6/lib", &["zookeeper-jute-3.9.6.jar"]);
-        let env = environment(&[("QUORATE_ZOOKEEPER", &own), ("QUORATE_SERVERS", &dir.path().join("cache"))]);
-        let seen: Vec<_> =
-            search(&env).list_candidates(&zookeeper::PROGRAM).into_iter().map(|s| s.version).collect();
-        assert_eq!(seen, [Ok("3.9.4".to_owned()), Ok("3.9.5".to_owned())]);
-        let empty = environment(&[("QUORATE_ZOOKEEPER", &dir.path().join("cache"))]);
-        assert_eq!(search(&empty).list_candidates(&zookeeper::PROGRAM)[0].version, Err(Unusable::Silent));
-    }
-
-    #[test]
-    fn versions_out_of_what_programs_say() {
-        assert_eq!(
-            parse_version_output("etcd Version: 3.6.16\nGit SHA: x\n", "etcd Version:").as_deref(),
-            Some("3.6.16")
-        );
-        assert_eq!(
-            parse_version_output("Consul v1.14.11\nRevision 1\n", "Consul").as_deref(),
-            Some("1.14.11")
-        );
-        assert_eq!(parse_version_output("no number", "no"), None);
-    }
-}
+mod tests;

@@ -13,9 +13,24 @@ use std::path::{Path, PathBuf};
 pub const PROGRAM: ServerProgram = ServerProgram {
     server: "zookeeper",
     variable: "QUORATE_ZOOKEEPER",
-    form: ProgramForm::Jars { prefix: "zookeeper-", script: "zkServer.sh" },
+    form: ProgramForm::Jars { prefix: "zookeeper-", script: "zkServer.sh", package_dir: DEBIAN_JAR_DIR },
     default_version: "3.9.5",
+    install_commands: &["apt install libzookeeper-java default-jre-headless"],
+    download_url: "https://zookeeper.apache.org/releases.html",
 };
+
+const DEBIAN_JAR_DIR: &str = "/usr/share/java";
+
+/// The manifest of the first names most of its libraries. It lacks a logger, and some that TLS and the AdminServer need.
+const DEBIAN_JARS: [&str; 7] = [
+    "zookeeper.jar",
+    "slf4j-log4j12.jar",
+    "log4j-1.2.jar",
+    "netty-codec.jar",
+    "netty-resolver.jar",
+    "netty-transport-native-unix-common.jar",
+    "jetty9-util-ajax.jar",
+];
 
 /// ZooKeeper 3.5 to 3.9.
 #[derive(Debug)]
@@ -81,7 +96,7 @@ impl LabServer for ZookeeperServer {
         arguments.extend(jvm);
         arguments.extend([
             "-cp".to_owned(),
-            format!("{}/*", setup.program.display()),
+            class_path(&setup.program),
             "org.apache.zookeeper.server.quorum.QuorumPeerMain".to_owned(),
             location.member_dir().join(CONFIG).display().to_string(),
         ]);
@@ -98,6 +113,14 @@ impl LabServer for ZookeeperServer {
             },
         }
     }
+}
+
+fn class_path(jar_dir: &Path) -> String {
+    // It has the jars of all packages, among them several loggers that exclude each other.
+    if jar_dir == Path::new(DEBIAN_JAR_DIR) {
+        return DEBIAN_JARS.map(|jar| format!("{DEBIAN_JAR_DIR}/{jar}")).join(":");
+    }
+    format!("{}/*", jar_dir.display())
 }
 
 const LOGBACK: &str = "logback.xml";
