@@ -26,6 +26,7 @@ mod drill_restore;
 mod drill_sandbox;
 mod etcd_trouble;
 mod file_verdicts;
+mod gate_action;
 mod cluster;
 mod lab;
 mod line;
