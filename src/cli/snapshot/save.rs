@@ -36,7 +36,8 @@ use std::time::Duration;
     quorate snapshot save prod-etcd --from n2 --to before-upgrade.db\n  \
     quorate snapshot save prod-etcd /var/backups/etcd/ --all-members\n  \
     quorate snapshot save prod-zk /var/backups/zookeeper/\n\n\
-    Without FILE or DIR, the snapshot is saved in the current directory.\n\n\
+    Without FILE or DIR, the snapshot is saved in the current directory. End DIR with a slash: without it, a directory \
+    that does not exist is taken as FILE.\n\n\
     etcd: if authentication is enabled, logging in with a password needs a quorum; a client certificate with CN=root \
     always works. Consul: with access control, a management token is needed. ZooKeeper: the files are copied from the \
     machine of the member, if it is this one or if the config file declares its `host` and `data_dir`; else the \
