@@ -42,6 +42,7 @@ mod host;
 mod kubernetes;
 mod layers;
 mod machines;
+mod manual;
 mod member;
 mod member_replaced;
 mod missing_servers;
