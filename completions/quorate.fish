@@ -32,20 +32,20 @@ complete -c quorate -n "__fish_quorate_needs_command" -s v -l verbose -d 'Show m
 complete -c quorate -n "__fish_quorate_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_needs_command" -s V -l version -d 'Print version'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "check" -d 'Check clusters; report problems and how to fix them'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "status" -d 'Show members: role, version, lag, fsync latency, certificates'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "inspect" -d 'Read data directories, logs, snapshots and databases offline'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "lab" -d 'Start, break and remove temporary test clusters of real servers'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "probe" -d 'Measure disk fsync and commit latency; show a listener\'s TLS'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "member" -d 'List, add, remove, promote and replace members safely'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "recover" -d 'Recover a cluster that lost its quorum: plan, run, roll back'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "lock" -d 'Run a command while no other client does'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "elect" -d 'Elect one of several machines to run a job'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "drill" -d 'Practise recovery on temporary clusters and keep the evidence'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "config" -d 'Write, show and check the config file'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "runbook" -d 'Built-in runbooks for on-call'
-complete -c quorate -n "__fish_quorate_needs_command" -f -a "explain" -d 'Explain a check: what it tests, its limits, how to fix findings'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "completions" -d 'Print shell completions'
@@ -70,12 +70,12 @@ github\t'annotations for GitHub Actions'
 prometheus\t'for the node exporter\'s textfile collector'
 nagios\t'one line with performance data; exit codes 0 to 3'"
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l report -d 'Also write the result to a file in another format' -r
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l fail-on -d 'Severity that fails' -r -f -a "warning\t''
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l fail-on -d 'Severity that fails [default: critical]' -r -f -a "warning\t''
 critical\t''
 never\t''"
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l only -d 'Run only these checks' -r
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l skip -d 'Do not run these checks' -r
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l timeout -d 'Time limit for everything' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l only -d 'Run only these checks or families' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l skip -d 'Do not run these checks or families' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l timeout -d 'Time limit for everything [default: 2s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l window -d 'Query twice, with this interval, to measure rates [default: compare with the previous run]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l before-restart -d 'Check if this member may restart now' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l save-facts -d 'Save all data that was read, to check it again with --facts' -r -F
@@ -625,7 +625,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Member that will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l snapshot -d 'Recover from this snapshot' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
@@ -656,7 +656,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Member that will not come back' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l snapshot -d 'Recover from this snapshot' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
@@ -802,7 +802,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l force -d 'Release it although its holder has not'
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l force -d 'Take the lock from a holder that is still alive'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l dry-run -d 'Show the holder; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l all -d 'All clusters in the config file'
@@ -1113,20 +1113,20 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync latency, certificates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs, snapshots and databases offline'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove temporary test clusters of real servers'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "probe" -d 'Measure disk fsync and commit latency; show a listener\'s TLS'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that lost its quorum: plan, run, roll back'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on temporary clusters and keep the evidence'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check: what it tests, its limits, how to fix findings'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'

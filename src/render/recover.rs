@@ -33,7 +33,9 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     }
     for same in plan.members.chunk_by(|one, other| one.becomes == other.becomes) {
         let names: Vec<&str> = same.iter().map(|member| member.name.as_str()).collect();
-        write_line(page, "  ", &format!("{}: {}", names.join(", "), describe_outcome(same[0].becomes)));
+        let outcome = describe_outcome(same[0].becomes);
+        let outcome = if same.len() == 1 { outcome.to_owned() } else { format!("each {outcome}") };
+        write_line(page, "  ", &format!("{}: {outcome}", names.join(", ")));
     }
     let is_new =
         |note: &&String| plan.source.iter().chain(&plan.rollback_limit).all(|said| !said.contains(*note));

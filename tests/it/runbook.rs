@@ -182,3 +182,14 @@ fn the_page_for_a_stuck_quorum_recovers_a_real_cluster() {
         .exits(64)
         .says(&["`nonsense` is neither a run nor a cluster"]);
 }
+
+#[test]
+fn the_name_of_a_check_leads_to_the_page_of_the_system() {
+    let home = Home::new();
+    let show = |more: &[&str]| home.run(&[&["runbook", "show", "quorum-lost"], more].concat()).exits(0);
+    assert!(show(&["zk://127.0.0.1:1"]).stdout.starts_with("# ZooKeeper"));
+    assert!(show(&[]).says(&["consul-stuck-quorum"]).stdout.starts_with("# etcd"));
+    home.run(&["runbook", "run", "quorum-lost", "--dry-run"]).exits(64).says(&["a runbook for each system"]);
+    home.file("quorate.toml", "[clusters.a]\nbackend = 'consul'\nendpoints = ['http://127.0.0.1:1']");
+    assert!(show(&[]).stdout.starts_with("# Consul"));
+}

@@ -33,7 +33,8 @@ pub(super) fn write_entries(entries: &[Entry<'_>], cluster: &ClusterReport, page
             continue;
         }
         write_short_entry(entry, page);
-        let more = find_more(entry).filter(|_| entry.detail == Detail::Short);
+        let more = find_more(entry)
+            .filter(|_| entry.detail == Detail::Short && shows_remedy(entry, &entries[..at], cluster));
         let next = entries.get(at + 1).filter(|next| next.detail == Detail::Short).and_then(find_more);
         if let Some(more) = more.filter(|more| Some(more) != next.as_ref()) {
             page.item(INDENT, &more);

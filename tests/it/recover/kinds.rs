@@ -60,7 +60,8 @@ fn with_users_a_certificate_is_enough() {
     wait("the cluster is stuck", || cluster.run(&["recover", "plan"]).code == 0);
     // etcdctl refuses an option whose variable is set too.
     let mut plan = cluster.home.quorate();
-    plan.args(["recover", "plan", "--config", cluster.config()]).env("ETCDCTL_ENDPOINTS", "https://a:1");
+    plan.args(["recover", "plan", "-v", "--config", cluster.config()])
+        .env("ETCDCTL_ENDPOINTS", "https://a:1");
     let plan =
         CommandResult::new("recover plan".into(), &plan.output().expect("quorate starts")).exits(0).stdout;
     cluster.run(&["recover", "run", "--yes"]).exits(0);

@@ -56,6 +56,8 @@ fn a_rollback_of_zookeeper_does_not_take_new_data_that_has_writes() {
 fn a_plan_that_waited_does_not_run_over_a_finished_recovery(backend: &'static str) {
     let mut world = World::stuck(backend);
     let id = world.recover("plan").exits(0).json()["cluster_id"].as_str().expect("an id").to_owned();
+    let summary = world.cluster.home.run(&["recover", "plan", "--config", &world.config]).exits(0).stdout;
+    assert!(summary.lines().count() <= 23 && summary.contains(" steps in about "), "{summary}");
     let mut late = Running::at_a_terminal(&world.cluster, &["recover", "run", "--config", &world.config]);
     late.says("to continue: ");
     let screen: Vec<String> = late.text().lines().rev().take(24).map(str::to_owned).collect();

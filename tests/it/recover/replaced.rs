@@ -45,7 +45,7 @@ fn a_new_machine_takes_the_place_of_a_lost_one() {
     let replace = format!("n2=n4,{peer}");
     let ran =
         cluster.home.run(&["recover", "run", "--yes", "--config", &config, "--replace", &replace]).exits(0);
-    assert!(ran.stdout.contains("Stated: member n2"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("Stated: n2 is dead"), "{}", ran.stdout);
     let list = cluster.home.run(&["member", "list", "-o", "json", "--config", &config]).exits(0).json();
     let mut names: Vec<&str> = list["members"]
         .as_array()

@@ -66,7 +66,7 @@ fn writes_that_clients_made_are_counted_whether_the_server_runs_or_not(version: 
     runs_until(&cluster, "verify-online: done", &[]);
     let wrote = Ctl::new(&cluster, 0).puts("w/", 3);
     let back = ["recover", "rollback", "--yes"];
-    let lost = ["acknowledged 3 writes of clients", "going back would lose them", "recover resume"];
+    let lost = ["acknowledged 3 writes of clients", "going back would lose", "recover resume"];
     cluster.run(&back).exits(4).says(&lost);
     kill_server(&cluster, "-KILL");
     wait("it is dead", || !pid(&cluster).is_some_and(alive));
@@ -107,7 +107,7 @@ fn a_write_at_the_last_moment_is_kept_and_the_run_goes_on() {
     kill_when_it_says(command, "start-n1: done");
     with(&cluster, &config, &["recover", "rollback", "--yes"])
         .exits(4)
-        .says(&["acknowledged 1 writes of clients", "recover resume"]);
+        .says(&["acknowledged 1 write of clients", "recover resume"]);
     with(&cluster, &config, &["recover", "rollback", "--yes"]).exits(4);
     with(&cluster, &config, &["recover", "resume", "--yes"]).exits(0);
     cluster.wait_for_quorum_state("healthy");
