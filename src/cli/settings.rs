@@ -382,7 +382,8 @@ fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Fai
             "a URL must not contain credentials, or a query: {}",
             redact_credentials(&all)
         ))
-        .hint("give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; for Consul, --token-file FILE"));
+        .hint("write only HOST:PORT")
+.hint("give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; for Consul, --token-file FILE"));
     }
     for (at, endpoint) in endpoints.iter().enumerate() {
         if endpoints[..at].contains(endpoint) {

@@ -65,7 +65,8 @@ fn write_cluster(report: &CheckReport, cluster: &ClusterReport, entries: &[Entry
     write_summary(cluster, entries, page);
 }
 
-/// Shortens entries, the least important first. The first entry, and critical ones about availability or data, keep their fix.
+/// Shortens entries, the least important first. The first about availability keeps its fix, as do critical ones about it
+/// or about data. The causes of unknown checks go only before other entries about availability do.
 /// Returns whether they fit then.
 fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<Entry<'_>>) -> bool {
     let fits = |entries: &[Entry<'_>]| count_rows(report, cluster, entries).0 <= SCREEN_ROWS;
@@ -82,7 +83,8 @@ fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<E
         if fits(entries) {
             return true;
         }
-        if (concern, detail) == (Concern::Hardening, Detail::Line) && cluster.worst != ClusterVerdict::Unknown
+        if (concern, detail) == (Concern::Availability, Detail::Short)
+            && cluster.worst != ClusterVerdict::Unknown
         {
             unknowns::merge_unknowns(entries);
             if fits(entries) {
@@ -92,7 +94,8 @@ fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<E
         for (at, entry) in entries.iter_mut().enumerate().filter(|(_, entry)| entry.concern >= concern) {
             let keeps_fix = entry.concern != Concern::Hardening
                 && entry.standing <= Standing::Warning
-                && (at == 0 || entry.standing == Standing::Critical);
+                && (at == 0 && entry.concern == Concern::Availability
+                    || entry.standing == Standing::Critical);
             entry.detail = entry.detail.min(if keeps_fix { detail.max(Detail::FirstMember) } else { detail });
         }
     }

@@ -98,7 +98,7 @@ fn unread_metrics_are_one_thing_to_say(cluster: &Cluster) {
     assert!(unread(&report).len() >= 5, "{report:#}");
     let table = cluster.run(&["check", "--fail-on", "never"]).exits(0).stdout;
     assert_eq!(table.matches("answers 500 (NaN)").count(), 1, "{table}");
-    for words in ["checks\n", "try again in 20 s", "log-store, memory"] {
+    for words in [" checks: ", "try again in 20 s"] {
         assert!(table.contains(words), "{words}: {table}");
     }
 }

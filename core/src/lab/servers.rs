@@ -256,8 +256,7 @@ impl ServerSearch<'_> {
 
     fn searched_places(&self, program: &ServerProgram) -> String {
         let mut places = vec![program.variable.to_owned(), "PATH".to_owned()];
-        // Only a checkout of quorate fills the cache.
-        if let Some(cache) = self.cache_dir().filter(|dir| dir.is_dir()) {
+        if let Some(cache) = self.cache_dir() {
             places.push(cache.join(program.server).display().to_string());
         }
         if let ProgramForm::Jars { package_dir, .. } = program.form {
