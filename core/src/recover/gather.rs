@@ -68,6 +68,17 @@ pub async fn inspect_sites(
     join_all(looks).await.into_iter().collect()
 }
 
+/// What keeps [`inspect_sites`] from a member whose host is known.
+pub fn list_missing_keys(declared: &BTreeMap<String, DeclaredMember>) -> BTreeMap<String, Vec<&'static str>> {
+    let list = |(name, member): (&String, &DeclaredMember)| {
+        let keys = [("data_dir", member.data_dir.is_none()), ("service", member.service.is_none())];
+        let keys: Vec<_> =
+            keys.into_iter().filter_map(|(key, is_missing)| is_missing.then_some(key)).collect();
+        (member.host.is_some() && !keys.is_empty()).then(|| (name.clone(), keys))
+    };
+    declared.iter().filter_map(list).collect()
+}
+
 /// The server's program on this machine: what replays a copy whose own host is another one.
 pub async fn find_local_program(sites: &BTreeMap<String, Site>) -> Observed<(PathBuf, String)> {
     let deadline = Deadline::after(HOST_TIMEOUT);

@@ -88,7 +88,8 @@ pub(super) fn refuse_unproven_members(members: &[(String, String)]) -> Refusal {
         format!("{} {does} not answer, but {may} still be running", each.join(" and ")),
         format!(
             "Make sure that these machines are off, and that their servers will not start again with their old data. \
-             Then confirm it: `{command}`. Or add `host` and `service` of these members to the config file."
+             Then confirm it: `{command}`. If their disks may be left, add `host`, `data_dir` and `service` of these \
+             members to the config file instead."
         ),
     );
     Refusal { unproven: members.iter().map(|(name, _)| name.clone()).collect(), ..refusal }

@@ -58,6 +58,8 @@ pub struct Situation {
     pub etcdctl: Vec<String>,
     /// By name: members whose host is known.
     pub sites: BTreeMap<String, Site>,
+    /// By name: members with a host that have no site, and the keys of the config file that they lack.
+    pub missing_keys: BTreeMap<String, Vec<&'static str>>,
     /// By name: how far the data goes of members whose host answers.
     pub copies: BTreeMap<String, SeenCopy>,
     /// What the files of ZooKeeper servers hold, by member.
@@ -86,6 +88,32 @@ pub struct GivenBackup {
 }
 
 impl Situation {
+    /// Why a member has no site.
+    pub(super) fn explain_no_site(&self, member: &str) -> String {
+        match self.missing_keys.get(member).map(Vec::as_slice) {
+            Some([key]) => format!("its `{key}` is not declared"),
+            Some(keys) => format!("its `{}` are not declared", keys.join("` and `")),
+            None => "its host is not declared".to_owned(),
+        }
+    }
+
+    /// How a member that runs gets a site.
+    pub(super) fn advise_to_declare(&self, member: &str) -> String {
+        let Some(keys) = self.missing_keys.get(member) else {
+            return format!(
+                "Run quorate on the machine of {member}, or add `host`, `data_dir` and `service` of that member to the config file."
+            );
+        };
+        let example = match keys.contains(&"service") {
+            true => " Without a systemd unit: `service = { start = \"…\", stop = \"…\", status = \"…\" }`.",
+            false => "",
+        };
+        format!(
+            "Add `{}` of {member} to the config file; `quorate config init` writes one.{example}",
+            keys.join("` and `")
+        )
+    }
+
     /// A plan with its steps; who makes it adds the members and the words.
     pub(super) fn new_plan(
         &self,

@@ -132,7 +132,9 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
     }
     match runs.as_slice() {
         [(run, _)] => Ok(run.clone()),
-        [] => Err(Failure::usage("no run is unfinished").hint("see `quorate recover status`")),
+        [] => Err(Failure::usage("no run is unfinished").hint("see `quorate recover status`").hint(
+            "a finished run can be undone only by name, with --run ID, and only until a client writes",
+        )),
         several => Err(Failure::usage(format!("{} runs are unfinished", several.len())).hint(format!(
             "choose one with --run: {}",
             several.iter().map(|(run, _)| run.as_str()).collect::<Vec<_>>().join(", ")

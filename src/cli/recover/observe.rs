@@ -117,6 +117,7 @@ pub(super) async fn observe_situation(
         has_certificate: target.tls.cert.is_some(),
         etcdctl: commands::build_etcdctl_call(target, context),
         sites,
+        missing_keys: gather::list_missing_keys(&target.members),
         copies,
         server_files,
         other_histories,

@@ -81,7 +81,9 @@ fn a_running_survivor_with_a_damaged_database_is_passed_over_for_the_other_one()
     let said = format!("{tempting} is left too and is not used: its database is damaged (");
     assert!(plan["notes"].to_string().contains(&said), "{}", plan["notes"]);
     assert!(
-        plan["loss"]["why"].as_str().is_some_and(|why| why.contains("1 of 5 voters")),
+        plan["loss"]["why"]
+            .as_str()
+            .is_some_and(|why| why.contains(&format!("only {} survives", seed(&plan)))),
         "{}",
         plan["loss"]
     );

@@ -33,7 +33,8 @@ impl WriteOracle {
 fn read_kept_position(cluster: &Cluster) -> u64 {
     let plan = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json();
     let loss = plan["loss"]["why"].as_str().expect("a reason");
-    let number = loss.split(';').next().and_then(|kept| kept.rsplit(' ').next()).expect("a position");
+    let number =
+        loss.strip_suffix(" are lost.").and_then(|kept| kept.rsplit(' ').next()).expect("a position");
     number.strip_prefix("0x").map_or_else(|| number.parse(), |hex| u64::from_str_radix(hex, 16)).expect(loss)
 }
 

@@ -51,6 +51,14 @@ fn what_must_not_be_done_is_refused_and_nothing_is_changed_on_disk() {
         &["n2 (its host is not declared) does not answer, but it may still be running"],
     );
 
+    // Only what is missing is asked for.
+    let lines = config.lines().filter(|line| !line.starts_with("service"));
+    let unmanaged = cluster.home.file("unmanaged.toml", &lines.collect::<Vec<_>>().join("\n"));
+    refused(
+        with(&unmanaged, &["recover", "run", "--yes"]),
+        &["n2 (its `service` is not declared)", "Add `service` of n1 to the config file"],
+    );
+
     // The id is not typed.
     refused(cluster.run(&["recover", "run"]), &["no terminal to confirm on"]);
 

@@ -80,7 +80,7 @@ fn the_operator_is_asked_about_members_that_cannot_be_seen() {
     run.types(&id.expect("the id of the cluster"));
     let (code, text) = run.ends();
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("n2: is left out") && data_dir(&cluster, 0).exists(), "{text}");
+    assert!(text.contains("n2, n3: each is left out") && data_dir(&cluster, 0).exists(), "{text}");
     // The command that adds one later works as it is printed.
     let command_to_add_n2 = |text: &str| {
         let mut lines = text.lines().skip_while(|line| !line.trim_start().starts_with("To add n2, "));

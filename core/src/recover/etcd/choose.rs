@@ -253,8 +253,9 @@ fn check_quorum_lost(
             Some(false) => startable.push((name, unread(member).filter(|_| !whole))),
             Some(_) => {}
             None => {
-                let why = site.and_then(|site| site.running.reason()).unwrap_or("its host is not declared");
-                unproven.push((name, why.to_owned()));
+                let why = site.and_then(|site| site.running.reason());
+                unproven
+                    .push((name, why.map_or_else(|| situation.explain_no_site(&member.name), str::to_owned)));
             }
         }
     }
@@ -305,10 +306,11 @@ fn choose_seed<'a>(
         Refusal::new(
             RefusalRule::NoSite,
             format!(
-                "the config file does not say on which host the server of {} runs, and how to stop it",
-                member.label()
+                "it is not known how to stop and start {}: {}",
+                member.label(),
+                situation.explain_no_site(&member.name)
             ),
-            "Add `host`, `data_dir` and `service` of that member to the config file.",
+            situation.advise_to_declare(&member.name),
         )
     })?;
     Ok((member, site))

@@ -138,8 +138,7 @@ impl RecoveryChoice<'_> {
         let mut notes = vec![self.describe_source()];
         notes.extend(self.describe_unused_survivors());
         notes.extend(self.describe_full_database());
-        notes
-            .push(format!("The new cluster has the id {}. Old members cannot join it.", self.new_cluster_id));
+        notes.push("The new cluster has a new id. Old members cannot join it.".to_owned());
         notes.push(if self.bump > 0 {
             format!(
                 "Revisions jump by {}: watches end with an error, and clients list again.",

@@ -50,6 +50,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         other_histories: Vec::new(),
         program_here: Observed::unknown("not asked"),
         sites: sites.collect(),
+        missing_keys: BTreeMap::new(),
         facts: Facts {
             format: FACTS_FORMAT,
             quorate: "0".into(),

@@ -79,7 +79,7 @@ pub(super) fn choose_survivor<'a>(
     let site = site.ok_or_else(|| {
         refuse(
             format!("it is not known how to stop and start {name}"),
-            "Run quorate on its machine, or add `host`, `data_dir` and `service` of that member to the config file.",
+            &chosen.situation.advise_to_declare(&member.name),
         )
     })?;
     if !matches!(site.disk.known(), Some(Some(_))) || member.peer_urls.is_empty() {

@@ -116,7 +116,7 @@ fn check_lost_members<'a>(
                 Observed::Unknown(why) => startable.push((name, Some(why.clone()))),
             },
             Some((_, Observed::Unknown(why))) if !is_assumed => unproven.push((name, why.clone())),
-            None if !is_assumed => unproven.push((name, "its host is not declared".to_owned())),
+            None if !is_assumed => unproven.push((name, situation.explain_no_site(&member.name))),
             _ => {}
         }
     }

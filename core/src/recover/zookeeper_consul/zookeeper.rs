@@ -43,16 +43,22 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
     let observers = find_observers(chosen.common);
     let mut read = Vec::new();
     for member in chosen.survivors.iter().copied().chain(observers) {
-        let files =
-            chosen.situation.server_files.get(&member.name).ok_or_else(|| refuse_unread(member, None))?;
-        let files = files.known().ok_or_else(|| refuse_unread(member, files.reason()))?;
+        let files = chosen
+            .situation
+            .server_files
+            .get(&member.name)
+            .ok_or_else(|| refuse_unread(chosen.situation, member, None))?;
+        let files = files.known().ok_or_else(|| refuse_unread(chosen.situation, member, files.reason()))?;
         check_log_is_known(member, files, chosen.situation.sites.get(&member.name))?;
         read.push((rank_files(member, files)?, member));
     }
     read.sort_by_key(|(rank, _)| *rank);
     let (_, survivor) = *read.last().ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
-    let survivor_site =
-        chosen.situation.sites.get(&survivor.name).ok_or_else(|| refuse_unread(survivor, None))?;
+    let survivor_site = chosen
+        .situation
+        .sites
+        .get(&survivor.name)
+        .ok_or_else(|| refuse_unread(chosen.situation, survivor, None))?;
     for (member, site) in &chosen.joiners {
         check_joiner(member, site, chosen.common)?;
         check_like_survivor(member, site, survivor_site)?;
@@ -64,7 +70,11 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
         .into_iter()
         .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
     let (best, source) = best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
-    let source_site = chosen.situation.sites.get(&source.name).ok_or_else(|| refuse_unread(source, None))?;
+    let source_site = chosen
+        .situation
+        .sites
+        .get(&source.name)
+        .ok_or_else(|| refuse_unread(chosen.situation, source, None))?;
     let seen = chosen.situation.copies.get(&source.name).and_then(|copy| copy.position);
     Ok(NewData::Zookeeper(CopiedData {
         source,
@@ -162,14 +172,12 @@ fn rank_files(member: &Member, files: &ZookeeperFiles) -> Result<FilesRank, Refu
     Ok(FilesRank { current_epoch, zxid, accepted_epoch })
 }
 
-fn refuse_unread(member: &Member, why: Option<&str>) -> Refusal {
-    let name = member.label();
+fn refuse_unread(situation: &Situation, member: &Member, why: Option<&str>) -> Refusal {
+    let why = why.map_or_else(|| situation.explain_no_site(&member.name), str::to_owned);
     Refusal::new(
         RefusalRule::NoSite,
-        format!("the files of {name} were not read: {}", why.unwrap_or("its host is not declared")),
-        format!(
-            "Run quorate on the machine of {name}, or add `host`, `data_dir` and `service` of that member to the config file."
-        ),
+        format!("the files of {} were not read: {why}", member.label()),
+        situation.advise_to_declare(&member.name),
     )
 }
 

@@ -102,6 +102,17 @@ fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, Machi
             members - complete
         );
     }
+    let lacks_service =
+        |found: &MachineAnswer| found.as_ref().is_ok_and(|server| server.member.service.is_none());
+    let unmanaged: Vec<String> =
+        machines.iter().filter(|(_, found)| lacks_service(found)).map(|(name, _)| escape(name)).collect();
+    if !unmanaged.is_empty() {
+        let _ = writeln!(
+            text,
+            "No service was found for {}. Complete `service`: a recovery needs it.",
+            unmanaged.join(", ")
+        );
+    }
     text
 }
 

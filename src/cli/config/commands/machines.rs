@@ -2,7 +2,7 @@
 
 use crate::backend::{Backend, ObserveOptions};
 use crate::cli::{Context, block_on, failure::Failure};
-use crate::facts::{Facts, Member};
+use crate::facts::{BackendKind, Facts, Member};
 use crate::host::service::{RunStatus, Service};
 use crate::host::{Host, open_host};
 use crate::inventory::{self, InstalledServer, Inventory};
@@ -51,7 +51,7 @@ pub(super) fn inspect_machines(
     let mut answers = BTreeMap::new();
     for (name, host) in hosts {
         let Some(at) = machines.iter().position(|machine| *machine == host) else { continue };
-        let mut answer = pick_server(found[at].as_ref(), name, target);
+        let mut answer = pick_server(found[at].as_ref(), name, target.backend, hosts);
         if let (Ok(server), Some(declared)) = (&mut answer, target.members.get(name))
             && server.member.service.is_none()
         {
@@ -76,18 +76,26 @@ async fn inspect_machine(at: &DeclaredHost) -> Result<Inventory, String> {
     inventory::find_servers(host.as_ref(), at, true, deadline).await.map_err(|error| error.to_string())
 }
 
-/// The server with this name, else the only one of its system.
-fn pick_server(found: Result<&Inventory, &String>, name: &str, target: &Target) -> MachineAnswer {
+/// The server with this name, else the only one of its system that is not another member.
+fn pick_server(
+    found: Result<&Inventory, &String>,
+    name: &str,
+    backend: BackendKind,
+    members: &BTreeMap<String, DeclaredHost>,
+) -> MachineAnswer {
     let found = found.map_err(Clone::clone)?;
     let of_system: Vec<&InstalledServer> =
-        found.servers.iter().filter(|server| server.backend == target.backend).collect();
+        found.servers.iter().filter(|server| server.backend == backend).collect();
     let by_name = of_system.iter().find(|server| server.name == name);
     match (by_name, of_system.as_slice()) {
         (Some(server), _) => Ok((*server).clone()),
+        (None, [only]) if members.contains_key(&only.name) => {
+            Err(format!("only the server of {} was found there", only.name))
+        }
         (None, [only]) => Ok((*only).clone()),
         (None, []) => {
             let why = found.unused.first().cloned();
-            Err(why.unwrap_or_else(|| format!("no server of {} was found there", target.backend.name())))
+            Err(why.unwrap_or_else(|| format!("no server of {} was found there", backend.name())))
         }
         (None, several) => {
             Err(format!("{} servers were found there, but no server is named {name}", several.len()))
@@ -124,4 +132,33 @@ pub(super) fn replace_loopback_endpoints(target: &Target, members: &mut [Member]
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stopped_member_does_not_get_the_server_of_another() {
+        let server = InstalledServer {
+            backend: BackendKind::Etcd,
+            name: "n1".into(),
+            endpoint: String::new(),
+            tls: Default::default(),
+            member: Default::default(),
+            process_path: None,
+            paths: Default::default(),
+            peers: Default::default(),
+            java_properties: Default::default(),
+            consul: None,
+            found_as: String::new(),
+        };
+        let found = Inventory { servers: vec![server], unused: Vec::new() };
+        let pick = |names: &[&str]| {
+            let members = names.iter().map(|name| ((*name).to_owned(), DeclaredHost::Local)).collect();
+            pick_server(Ok(&found), "n2", BackendKind::Etcd, &members).map(|server| server.name)
+        };
+        assert_eq!(pick(&["n1", "n2"]), Err("only the server of n1 was found there".to_owned()));
+        assert_eq!(pick(&["n2"]), Ok("n1".to_owned()));
+    }
 }
