@@ -51,11 +51,17 @@ fn assert_kept_apart(one: &Cluster, other: &Cluster, scheme: &str) {
     let config = one.home.file("backups.toml", &config).display().to_string();
     let check_age = || one.home.run(&["check", "--only", "snapshot-age", "--config", &config]);
     let without_own = check_age();
-    save_as(one, &dir.join("one.snap"));
+    // Its manifest makes it a snapshot, whatever its name.
+    save_as(one, &dir.join("one.backup"));
     prune_to_one(&one.home, &dir);
-    assert!(dir.join("other.snap").exists() && dir.join("one.snap").exists());
+    assert!(dir.join("other.snap").exists() && dir.join("one.backup").exists());
     assert!(without_own.code != 0 && without_own.stdout.contains("other.snap"), "{}", without_own.stdout);
     check_age().exits(0);
+    let listed =
+        one.home.run(&["snapshot", "list", one.lab["name"].as_str().expect("a name"), "--config", &config]);
+    assert!(listed.exits(0).stdout.contains("one.backup"));
+    let verified = one.home.run(&["snapshot", "verify", dir.to_str().expect("a path")]);
+    verified.says(&["a directory of snapshots"]);
 
     let address = |cluster: &Cluster| cluster.endpoints()[0].split_once("://").expect("a URL").1.to_owned();
     let both = format!("{scheme}://{},{}", address(one), address(other));

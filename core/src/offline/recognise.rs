@@ -170,6 +170,9 @@ fn recognise_directory(path: &Path) -> Result<EtcdPath, Unrecognised> {
     if names.is_empty() {
         return Err(unexpected_content(path, "an empty directory", None));
     }
+    if names.iter().any(|name| has(&format!("{name}.json"))) {
+        return Err(unexpected_content(path, "a directory of snapshots", Some("one of the snapshots in it")));
+    }
     Err(unexpected_content(path, "a directory without files of etcd, ZooKeeper or Consul", None))
 }
 

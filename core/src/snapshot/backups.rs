@@ -38,8 +38,11 @@ fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Resu
         let path = entry.path();
         let is_dir = entry.file_type()?.is_dir();
         let newest = if is_dir { find_newest_snapshot(&path, backend) } else { None };
-        if newest.is_none() && (is_dir || !entry.file_type()?.is_file() || !has_snapshot_name(&name, backend))
-        {
+        // `snapshot save` takes any name.
+        let is_saved =
+            || read_manifest(&path).ok().flatten().is_some_and(|saved| saved.content.backend == backend);
+        let is_snapshot = entry.file_type()?.is_file() && (has_snapshot_name(&name, backend) || is_saved());
+        if newest.is_none() && !is_snapshot {
             continue;
         }
         match has_snapshot_magic(newest.as_deref().unwrap_or(&path), backend) {

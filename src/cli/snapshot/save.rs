@@ -111,6 +111,12 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let Some(api) = backend.snapshots() else {
         return Err(Failure::usage(format!("snapshots of {} are not supported yet", target.backend.name())));
     };
+    if let (None, Some(watched)) = (&place, &target.snapshots) {
+        let line =
+            format!("warning: saving to the current directory; `check` looks in {}", watched.display());
+        context.notify(&render::escape(&line));
+    }
+    let place = place.unwrap_or_else(|| PathBuf::from("."));
     crate::cli::files::check_destination(&place, context)?;
     let place = resolve_destination(&place, &target.name, args)?;
     let swept =
@@ -146,25 +152,28 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
 
 /// The target and the output path. The last positional argument is the path if there are two, or if it cannot be a
 /// target: it contains a slash or a dot and is not a cluster in the config file.
-fn parse_target_and_output(args: &SaveArgs, context: &Context) -> Result<(TargetArgs, PathBuf), Failure> {
+fn parse_target_and_output(
+    args: &SaveArgs,
+    context: &Context,
+) -> Result<(TargetArgs, Option<PathBuf>), Failure> {
     let mut target = args.target.clone();
-    let here = || PathBuf::from(".");
+
     if let Some(to) = &args.to {
         if target.targets.len() > 1 {
             return Err(Failure::usage("the output is given twice")
                 .hint("give it as the second argument, or with --to"));
         }
-        return Ok((target, to.clone()));
+        return Ok((target, Some(to.clone())));
     }
     let is_place = match target.targets.as_slice() {
-        [] => return Ok((target, here())),
+        [] => return Ok((target, None)),
         [only] if only.contains("://") => false,
         [only] => only.contains(['/', '.']) && !load_config(context)?.clusters.contains_key(only),
         [_, _] => true,
         _ => return Err(Failure::usage("too many arguments").hint("give TARGET and then FILE or DIR")),
     };
     let place = if is_place { target.targets.pop().map(PathBuf::from) } else { None };
-    Ok((target, place.unwrap_or_else(here)))
+    Ok((target, place))
 }
 
 fn resolve_destination(place: &Path, cluster: &str, args: &SaveArgs) -> Result<SnapshotDestination, Failure> {

@@ -1,6 +1,7 @@
 //! `quorate snapshot list` and `prune`: the snapshots in a directory, and which of them may be deleted.
 
 use crate::cli::failure::{Failure, FailureKind};
+use crate::cli::settings::load_config;
 use crate::cli::{Context, OutputFormat};
 use crate::consent::{Consent, ConsentRequest};
 use crate::render::{self, Page, escape};
@@ -20,7 +21,7 @@ use std::path::{Path, PathBuf};
     quorate snapshot list /backup -o json | jq '.snapshots[0].age_seconds'\n\n\
     Exit codes: 0 listed · 2 the directory cannot be read · 64 usage")]
 pub(in crate::cli) struct ListArgs {
-    /// Directory
+    /// Directory, or a cluster that has `snapshots` in the config file
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
     /// Output: table or json
@@ -103,8 +104,15 @@ fn open_store(dir: &Path, context: &Context) -> Result<SnapshotStore, Failure> {
         .map_err(|error| Failure::failed(format!("cannot read {}: {error}", dir.display())))
 }
 
+/// A directory wins over a cluster of the same name.
+fn find_directory(given: &Path, context: &Context) -> PathBuf {
+    let declared = || load_config(context).ok()?.clusters.remove(given.to_str()?)?.snapshots;
+    (!given.exists()).then(declared).flatten().unwrap_or_else(|| given.to_owned())
+}
+
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let SnapshotStore { dir, kept: snapshots, orphans } = open_store(&args.dir, context)?;
+    let SnapshotStore { dir, kept: snapshots, orphans } =
+        open_store(&find_directory(&args.dir, context), context)?;
     let dir = dir.display().to_string();
     let report = ListReport { schema: "quorate.snapshot-list/v1", dir, snapshots, orphans };
     context.answer(args.output, &report, |page| match report.snapshots.is_empty() {
