@@ -50,7 +50,8 @@ use std::time::Duration;
     quorate check --snapshot consul.snap --fail-on warning\n  \
     quorate check --snapshot /var/lib/zookeeper --wal-dir /mnt/txnlog\n\n\
     Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 not \
-    enough data to decide · 4 with --before-restart: do not restart it · 64 usage or configuration\n\
+    enough data to decide · 4 refused by --before-restart · 64 usage or configuration\n\
+    With --before-restart, every code but 0 means: do not restart it.\n\
     With -o nagios: 0 ok · 1 warning · 2 critical · 3 undecided, usage or configuration")]
 pub(super) struct CheckArgs {
     #[command(flatten)]

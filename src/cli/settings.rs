@@ -383,7 +383,10 @@ fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Fai
             redact_credentials(&all)
         ))
         .hint("write only HOST:PORT")
-.hint("give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; for Consul, --token-file FILE"));
+        .hint(
+            "give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; \
+             for Consul, --token-file FILE",
+        ));
     }
     for (at, endpoint) in endpoints.iter().enumerate() {
         if endpoints[..at].contains(endpoint) {

@@ -19,6 +19,8 @@ use entries::{Detail, Entry, Standing};
 const SCREEN: Style = Style { color: false, width: Some(80), verbose: false };
 /// Without the row of the next prompt.
 const SCREEN_ROWS: usize = 23;
+/// Of each verdict, in the last line.
+const NAMED_CLUSTERS: usize = 3;
 
 pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
     for (at, cluster) in report.clusters.iter().enumerate() {
@@ -38,6 +40,26 @@ pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
             writeln!(page, "{line}");
         }
     }
+    if report.clusters.len() > 1 {
+        write_total(&report.clusters, page);
+    }
+}
+
+/// The last line would otherwise be that of whichever cluster comes last.
+fn write_total(clusters: &[ClusterReport], page: &mut Page) {
+    let mut sorted: Vec<&ClusterReport> = clusters.iter().collect();
+    sorted.sort_by_key(|cluster| std::cmp::Reverse(cluster.worst));
+    let groups = sorted.chunk_by(|one, other| one.worst == other.worst).map(|group| {
+        let count = format!("{} {}", group.len(), group[0].worst.name());
+        if group[0].worst == ClusterVerdict::Ok {
+            return count;
+        }
+        let names: Vec<String> =
+            group.iter().take(NAMED_CLUSTERS).map(|cluster| escape(&cluster.name)).collect();
+        format!("{count} ({}{})", names.join(", "), if group.len() > NAMED_CLUSTERS { ", …" } else { "" })
+    });
+    writeln!(page);
+    page.paragraph(&format!("{} clusters: {}", clusters.len(), groups.collect::<Vec<_>>().join(", ")));
 }
 
 /// On [`SCREEN`]: all rows, and those with text.
@@ -138,7 +160,7 @@ fn format_lower_bound(ms: f64) -> String {
     format_millis(ms).trim_end_matches(" ms").trim_end_matches(".00").to_owned()
 }
 
-/// Counts the entries above it.
+/// Counts the entries above it; of unknown ones, the checks that they name or count.
 fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page) {
     writeln!(page);
     if let Some(answer) = &cluster.restart {
@@ -155,7 +177,11 @@ fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page
         return page.hanging(word, color, &text);
     }
     let counts = Standing::ALL.into_iter().filter_map(|standing| {
-        let count = entries.iter().filter(|entry| entry.standing == standing).count();
+        let shown = entries.iter().filter(|entry| entry.standing == standing);
+        let count = match standing {
+            Standing::Unknown => entries::unique(shown.flat_map(Entry::list_checks)).len(),
+            _ => shown.count(),
+        };
         (count > 0).then(|| match standing {
             Standing::Warning => format_count(count, "warning"),
             Standing::Pass => format!("{count} passed"),

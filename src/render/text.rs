@@ -44,7 +44,7 @@ pub fn display_width(text: &str) -> usize {
 }
 
 /// Breaks `text` into lines of at most `width` columns at spaces, and inside a word only where it is longer than a
-/// line. What is between backticks is never broken, so that it can be copied. No `width`: one line.
+/// line. Paths and what is between backticks are never broken, so that they can be copied. No `width`: one line.
 pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
     let Some(width) = width else { return vec![text.to_owned()] };
     let mut lines = Vec::new();
@@ -59,7 +59,7 @@ pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
             line.push(' ');
             columns += 1;
         }
-        let is_code = word.matches('`').count() > 1;
+        let is_code = word.matches('`').count() > 1 || word.starts_with('/') || word.starts_with("./");
         for character in word.chars() {
             let more = UnicodeWidthChar::width(character).unwrap_or(0);
             if !is_code && !line.is_empty() && columns + more > width {
@@ -116,5 +116,6 @@ mod tests {
         assert_eq!(wrap("aaaaaaa b", Some(5)), ["aaaaa", "aa b"]);
         assert_eq!(wrap("日本語 b", Some(4)), ["日本", "語 b"]);
         assert_eq!(wrap("aa bb", None), ["aa bb"]);
+        assert_eq!(wrap("in /a/long/path b", Some(5)), ["in", "/a/long/path", "b"]);
     }
 }

@@ -104,9 +104,23 @@ fn the_last_line_counts_the_entries() {
         {
             let text = draw(&format!("{system}-{state}"), verbose);
             let last = text.lines().last().expect("a line");
-            let counted: usize = last.split_whitespace().filter_map(|word| word.parse::<usize>().ok()).sum();
-            assert_eq!(counted, list_entries(&text).len(), "{text}");
+            let words: Vec<&str> = last.split([' ', ',']).collect();
+            let known = words.windows(2).filter(|pair| pair[1] != "unknown");
+            let counted: usize = known.filter_map(|pair| pair[0].parse::<usize>().ok()).sum();
+            let shown = list_entries(&text).iter().filter(|(word, _)| *word != "unknown").count();
+            assert_eq!(counted, shown, "{text}");
         }
+    }
+    // An unknown entry stands for all the checks that it names or counts.
+    for (facts, entry, total) in [
+        ("zookeeper-lost", "39 checks:", "39 unknown"),
+        ("zookeeper-healthy", "autopurge, quorum-auth, jvm:", "3 unknown"),
+    ] {
+        let text = draw(facts, false);
+        assert!(
+            text.contains(entry) && text.lines().last().is_some_and(|last| last.contains(total)),
+            "{text}"
+        );
     }
 }
 

@@ -62,7 +62,12 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         Observed::Known(false) => {
             let outcome = judge_auth_off(&clients);
             let stores_kubernetes = etcd.kubernetes.known().is_some_and(|store| store.prefix.is_some());
-            if stores_kubernetes { outcome.with_remedy(KUBERNETES_REMEDY) } else { outcome }
+            let has_certificates = clients.iter().all(|l| l.anonymous.known() == Some(&false));
+            if stores_kubernetes && !has_certificates {
+                outcome.with_remedy(KUBERNETES_REMEDY)
+            } else {
+                outcome
+            }
         }
         Observed::Unknown(why) => {
             Outcome::unknown(format!("whether authentication is on: {why}"), worst_severity(&clients))
@@ -120,7 +125,7 @@ fn judge_auth_off(clients: &[&Listener]) -> Outcome {
     Outcome::from_problem(Problem::new(
         Severity::Info,
         "authentication is off: every client with a certificate from the CA has full access",
-    ))
+    ).with_remedy("Keep a CA of its own for this cluster. To limit clients further, see `quorate runbook show etcd-hardening`."))
 }
 
 fn worst_severity(clients: &[&Listener]) -> Severity {

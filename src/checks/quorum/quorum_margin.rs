@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, Observed};
+use crate::facts::{CommonFacts, Member, Observed, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
@@ -69,13 +69,26 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .with_value("why", quorum.why)
         .with_value("missing", missing)
         .with_value("margin", quorum.failures_until_stuck.unwrap_or(0));
-    if facts.voters().any(|voter| !voter.reachable) {
-        return Outcome::from_problem(problem);
+    let silent: Vec<&Member> = facts.voters().filter(|voter| !voter.reachable).collect();
+    if !silent.is_empty() {
+        let is_unasked = |voter: &&Member| {
+            voter.started
+                && voter.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::AddressUnknown)
+        };
+        return Outcome::from_problem(if silent.iter().all(is_unasked) {
+            problem.with_remedy(VOTER_NOT_ASKED)
+        } else {
+            problem
+        });
     }
     let cut_off = facts.voters().filter(|voter| voter.leader == Observed::Known(None));
     let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
     Outcome::from_problem(problem.with_remedy(MISSING_VOTER_RUNS).with_hazards(hazards))
 }
+
+const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
+                               the client address of every voter, separated by commas or in the config file, or run \
+                               the check on their machines.";
 
 const MISSING_VOTER_RUNS: &str = "The missing voter is running: do not remove it, and do not empty its data directory. Check \
                                   its log, and its network to the other voters.";
@@ -91,6 +104,16 @@ mod tests {
         assert_problems(&CHECK, &etcd_cluster(1), &[]);
         assert_problems(&CHECK, &etcd_cluster(3).stop_member("n3"), &[Severity::Warning]);
         assert_problems(&CHECK, &etcd_cluster(5).stop_member("n3"), &[Severity::Warning]);
+    }
+
+    #[test]
+    fn a_voter_that_was_not_asked_is_not_to_be_replaced() {
+        let advise = |kind| {
+            let facts = etcd_cluster(3).make_unreachable("n3", kind).0;
+            format!("{:?}", judge(&facts.common, &Policy::default(), facts.taken_at))
+        };
+        assert!(advise(TroubleKind::AddressUnknown).contains("may be running"));
+        assert!(!advise(TroubleKind::ConnectionRefused).contains("may be running"));
     }
 
     #[test]

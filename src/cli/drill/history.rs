@@ -256,7 +256,7 @@ fn write_list(document: &DrillListDocument, page: &mut Page) {
             ]
         };
         let rows: Vec<Vec<String>> = document.drills.iter().rev().map(row).collect();
-        let head = ["DRILL", "SCENARIO", "SERVERS", "VERDICT", "WRITES AFTER", "LOST"];
+        let head = ["DRILL", "SCENARIO", "SERVERS", "VERDICT", "OUTAGE", "LOST"];
         page.table(&head, &rows, &[]);
     }
     for drill in &document.newer {

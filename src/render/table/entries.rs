@@ -151,7 +151,7 @@ fn postpone_hardening(entries: &mut Vec<Entry<'_>>) {
     let others: Vec<Entry<'_>> = entries.extract_if(first + 1.., |entry| can_wait(entry)).collect();
     let entry = &mut entries[first];
     entry.findings.extend(others.into_iter().flat_map(|other| other.findings));
-    entry.digest = Some(format!("hardening, for later: {}", entry.list_checks().join(", ")));
+    entry.digest = Some(format!("hardening, after the repair: {}", entry.list_checks().join(", ")));
     entry.detail = Detail::Line;
 }
 

@@ -32,7 +32,7 @@ impl AdminAddress {
     /// In words that are the same for every server.
     fn explain_missing(&self, why: &str) -> String {
         if self.declared {
-            return format!("no AdminServer at {}: {why}", self.url);
+            return format!("the AdminServer at {} does not answer ({why})", self.url);
         }
         let why = why.split(": ").next().unwrap_or(why);
         format!(
