@@ -18,7 +18,7 @@ test-all:
 	@scripts/setup all
 	@scripts/test all
 
-# recoveries that are killed at every system call that writes. Needs root and hours.
+# recoveries that are killed at every system call that writes. Needs root and half an hour.
 test-sweep:
 	@scripts/setup all
 	@scripts/test sweep
