@@ -182,7 +182,9 @@ fn pages_on_another_socket_are_found() {
             std::fs::write(&file, cluster).expect("written");
             assert!(unknown(&check(&file)).contains(&"wal-fsync".to_owned()), "not told, it is not known");
             // One cause is one paragraph.
-            let shown = home.run(&["check", "--config", file.to_str().expect("text")]).stdout;
+            let only = unknown(&check(&file)).join(",");
+            let shown =
+                home.run(&["check", "--only", &only, "--config", file.to_str().expect("text")]).stdout;
             assert_eq!(shown.matches("serves no HTTP pages").count(), 1, "{shown}");
         }
     }

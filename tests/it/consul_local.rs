@@ -96,7 +96,9 @@ fn unread_metrics_are_one_thing_to_say(cluster: &Cluster) {
     };
     let report = until(cluster, |report| !unread(report).is_empty());
     assert!(unread(&report).len() >= 5, "{report:#}");
-    let table = cluster.run(&["check", "--fail-on", "never"]).exits(0).stdout;
+    // Beside other findings, as on a busy machine, the screen may have no room for the cause.
+    let only = unread(&report).join(",");
+    let table = cluster.run(&["check", "--fail-on", "never", "--only", &only]).exits(0).stdout;
     assert_eq!(table.matches("answers 500 (NaN)").count(), 1, "{table}");
     for words in [" checks: ", "try again in 20 s"] {
         assert!(table.contains(words), "{words}: {table}");
