@@ -6,6 +6,9 @@ use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// What a new cluster stores until its leader has learned the version of every member (etcd: `MinClusterVersion`).
+const UNDECIDED_VERSION: &str = "3.0.0";
+
 /// Most records of one kind that are kept; more are counted as damage by the caller.
 const MAX_RECORDS: usize = 100_000;
 
@@ -22,7 +25,7 @@ pub struct SystemRecords {
     /// The `auth*` buckets.
     pub auth: AuthRecords,
     pub leases: BTreeMap<i64, LeaseRecord>,
-    /// `clusterVersion`, such as "3.5.0".
+    /// `clusterVersion`, such as "3.5.0"; `None` until the members have agreed on one.
     pub cluster_version: Option<String>,
     /// A downgrade that was asked for.
     pub downgrade: Option<DowngradeRecord>,
@@ -224,7 +227,10 @@ impl SystemRecords {
 
     fn add_cluster_setting(&mut self, key: &[u8], value: &[u8]) -> Result<(), String> {
         match key {
-            b"clusterVersion" => self.cluster_version = Some(parse_version(value)?),
+            b"clusterVersion" => {
+                self.cluster_version =
+                    Some(parse_version(value)?).filter(|version| version != UNDECIDED_VERSION)
+            }
             b"downgrade" => self.downgrade = Some(parse_json(value)?),
             _ => {}
         }
@@ -357,6 +363,15 @@ mod tests {
         let records = decode_record("meta", b"confState", &conf[..])
             .expect("a conf state, with Go's null for an empty list");
         assert_eq!(records.meta.conf_state.map(|conf| conf.voters), Some(vec![7]));
+    }
+
+    #[test]
+    fn a_cluster_that_has_not_agreed_on_a_version_has_none() {
+        let read = |value: &[u8]| {
+            decode_record("cluster", b"clusterVersion", value).expect("a version").cluster_version
+        };
+        assert_eq!(read(b"3.0.0"), None);
+        assert_eq!(read(b"3.6.0").as_deref(), Some("3.6.0"));
     }
 
     #[test]
