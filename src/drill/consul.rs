@@ -3,7 +3,6 @@
 use super::context::{DrillContext, ScenarioError};
 use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys, decode_values};
-use crate::backend::LocalBoxFuture;
 use crate::backend::consul::{Consul, KeyClient};
 use crate::backend::snapshots::{SnapshotSource, Snapshots};
 use crate::consent::Consent;
@@ -14,6 +13,7 @@ use crate::snapshot::{ConsulKeys, receive_archive};
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::trust;
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
@@ -26,35 +26,32 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct ConsulSystem;
 
+#[async_trait(?Send)]
 impl DrillSystem for ConsulSystem {
-    fn open_client<'a>(
-        &'a self,
-        target: &'a Target,
-        consent: &'a Consent,
-        endpoint: &'a str,
+    async fn open_client(
+        &self,
+        target: &Target,
+        consent: &Consent,
+        endpoint: &str,
         _: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn KeyValueClient>, String>> {
-        Box::pin(async move {
-            let consul = Consul::open(target.clone()).map_err(|error| error.to_string())?;
-            let client = consul.open_keys(consent, endpoint).map_err(|trouble| trouble.to_string())?;
-            Ok(Box::new(client) as Box<dyn KeyValueClient>)
-        })
+    ) -> Result<Box<dyn KeyValueClient>, String> {
+        let consul = Consul::open(target.clone()).map_err(|error| error.to_string())?;
+        let client = consul.open_keys(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+        Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 
-    fn restore<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-        snapshot: &'a FileFacts,
-    ) -> LocalBoxFuture<'a, Result<(), ScenarioError>> {
-        Box::pin(async move {
-            let consul = Consul::open(drill.target.clone())?;
-            let file = trust::open_regular(Path::new(snapshot.path()))?;
-            let deadline = Deadline::after(TRANSFER_TIMEOUT);
-            let consent = drill.environment.consent;
-            let restored = consul.restore_snapshot(consent, &member.endpoint, file, deadline).await;
-            restored.map_err(|trouble| ScenarioError(trouble.to_string()))
-        })
+    async fn restore(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+        snapshot: &FileFacts,
+    ) -> Result<(), ScenarioError> {
+        let consul = Consul::open(drill.target.clone())?;
+        let file = trust::open_regular(Path::new(snapshot.path()))?;
+        let deadline = Deadline::after(TRANSFER_TIMEOUT);
+        let consent = drill.environment.consent;
+        let restored = consul.restore_snapshot(consent, &member.endpoint, file, deadline).await;
+        restored.map_err(|trouble| ScenarioError(trouble.to_string()))
     }
 
     /// Consul waits for twice the TTL, then for the lock-delay, which is the TTL. Clients that wait try twice in a second.
@@ -66,58 +63,51 @@ impl DrillSystem for ConsulSystem {
         }
     }
 
-    fn read_member_keys<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-    ) -> LocalBoxFuture<'a, Result<SnapshotKeys, ScenarioError>> {
-        Box::pin(async move {
-            let describe = |trouble: Trouble| ScenarioError(trouble.to_string());
-            let consul = Consul::open(drill.target.clone())?;
-            let connect = Deadline::after(IDLE_TIMEOUT);
-            let idle = IDLE_TIMEOUT;
-            let stream = consul.open_stream(&member.endpoint, SnapshotSource::Cluster, connect, idle).await;
-            let path = member.data_dir.with_extension("after-restore");
-            let dir = path.parent().unwrap_or(&path);
-            let received = receive_archive(stream.map_err(describe)?.as_mut(), dir, &mut |_, _| {}).await?;
-            received.save_at(&path)?;
-            Ok(Box::new(ConsulKeys(FileSource::open(&path)?)) as SnapshotKeys)
-        })
+    async fn read_member_keys(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+    ) -> Result<SnapshotKeys, ScenarioError> {
+        let describe = |trouble: Trouble| ScenarioError(trouble.to_string());
+        let consul = Consul::open(drill.target.clone())?;
+        let connect = Deadline::after(IDLE_TIMEOUT);
+        let idle = IDLE_TIMEOUT;
+        let stream = consul.open_stream(&member.endpoint, SnapshotSource::Cluster, connect, idle).await;
+        let path = member.data_dir.with_extension("after-restore");
+        let dir = path.parent().unwrap_or(&path);
+        let received = receive_archive(stream.map_err(describe)?.as_mut(), dir, &mut |_, _| {}).await?;
+        received.save_at(&path)?;
+        Ok(Box::new(ConsulKeys(FileSource::open(&path)?)) as SnapshotKeys)
     }
 }
 
+#[async_trait(?Send)]
 impl KeyValueClient for KeyClient {
-    fn write<'a>(
-        &'a mut self,
-        key: &'a str,
-        operation: &'a WriteOperation,
+    async fn write(
+        &mut self,
+        key: &str,
+        operation: &WriteOperation,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<u64, Trouble>> {
-        Box::pin(async move {
-            match operation {
-                WriteOperation::Put(value) => self.put(key, value.as_bytes(), deadline).await,
-                WriteOperation::Delete => self.delete(key, deadline).await,
-            }
-        })
+    ) -> Result<u64, Trouble> {
+        match operation {
+            WriteOperation::Put(value) => self.put(key, value.as_bytes(), deadline).await,
+            WriteOperation::Delete => self.delete(key, deadline).await,
+        }
     }
 
-    fn read_prefix<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_prefix(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-        Box::pin(async move {
-            Ok(decode_values(KeyClient::read_prefix(self, prefix, "consistent", deadline).await?))
-        })
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        Ok(decode_values(KeyClient::read_prefix(self, prefix, "consistent", deadline).await?))
     }
 
-    fn read_own_copy<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_own_copy(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-        Box::pin(
-            async move { Ok(decode_values(KeyClient::read_prefix(self, prefix, "stale", deadline).await?)) },
-        )
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        Ok(decode_values(KeyClient::read_prefix(self, prefix, "stale", deadline).await?))
     }
 }

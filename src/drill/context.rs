@@ -6,7 +6,7 @@ use super::report::{Expectation, ExpectationResult, Measurement, RecoverySummary
 use super::system::{DrillSystem, KeyValueClient};
 use super::timeline::Timeline;
 use super::{DrillEnvironment, DrillRequest};
-use crate::backend::{Backend, LocalBoxFuture, ObserveOptions};
+use crate::backend::{Backend, ObserveOptions};
 use crate::facts::{Facts, Role};
 use crate::lab::state::{Lab, LabMember};
 use crate::lab::{self, LabControl, LabEntry, LabError};
@@ -15,6 +15,7 @@ use crate::recover::Plan;
 use crate::recover::executor::{Driver, StepEvent};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -42,18 +43,14 @@ pub enum ProgressMessage<'a> {
 }
 
 /// `quorate recover`, so that a drill runs the same recovery that people run.
+#[async_trait(?Send)]
 pub trait RecoveryCommand {
     /// The lab as every command reads it from its config file.
     fn read_target(&self, lab: &Lab) -> Result<Target, String>;
 
     /// `quorate recover plan`, with `--assume-dead` for these members and its runs in this directory. The error is the
     /// reason for the refusal.
-    fn plan_recovery<'a>(
-        &'a self,
-        target: &'a Target,
-        dead: &'a [String],
-        runs: &'a Path,
-    ) -> LocalBoxFuture<'a, Result<Plan, String>>;
+    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String>;
 
     /// What carries out the steps of a plan.
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String>;

@@ -3,7 +3,6 @@
 use super::context::{DrillContext, ScenarioError};
 use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys};
-use crate::backend::LocalBoxFuture;
 use crate::backend::etcd::{Etcd, await_response};
 use crate::consent::Consent;
 use crate::facts::{EtcdFiles, FileFacts, StoredDigest, Trouble};
@@ -17,6 +16,7 @@ use crate::snapshot::EtcdKeys;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::trust;
+use async_trait::async_trait;
 use etcd_client::{Client, GetOptions, ResponseHeader};
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
@@ -29,41 +29,37 @@ const DATABASE: &str = "member/snap/db";
 
 pub(super) struct EtcdSystem;
 
+#[async_trait(?Send)]
 impl DrillSystem for EtcdSystem {
-    fn open_client<'a>(
-        &'a self,
-        target: &'a Target,
-        _: &'a Consent,
-        endpoint: &'a str,
+    async fn open_client(
+        &self,
+        target: &Target,
+        _: &Consent,
+        endpoint: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn KeyValueClient>, String>> {
-        Box::pin(async move {
-            let etcd = Etcd::open(target.clone()).map_err(|error| error.to_string())?;
-            let client = etcd.client_for(endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
-            Ok(Box::new(EtcdClient(client)) as Box<dyn KeyValueClient>)
-        })
+    ) -> Result<Box<dyn KeyValueClient>, String> {
+        let etcd = Etcd::open(target.clone()).map_err(|error| error.to_string())?;
+        let client = etcd.client_for(endpoint, deadline).await.map_err(|trouble| trouble.to_string())?;
+        Ok(Box::new(EtcdClient(client)) as Box<dyn KeyValueClient>)
     }
 
-    fn restore<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-        snapshot: &'a FileFacts,
-    ) -> LocalBoxFuture<'a, Result<(), ScenarioError>> {
-        Box::pin(async move {
-            let tool = find_restore_tool(member.spec.server_program(), &drill.read_lab()?.version)?;
-            let flag = "--initial-advertise-peer-urls=";
-            let peer_url = member.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag));
-            let peer_url =
-                peer_url.ok_or_else(|| ScenarioError(format!("{} has no peer URL", member.name)))?;
-            let restored = RestoredMember { name: &member.name, peer_url, token: &drill.request.id };
-            let mut argv = restore_command(&tool, Path::new(snapshot.path()), restored, &member.data_dir);
-            // A copied database has no digest.
-            if !matches!(snapshot, FileFacts::Etcd(files) if has_digest(files)) {
-                argv.push("--skip-hash-check=true".into());
-            }
-            drill.replace_data(member, &member.data_dir, run_command(&argv)).await
-        })
+    async fn restore(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+        snapshot: &FileFacts,
+    ) -> Result<(), ScenarioError> {
+        let tool = find_restore_tool(member.spec.server_program(), &drill.read_lab()?.version)?;
+        let flag = "--initial-advertise-peer-urls=";
+        let peer_url = member.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag));
+        let peer_url = peer_url.ok_or_else(|| ScenarioError(format!("{} has no peer URL", member.name)))?;
+        let restored = RestoredMember { name: &member.name, peer_url, token: &drill.request.id };
+        let mut argv = restore_command(&tool, Path::new(snapshot.path()), restored, &member.data_dir);
+        // A copied database has no digest.
+        if !matches!(snapshot, FileFacts::Etcd(files) if has_digest(files)) {
+            argv.push("--skip-hash-check=true".into());
+        }
+        drill.replace_data(member, &member.data_dir, run_command(&argv)).await
     }
 
     /// Expired leases are looked for twice in a second.
@@ -71,15 +67,13 @@ impl DrillSystem for EtcdSystem {
         LockTiming { ttl: Duration::from_secs(4), takeover: Duration::from_millis(4500), arguments: &[] }
     }
 
-    fn read_member_keys<'a>(
-        &'a self,
-        _: &'a DrillContext<'a>,
-        member: &'a LabMember,
-    ) -> LocalBoxFuture<'a, Result<SnapshotKeys, ScenarioError>> {
-        Box::pin(async move {
-            let source = FileSource::open(&member.data_dir.join(DATABASE))?;
-            Ok(Box::new(EtcdKeys(source)) as SnapshotKeys)
-        })
+    async fn read_member_keys(
+        &self,
+        _: &DrillContext<'_>,
+        member: &LabMember,
+    ) -> Result<SnapshotKeys, ScenarioError> {
+        let source = FileSource::open(&member.data_dir.join(DATABASE))?;
+        Ok(Box::new(EtcdKeys(source)) as SnapshotKeys)
     }
 
     fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
@@ -140,41 +134,40 @@ pub(super) fn configure_copy(copy: &mut LabMember) {
 
 struct EtcdClient(Client);
 
+#[async_trait(?Send)]
 impl KeyValueClient for EtcdClient {
-    fn write<'a>(
-        &'a mut self,
-        key: &'a str,
-        operation: &'a WriteOperation,
+    async fn write(
+        &mut self,
+        key: &str,
+        operation: &WriteOperation,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<u64, Trouble>> {
-        Box::pin(async move {
-            let mut keys = self.0.kv_client();
-            Ok(match operation {
-                WriteOperation::Put(value) => header_revision(
-                    await_response(deadline, keys.put(key, value.as_str(), None)).await?.header(),
-                ),
-                WriteOperation::Delete => {
-                    header_revision(await_response(deadline, keys.delete(key, None)).await?.header())
-                }
-            })
+    ) -> Result<u64, Trouble> {
+        let mut keys = self.0.kv_client();
+        Ok(match operation {
+            WriteOperation::Put(value) => {
+                header_revision(await_response(deadline, keys.put(key, value.as_str(), None)).await?.header())
+            }
+            WriteOperation::Delete => {
+                header_revision(await_response(deadline, keys.delete(key, None)).await?.header())
+            }
         })
     }
 
-    fn read_prefix<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_prefix(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
+    ) -> Result<BTreeMap<String, String>, Trouble> {
         // Linearizable: etcd's default for a range request.
-        Box::pin(read_range(&self.0, prefix, GetOptions::new(), deadline))
+        read_range(&self.0, prefix, GetOptions::new(), deadline).await
     }
 
-    fn read_own_copy<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_own_copy(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-        Box::pin(read_range(&self.0, prefix, GetOptions::new().with_serializable(), deadline))
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        read_range(&self.0, prefix, GetOptions::new().with_serializable(), deadline).await
     }
 }
 

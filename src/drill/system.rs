@@ -6,13 +6,13 @@ use super::context::{DrillContext, ScenarioError};
 use super::etcd::EtcdSystem;
 use super::oracle::WriteOperation;
 use super::zookeeper::ZookeeperSystem;
-use crate::backend::LocalBoxFuture;
 use crate::consent::Consent;
 use crate::facts::{BackendKind, FileFacts, Trouble};
 use crate::lab::state::LabMember;
 use crate::snapshot::KeySource;
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -20,15 +20,16 @@ use std::time::Duration;
 pub(super) type SnapshotKeys = Box<dyn KeySource + Send>;
 
 /// A system that can be drilled.
+#[async_trait(?Send)]
 pub(super) trait DrillSystem: Sync {
     /// Opens a client of the one member at `endpoint`.
-    fn open_client<'a>(
-        &'a self,
-        target: &'a Target,
-        consent: &'a Consent,
-        endpoint: &'a str,
+    async fn open_client(
+        &self,
+        target: &Target,
+        consent: &Consent,
+        endpoint: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn KeyValueClient>, String>>;
+    ) -> Result<Box<dyn KeyValueClient>, String>;
 
     /// Arguments for servers that get a user's data: what listens must ask for a login.
     fn closing_arguments(&self) -> &'static [&'static str] {
@@ -36,19 +37,19 @@ pub(super) trait DrillSystem: Sync {
     }
 
     /// Replaces the data of the lab's only member by those of a snapshot. The member runs before and after.
-    fn restore<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-        snapshot: &'a FileFacts,
-    ) -> LocalBoxFuture<'a, Result<(), ScenarioError>>;
+    async fn restore(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+        snapshot: &FileFacts,
+    ) -> Result<(), ScenarioError>;
 
     /// The keys that a member has now.
-    fn read_member_keys<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-    ) -> LocalBoxFuture<'a, Result<SnapshotKeys, ScenarioError>>;
+    async fn read_member_keys(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+    ) -> Result<SnapshotKeys, ScenarioError>;
 
     /// How locks are used in drills.
     fn lock_timing(&self) -> LockTiming;
@@ -69,29 +70,30 @@ pub(super) struct LockTiming {
 }
 
 /// A client of one member. It reconnects when the member comes back.
+#[async_trait(?Send)]
 pub(super) trait KeyValueClient {
     /// Changes a key. Returns when this member has the write, with its position in the cluster's history: the revision of
     /// etcd, the zxid of ZooKeeper, the index of Consul.
-    fn write<'a>(
-        &'a mut self,
-        key: &'a str,
-        operation: &'a WriteOperation,
+    async fn write(
+        &mut self,
+        key: &str,
+        operation: &WriteOperation,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<u64, Trouble>>;
+    ) -> Result<u64, Trouble>;
 
     /// Reads every key with this prefix, confirmed by a quorum: never from one member's memory alone.
-    fn read_prefix<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_prefix(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>>;
+    ) -> Result<BTreeMap<String, String>, Trouble>;
 
     /// Reads the same from this member's own data alone.
-    fn read_own_copy<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_own_copy(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>>;
+    ) -> Result<BTreeMap<String, String>, Trouble>;
 }
 
 pub(super) fn find_system(backend: BackendKind) -> &'static dyn DrillSystem {

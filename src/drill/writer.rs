@@ -201,9 +201,9 @@ pub(super) async fn write_key(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backend::LocalBoxFuture;
     use crate::drill::oracle;
     use crate::facts::{Trouble, TroubleKind};
+    use async_trait::async_trait;
     use std::collections::BTreeMap;
 
     /// A store that makes every write, but answers every third one with an error.
@@ -212,42 +212,35 @@ mod tests {
         position: u64,
     }
 
+    #[async_trait(?Send)]
     impl KeyValueClient for LossyStore {
-        fn write<'a>(
-            &'a mut self,
-            key: &'a str,
-            operation: &'a WriteOperation,
+        async fn write(
+            &mut self,
+            key: &str,
+            operation: &WriteOperation,
             _: Deadline,
-        ) -> LocalBoxFuture<'a, Result<u64, Trouble>> {
-            Box::pin(async move {
-                match operation {
-                    WriteOperation::Put(value) => {
-                        self.kept.borrow_mut().insert(key.to_owned(), value.clone())
-                    }
-                    WriteOperation::Delete => self.kept.borrow_mut().remove(key),
-                };
-                self.position += 1;
-                match self.position % 3 {
-                    0 => Err(Trouble::new(TroubleKind::NoAnswer, "lost")),
-                    _ => Ok(self.position),
-                }
-            })
+        ) -> Result<u64, Trouble> {
+            match operation {
+                WriteOperation::Put(value) => self.kept.borrow_mut().insert(key.to_owned(), value.clone()),
+                WriteOperation::Delete => self.kept.borrow_mut().remove(key),
+            };
+            self.position += 1;
+            match self.position % 3 {
+                0 => Err(Trouble::new(TroubleKind::NoAnswer, "lost")),
+                _ => Ok(self.position),
+            }
         }
 
-        fn read_prefix<'a>(
-            &'a mut self,
-            _: &'a str,
-            _: Deadline,
-        ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-            Box::pin(async move { Ok(self.kept.borrow().clone()) })
+        async fn read_prefix(&mut self, _: &str, _: Deadline) -> Result<BTreeMap<String, String>, Trouble> {
+            Ok(self.kept.borrow().clone())
         }
 
-        fn read_own_copy<'a>(
-            &'a mut self,
-            prefix: &'a str,
+        async fn read_own_copy(
+            &mut self,
+            prefix: &str,
             deadline: Deadline,
-        ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-            self.read_prefix(prefix, deadline)
+        ) -> Result<BTreeMap<String, String>, Trouble> {
+            self.read_prefix(prefix, deadline).await
         }
     }
 

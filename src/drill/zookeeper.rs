@@ -3,7 +3,6 @@
 use super::context::{DrillContext, ScenarioError};
 use super::oracle::WriteOperation;
 use super::system::{DrillSystem, KeyValueClient, LockTiming, SnapshotKeys, decode_values};
-use crate::backend::LocalBoxFuture;
 use crate::backend::zookeeper::{ZnodeClient, Zookeeper};
 use crate::consent::Consent;
 use crate::facts::{FileFacts, Trouble, TroubleKind};
@@ -15,6 +14,7 @@ use crate::snapshot::ZookeeperNodes;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::trust;
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
@@ -30,19 +30,18 @@ const PAGE_BYTES: u64 = 4096;
 
 pub(super) struct ZookeeperSystem;
 
+#[async_trait(?Send)]
 impl DrillSystem for ZookeeperSystem {
-    fn open_client<'a>(
-        &'a self,
-        target: &'a Target,
-        consent: &'a Consent,
-        endpoint: &'a str,
+    async fn open_client(
+        &self,
+        target: &Target,
+        consent: &Consent,
+        endpoint: &str,
         _: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn KeyValueClient>, String>> {
-        Box::pin(async move {
-            let zookeeper = Zookeeper::open(target.clone()).map_err(|error| error.to_string())?;
-            let client = zookeeper.into_znodes(consent, endpoint).map_err(|trouble| trouble.to_string())?;
-            Ok(Box::new(client) as Box<dyn KeyValueClient>)
-        })
+    ) -> Result<Box<dyn KeyValueClient>, String> {
+        let zookeeper = Zookeeper::open(target.clone()).map_err(|error| error.to_string())?;
+        let client = zookeeper.into_znodes(consent, endpoint).map_err(|trouble| trouble.to_string())?;
+        Ok(Box::new(client) as Box<dyn KeyValueClient>)
     }
 
     /// The AdminServer sends all data to every client on this machine.
@@ -50,18 +49,16 @@ impl DrillSystem for ZookeeperSystem {
         &["-Dzookeeper.admin.enableServer=false"]
     }
 
-    fn restore<'a>(
-        &'a self,
-        drill: &'a DrillContext<'a>,
-        member: &'a LabMember,
-        snapshot: &'a FileFacts,
-    ) -> LocalBoxFuture<'a, Result<(), ScenarioError>> {
-        Box::pin(async move {
-            let from = Path::new(snapshot.path()).join(VERSION_DIR);
-            let to = member.data_dir.join(VERSION_DIR);
-            let copied = async { copy_data_files(&from, &to).map_err(ScenarioError::from) };
-            drill.replace_data(member, &to, copied).await
-        })
+    async fn restore(
+        &self,
+        drill: &DrillContext<'_>,
+        member: &LabMember,
+        snapshot: &FileFacts,
+    ) -> Result<(), ScenarioError> {
+        let from = Path::new(snapshot.path()).join(VERSION_DIR);
+        let to = member.data_dir.join(VERSION_DIR);
+        let copied = async { copy_data_files(&from, &to).map_err(ScenarioError::from) };
+        drill.replace_data(member, &to, copied).await
     }
 
     /// A session expires at the end of a tick of 2 s. A follower reports up to 1 s late that it has heard from a client.
@@ -69,12 +66,12 @@ impl DrillSystem for ZookeeperSystem {
         LockTiming { ttl: Duration::from_secs(6), takeover: Duration::from_secs(9), arguments: &[] }
     }
 
-    fn read_member_keys<'a>(
-        &'a self,
-        _: &'a DrillContext<'a>,
-        member: &'a LabMember,
-    ) -> LocalBoxFuture<'a, Result<SnapshotKeys, ScenarioError>> {
-        Box::pin(async move { Ok(Box::new(ZookeeperNodes { dir: member.data_dir.clone() }) as SnapshotKeys) })
+    async fn read_member_keys(
+        &self,
+        _: &DrillContext<'_>,
+        member: &LabMember,
+    ) -> Result<SnapshotKeys, ScenarioError> {
+        Ok(Box::new(ZookeeperNodes { dir: member.data_dir.clone() }) as SnapshotKeys)
     }
 
     fn corrupt_data(&self, member: &LabMember) -> Result<String, String> {
@@ -106,44 +103,41 @@ fn znode_path(key: &str) -> String {
     format!("/{}", key.trim_end_matches('/'))
 }
 
+#[async_trait(?Send)]
 impl KeyValueClient for ZnodeClient {
-    fn write<'a>(
-        &'a mut self,
-        key: &'a str,
-        operation: &'a WriteOperation,
+    async fn write(
+        &mut self,
+        key: &str,
+        operation: &WriteOperation,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<u64, Trouble>> {
-        Box::pin(async move {
-            let path = znode_path(key);
-            // While there is no quorum, servers refuse sessions.
-            self.connect(deadline)
-                .await
-                .map_err(|trouble| Trouble::new(TroubleKind::ConnectionRefused, trouble.detail))?;
-            match operation {
-                WriteOperation::Put(value) => self.set(&path, value.as_bytes(), deadline).await,
-                WriteOperation::Delete => self.delete(&path, deadline).await,
-            }
-        })
+    ) -> Result<u64, Trouble> {
+        let path = znode_path(key);
+        // While there is no quorum, servers refuse sessions.
+        self.connect(deadline)
+            .await
+            .map_err(|trouble| Trouble::new(TroubleKind::ConnectionRefused, trouble.detail))?;
+        match operation {
+            WriteOperation::Put(value) => self.set(&path, value.as_bytes(), deadline).await,
+            WriteOperation::Delete => self.delete(&path, deadline).await,
+        }
     }
 
-    fn read_prefix<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_prefix(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-        Box::pin(async move {
-            let found = self.read_tree(&znode_path(prefix), deadline).await?;
-            let key = |path: String| path.trim_start_matches('/').to_owned();
-            Ok(decode_values(found.into_iter().map(|(path, data)| (key(path), data))))
-        })
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        let found = self.read_tree(&znode_path(prefix), deadline).await?;
+        let key = |path: String| path.trim_start_matches('/').to_owned();
+        Ok(decode_values(found.into_iter().map(|(path, data)| (key(path), data))))
     }
 
     /// Every read is answered from the server's own tree.
-    fn read_own_copy<'a>(
-        &'a mut self,
-        prefix: &'a str,
+    async fn read_own_copy(
+        &mut self,
+        prefix: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<BTreeMap<String, String>, Trouble>> {
-        self.read_prefix(prefix, deadline)
+    ) -> Result<BTreeMap<String, String>, Trouble> {
+        self.read_prefix(prefix, deadline).await
     }
 }

@@ -7,6 +7,7 @@ use crate::checks;
 use crate::facts::BackendKind;
 use crate::finding::{Check, Family, Severity, Status};
 use crate::report::{CheckReport, ClusterReport, FindingReport};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -197,16 +198,10 @@ fn escape_message(text: &str) -> String {
 
 /// A path as a URI reference.
 fn path_uri(path: &str) -> String {
-    let relative = path.trim_start_matches("./");
-    let mut uri = String::from(if path.starts_with('/') { "file://" } else { "" });
-    for byte in relative.bytes() {
-        if byte.is_ascii_alphanumeric() || b"/-._~".contains(&byte) {
-            uri.push(char::from(byte));
-        } else {
-            uri.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    uri
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    let scheme = if path.starts_with('/') { "file://" } else { "" };
+    format!("{scheme}{}", utf8_percent_encode(path.trim_start_matches("./"), RESERVED))
 }
 
 /// FNV-1a of what a finding is about: the same in every run and release, whatever the sentence says.

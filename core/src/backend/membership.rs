@@ -1,26 +1,20 @@
 //! Changes of the membership. `crate::membership` decides whether a change is safe.
 
-use super::LocalBoxFuture;
 use crate::consent::Consent;
 use crate::facts::{Facts, ListedMember, Trouble};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// Members by hex id, as the cluster lists them.
 pub type ListedMembers = BTreeMap<String, ListedMember>;
 
-/// What a change of the membership gives.
-pub type ChangeFuture<'a, T> = LocalBoxFuture<'a, Result<T, MemberChangeError>>;
-
 /// `through` is the client URL of the member that receives the request; `id` is hex.
+#[async_trait(?Send)]
 pub trait Membership {
     /// Includes everything that was committed before: needs a quorum.
-    fn list_members<'a>(
-        &'a self,
-        through: &'a str,
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<ListedMembers, Trouble>>;
+    async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble>;
 
     /// Whether a server becomes a member by itself when it starts: then there is no request to add one.
     fn joins_when_started(&self) -> bool {
@@ -33,50 +27,50 @@ pub trait Membership {
     }
 
     /// Returns the id of the new member.
-    fn add_member<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        member: NewMember<'a>,
+    async fn add_member(
+        &self,
+        consent: &Consent,
+        through: &str,
+        member: NewMember<'_>,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, String>;
+    ) -> Result<String, MemberChangeError>;
 
     /// The same for a server whose name may say its id.
-    fn add_named_member<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        _name: &'a str,
-        member: NewMember<'a>,
+    async fn add_named_member(
+        &self,
+        consent: &Consent,
+        through: &str,
+        _name: &str,
+        member: NewMember<'_>,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, String> {
-        self.add_member(consent, through, member, deadline)
+    ) -> Result<String, MemberChangeError> {
+        self.add_member(consent, through, member, deadline).await
     }
 
-    fn remove_member<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn remove_member(
+        &self,
+        consent: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()>;
+    ) -> Result<(), MemberChangeError>;
 
-    fn promote_learner<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn promote_learner(
+        &self,
+        consent: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()>;
+    ) -> Result<(), MemberChangeError>;
 
     /// `through` must be the leader.
-    fn move_leader<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn move_leader(
+        &self,
+        consent: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()>;
+    ) -> Result<(), MemberChangeError>;
 
     /// A lower-case phrase; `None` if unknown.
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String>;

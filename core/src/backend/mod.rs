@@ -17,6 +17,7 @@ pub mod zookeeper;
 use crate::facts::{BackendKind, Facts, Member, Role};
 use crate::target::Target;
 use crate::transport::tls::TlsFileError;
+use async_trait::async_trait;
 use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
@@ -47,6 +48,7 @@ pub struct ObserveOptions {
 pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// The adapter of one system.
+#[async_trait(?Send)]
 pub trait Backend: Send {
     fn kind(&self) -> BackendKind;
 
@@ -56,7 +58,7 @@ pub trait Backend: Send {
 
     /// Reads the state of the cluster within `options.timeout`, and never writes to it. What cannot be read is in the facts as
     /// unknown, with the reason.
-    fn observe<'a>(&'a self, options: &'a ObserveOptions) -> LocalBoxFuture<'a, Facts>;
+    async fn observe(&self, options: &ObserveOptions) -> Facts;
 
     fn commit_probe(&self) -> Option<&dyn commit_probe::CommitProbe> {
         None

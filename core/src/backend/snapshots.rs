@@ -1,8 +1,8 @@
 //! The whole state of one member as a stream, and its hash to verify the file, for `snapshot`.
 
-use super::LocalBoxFuture;
 use crate::facts::Trouble;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::time::Duration;
 
 /// Which data a snapshot is to have.
@@ -15,17 +15,19 @@ pub enum SnapshotSource {
 }
 
 /// Nothing here writes to the cluster.
+#[async_trait(?Send)]
 pub trait Snapshots {
     /// `connect` limits the time until the member begins to answer, and `idle` each later pause.
-    fn open_stream<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn open_stream(
+        &self,
+        endpoint: &str,
         source: SnapshotSource,
         connect: Deadline,
         idle: Duration,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn SnapshotStream>, Trouble>>;
+    ) -> Result<Box<dyn SnapshotStream>, Trouble>;
 }
 
+#[async_trait(?Send)]
 pub trait SnapshotStream {
     /// The size that the member announced, without the checksum at the end; `None` if it announced none.
     fn announced_bytes(&self) -> Option<u64>;
@@ -36,17 +38,18 @@ pub trait SnapshotStream {
     }
 
     /// Appends the next message to `into`; false at the end.
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>>;
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble>;
 }
 
 /// Members that hash their data at a revision on request.
+#[async_trait(?Send)]
 pub trait StoreHashes {
-    fn hash_at_revision<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn hash_at_revision(
+        &self,
+        endpoint: &str,
         revision: i64,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<StoreHash, Trouble>>;
+    ) -> Result<StoreHash, Trouble>;
 }
 
 /// A hash over the keys of all revisions up to one.

@@ -11,11 +11,12 @@ pub(super) use proc::{list_stats, read_process, send_signal};
 use super::child::{self, ChildInput};
 use super::error::PathError;
 use super::{
-    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostFuture, HostOperation, Owner,
-    Process, ProcessId, Signal,
+    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, Owner, Process, ProcessId,
+    Signal,
 };
 use crate::transport::Deadline;
 use crate::trust;
+use async_trait::async_trait;
 use std::ffi::OsString;
 use std::fmt::Display;
 use std::fs::File;
@@ -28,6 +29,7 @@ const NAME: &str = "localhost";
 #[derive(Debug, Clone, Copy, Default)]
 pub struct LocalHost;
 
+#[async_trait]
 impl Host for LocalHost {
     fn is_local(&self) -> bool {
         true
@@ -37,165 +39,143 @@ impl Host for LocalHost {
         NAME
     }
 
-    fn run_read_only<'a>(
-        &'a self,
-        argv: &'a [OsString],
-        deadline: Deadline,
-    ) -> HostFuture<'a, CommandOutput> {
-        Box::pin(run_command(argv, ChildInput::Nothing, deadline))
+    async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
+        run_command(argv, ChildInput::Nothing, deadline).await
     }
 
-    fn run<'a>(
-        &'a self,
-        _: &'a Consent,
-        argv: &'a [OsString],
-        stdin: Option<&'a [u8]>,
+    async fn run(
+        &self,
+        _: &Consent,
+        argv: &[OsString],
+        stdin: Option<&[u8]>,
         deadline: Deadline,
-    ) -> HostFuture<'a, CommandOutput> {
+    ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        Box::pin(run_command(argv, input, deadline))
+        run_command(argv, input, deadline).await
     }
 
-    fn stat<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Option<FileStat>> {
-        on_path("access", path, deadline, |path| files::read_stat(&path))
+    async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
+        on_path("access", path, deadline, |path| files::read_stat(&path)).await
     }
 
-    fn list_dir<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<OsString>> {
-        on_path("list", path, deadline, |path| files::list_dir(&path))
+    async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError> {
+        on_path("list", path, deadline, |path| files::list_dir(&path)).await
     }
 
-    fn real_path<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, PathBuf> {
-        on_path("resolve", path, deadline, |path| Ok(path.canonicalize()?))
+    async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError> {
+        on_path("resolve", path, deadline, |path| Ok(path.canonicalize()?)).await
     }
 
-    fn read_file<'a>(&'a self, path: &'a Path, limit: u64, deadline: Deadline) -> HostFuture<'a, Vec<u8>> {
-        on_path("read", path, deadline, move |path| files::read_file(&path, limit))
+    async fn read_file(&self, path: &Path, limit: u64, deadline: Deadline) -> Result<Vec<u8>, HostError> {
+        on_path("read", path, deadline, move |path| files::read_file(&path, limit)).await
     }
 
-    fn fetch_file<'a>(&'a self, path: &'a Path, into: &'a File, deadline: Deadline) -> HostFuture<'a, ()> {
+    async fn fetch_file(&self, path: &Path, into: &File, deadline: Deadline) -> Result<(), HostError> {
         let into = into.try_clone();
         on_path("read", path, deadline, move |path| {
             tree::copy_data(&files::open_regular(&path)?, &into?, deadline)
         })
+        .await
     }
 
-    fn free_space<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, u64> {
-        on_path("measure the space at", path, deadline, |path| files::free_space(&path))
+    async fn free_space(&self, path: &Path, deadline: Deadline) -> Result<u64, HostError> {
+        on_path("measure the space at", path, deadline, |path| files::free_space(&path)).await
     }
 
-    fn sha256<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, String> {
-        on_path("hash", path, deadline, move |path| digest::hash_file(&path, deadline))
+    async fn sha256(&self, path: &Path, deadline: Deadline) -> Result<String, HostError> {
+        on_path("hash", path, deadline, move |path| digest::hash_file(&path, deadline)).await
     }
 
-    fn same_filesystem<'a>(&'a self, a: &'a Path, b: &'a Path, deadline: Deadline) -> HostFuture<'a, bool> {
-        on_two_paths("compare", a, b, deadline, |a, b| files::same_filesystem(&a, &b))
+    async fn same_filesystem(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
+        on_two_paths("compare", a, b, deadline, |a, b| files::same_filesystem(&a, &b)).await
     }
 
-    fn is_locked<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, bool> {
-        on_path("see locks on", path, deadline, |path| files::is_locked(&path))
+    async fn is_locked(&self, path: &Path, deadline: Deadline) -> Result<bool, HostError> {
+        on_path("see locks on", path, deadline, |path| files::is_locked(&path)).await
     }
 
-    fn lock_holders<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<u32>> {
-        on_path("see locks on", path, deadline, |path| files::lock_holders(&path))
+    async fn lock_holders(&self, path: &Path, deadline: Deadline) -> Result<Vec<u32>, HostError> {
+        on_path("see locks on", path, deadline, |path| files::lock_holders(&path)).await
     }
 
-    fn user_id<'a>(&'a self, _: Deadline) -> HostFuture<'a, u32> {
-        Box::pin(std::future::ready(Ok(rustix::process::geteuid().as_raw())))
+    async fn user_id(&self, _: Deadline) -> Result<u32, HostError> {
+        std::future::ready(Ok(rustix::process::geteuid().as_raw())).await
     }
 
-    fn list_processes<'a>(
-        &'a self,
-        prefixes: &'a [&'a str],
-        deadline: Deadline,
-    ) -> HostFuture<'a, Vec<Process>> {
+    async fn list_processes(&self, prefixes: &[&str], deadline: Deadline) -> Result<Vec<Process>, HostError> {
         let prefixes: Vec<String> = prefixes.iter().map(|prefix| (*prefix).to_owned()).collect();
         let work = move || proc::list_processes(&prefixes.iter().map(String::as_str).collect::<Vec<_>>());
-        Box::pin(run_blocking(HostOperation::new(NAME, "list", "processes"), deadline, work))
+        run_blocking(HostOperation::new(NAME, "list", "processes"), deadline, work).await
     }
 
-    fn write_new_file<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        content: FileContent<'a>,
+    async fn write_new_file(
+        &self,
+        _: &Consent,
+        path: &Path,
+        content: FileContent<'_>,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
+    ) -> Result<(), HostError> {
         let content = match content {
             FileContent::Bytes(bytes) => files::NewFileContent::Bytes(bytes.to_vec()),
             FileContent::File(file) => files::NewFileContent::File(file.to_owned()),
         };
         on_path("write", path, deadline, move |path| files::write_new_file(&path, content, mode, deadline))
+            .await
     }
 
-    fn rename<'a>(
-        &'a self,
-        _: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
+    async fn rename(&self, _: &Consent, from: &Path, to: &Path, deadline: Deadline) -> Result<(), HostError> {
+        on_two_paths("rename", from, to, deadline, |from, to| files::rename(&from, &to)).await
+    }
+
+    async fn copy_tree(
+        &self,
+        _: &Consent,
+        from: &Path,
+        to: &Path,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        on_two_paths("rename", from, to, deadline, |from, to| files::rename(&from, &to))
+    ) -> Result<(), HostError> {
+        on_two_paths("copy", from, to, deadline, move |from, to| tree::copy_tree(&from, &to, deadline)).await
     }
 
-    fn copy_tree<'a>(
-        &'a self,
-        _: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        on_two_paths("copy", from, to, deadline, move |from, to| tree::copy_tree(&from, &to, deadline))
-    }
-
-    fn make_dir<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
+    async fn make_dir(
+        &self,
+        _: &Consent,
+        path: &Path,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        on_path("make the directory", path, deadline, move |path| files::make_dir(&path, mode))
+    ) -> Result<(), HostError> {
+        on_path("make the directory", path, deadline, move |path| files::make_dir(&path, mode)).await
     }
 
-    fn remove_empty_dir<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        on_path("remove the directory", path, deadline, |path| files::remove_empty_dir(&path))
+    async fn remove_empty_dir(&self, _: &Consent, path: &Path, deadline: Deadline) -> Result<(), HostError> {
+        on_path("remove the directory", path, deadline, |path| files::remove_empty_dir(&path)).await
     }
 
-    fn chown_tree<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
+    async fn chown_tree(
+        &self,
+        _: &Consent,
+        path: &Path,
         owner: Owner,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
+    ) -> Result<(), HostError> {
         on_path("change the owner of", path, deadline, move |path| tree::chown_tree(&path, owner, deadline))
+            .await
     }
 
-    fn chmod<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        mode: u32,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        on_path("change the mode of", path, deadline, move |path| files::chmod(&path, mode))
+    async fn chmod(&self, _: &Consent, path: &Path, mode: u32, deadline: Deadline) -> Result<(), HostError> {
+        on_path("change the mode of", path, deadline, move |path| files::chmod(&path, mode)).await
     }
 
-    fn send_signal<'a>(
-        &'a self,
-        _: &'a Consent,
+    async fn send_signal(
+        &self,
+        _: &Consent,
         process: ProcessId,
         signal: Signal,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
+    ) -> Result<(), HostError> {
         let operation = HostOperation::new(NAME, "signal", format_args!("process {}", process.pid));
-        Box::pin(run_blocking(operation, deadline, move || proc::send_signal(process, signal)))
+        run_blocking(operation, deadline, move || proc::send_signal(process, signal)).await
     }
 }
 
@@ -220,32 +200,28 @@ async fn run_command(
     }
 }
 
-fn on_path<'a, T: Send + 'static>(
+async fn on_path<T: Send + 'static>(
     doing: &'static str,
-    path: &'a Path,
+    path: &Path,
     deadline: Deadline,
     work: impl FnOnce(PathBuf) -> Result<T, PathError> + Send + 'static,
-) -> HostFuture<'a, T> {
-    Box::pin(async move {
-        let operation = HostOperation::on_path(NAME, doing, path);
-        let owned = check_path(path, &operation)?;
-        run_blocking(operation, deadline, move || work(owned)).await
-    })
+) -> Result<T, HostError> {
+    let operation = HostOperation::on_path(NAME, doing, path);
+    let owned = check_path(path, &operation)?;
+    run_blocking(operation, deadline, move || work(owned)).await
 }
 
-fn on_two_paths<'a, T: Send + 'static>(
+async fn on_two_paths<T: Send + 'static>(
     doing: &'static str,
-    one: &'a Path,
-    other: &'a Path,
+    one: &Path,
+    other: &Path,
     deadline: Deadline,
     work: impl FnOnce(PathBuf, PathBuf) -> Result<T, PathError> + Send + 'static,
-) -> HostFuture<'a, T> {
-    Box::pin(async move {
-        let operation = two_path_operation(NAME, doing, one, other);
-        let one = check_path(one, &operation)?;
-        let other = check_path(other, &operation)?;
-        run_blocking(operation, deadline, move || work(one, other)).await
-    })
+) -> Result<T, HostError> {
+    let operation = two_path_operation(NAME, doing, one, other);
+    let one = check_path(one, &operation)?;
+    let other = check_path(other, &operation)?;
+    run_blocking(operation, deadline, move || work(one, other)).await
 }
 
 pub(super) fn two_path_operation(host: &str, doing: &'static str, one: &Path, other: &Path) -> HostOperation {

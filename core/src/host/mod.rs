@@ -29,15 +29,12 @@ pub use process::{Process, ProcessId, ProcessStat, Signal};
 use crate::consent::Consent;
 use crate::target::DeclaredHost;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::ffi::OsString;
 use std::fs::File;
-use std::future::Future;
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
 
-/// A future that an object-safe trait can return and that can be moved between threads.
-pub type HostFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, HostError>> + Send + 'a>>;
-
+#[async_trait]
 pub trait Host: Send + Sync {
     /// The name in errors and reports: `localhost`, or the ssh destination.
     fn name(&self) -> &str;
@@ -49,138 +46,133 @@ pub trait Host: Send + Sync {
 
     /// Runs a command without a shell. The caller guarantees that it changes nothing. A command that fails is `Ok` too:
     /// check [`CommandOutput::code`].
-    fn run_read_only<'a>(&'a self, argv: &'a [OsString], deadline: Deadline)
-    -> HostFuture<'a, CommandOutput>;
+    async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError>;
 
     /// Runs a command that can change something. At the deadline, its process group is killed.
-    fn run<'a>(
-        &'a self,
-        consent: &'a Consent,
-        argv: &'a [OsString],
-        stdin: Option<&'a [u8]>,
+    async fn run(
+        &self,
+        consent: &Consent,
+        argv: &[OsString],
+        stdin: Option<&[u8]>,
         deadline: Deadline,
-    ) -> HostFuture<'a, CommandOutput>;
+    ) -> Result<CommandOutput, HostError>;
 
     /// Does not follow a symbolic link. `None` means that nothing exists at the path, not that it could not be read.
-    fn stat<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Option<FileStat>>;
+    async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError>;
 
     /// Names in a directory, sorted by bytes, without `.` and `..`.
-    fn list_dir<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<OsString>>;
+    async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError>;
 
     /// The path without symbolic links; it must exist.
-    fn real_path<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, PathBuf>;
+    async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError>;
 
     /// Reads a regular file of at most `limit` bytes. Links are followed.
-    fn read_file<'a>(&'a self, path: &'a Path, limit: u64, deadline: Deadline) -> HostFuture<'a, Vec<u8>>;
+    async fn read_file(&self, path: &Path, limit: u64, deadline: Deadline) -> Result<Vec<u8>, HostError>;
 
     /// Copies a regular file of any size into an empty file on this machine. Links are followed. Nothing is synced, and the
     /// copy can be incomplete if the connection breaks: compare sizes and hashes.
-    fn fetch_file<'a>(&'a self, path: &'a Path, into: &'a File, deadline: Deadline) -> HostFuture<'a, ()>;
+    async fn fetch_file(&self, path: &Path, into: &File, deadline: Deadline) -> Result<(), HostError>;
 
     /// Bytes that this user can still write to the file system of an existing path.
-    fn free_space<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, u64>;
+    async fn free_space(&self, path: &Path, deadline: Deadline) -> Result<u64, HostError>;
 
     /// SHA-256 of a regular file (links are followed), as 64 lower-case hex digits.
-    fn sha256<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, String>;
+    async fn sha256(&self, path: &Path, deadline: Deadline) -> Result<String, HostError>;
 
     /// Whether a file can be renamed from the directory of `a` to that of `b`: both must be on one device and one mount.
-    fn same_filesystem<'a>(&'a self, a: &'a Path, b: &'a Path, deadline: Deadline) -> HostFuture<'a, bool>;
+    async fn same_filesystem(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError>;
 
     /// Whether a process holds an exclusive lock on the file: flock(2), as bbolt uses it, or a record lock (POSIX, open
     /// file description), as etcd's log uses it. `/proc/locks` does not show processes outside this PID namespace.
     /// Therefore a local host also tries a shared flock(2) for a moment.
-    fn is_locked<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, bool>;
+    async fn is_locked(&self, path: &Path, deadline: Deadline) -> Result<bool, HostError>;
 
     /// Processes that hold an exclusive lock on the file, by `/proc/locks`.
-    fn lock_holders<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<u32>>;
+    async fn lock_holders(&self, path: &Path, deadline: Deadline) -> Result<Vec<u32>, HostError>;
 
     /// The user who runs operations and commands.
-    fn user_id<'a>(&'a self, deadline: Deadline) -> HostFuture<'a, u32>;
+    async fn user_id(&self, deadline: Deadline) -> Result<u32, HostError>;
 
     /// All processes except kernel threads and zombies, with the environment variables whose names begin with one of
     /// `prefixes`. A process that exits in the meantime is omitted.
-    fn list_processes<'a>(
-        &'a self,
-        prefixes: &'a [&'a str],
-        deadline: Deadline,
-    ) -> HostFuture<'a, Vec<Process>>;
+    async fn list_processes(&self, prefixes: &[&str], deadline: Deadline) -> Result<Vec<Process>, HostError>;
 
     /// Creates a file atomically: writes and syncs it under a temporary name, renames it to its name, which must be free,
     /// and syncs the directory. The umask does not change `mode`.
-    fn write_new_file<'a>(
-        &'a self,
-        consent: &'a Consent,
-        path: &'a Path,
-        content: FileContent<'a>,
+    async fn write_new_file(
+        &self,
+        consent: &Consent,
+        path: &Path,
+        content: FileContent<'_>,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Renames without replacing anything: [`HostError::Exists`] if `to` exists, [`HostError::CrossDevice`] if the file
     /// would have to be copied. Both parent directories are synced.
-    fn rename<'a>(
-        &'a self,
-        consent: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
+    async fn rename(
+        &self,
+        consent: &Consent,
+        from: &Path,
+        to: &Path,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Copies a file or a directory to a free name, with owner, mode, times, holes and extended attributes. Links in it are
     /// copied as links. Fails if `from` is a link, or if there is anything other than files, directories and links. All is
     /// synced. A copy that fails leaves an incomplete tree at `to`: copy to a temporary name, then rename.
-    fn copy_tree<'a>(
-        &'a self,
-        consent: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
+    async fn copy_tree(
+        &self,
+        consent: &Consent,
+        from: &Path,
+        to: &Path,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Creates one directory and syncs its parent, which must exist.
-    fn make_dir<'a>(
-        &'a self,
-        consent: &'a Consent,
-        path: &'a Path,
+    async fn make_dir(
+        &self,
+        consent: &Consent,
+        path: &Path,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Removes an empty directory and syncs its parent; fails if something is in it.
-    fn remove_empty_dir<'a>(
-        &'a self,
-        consent: &'a Consent,
-        path: &'a Path,
+    async fn remove_empty_dir(
+        &self,
+        consent: &Consent,
+        path: &Path,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Changes the owner of a file, or of a directory and everything in it. Links are not followed. The file system is
     /// synced.
-    fn chown_tree<'a>(
-        &'a self,
-        consent: &'a Consent,
-        path: &'a Path,
+    async fn chown_tree(
+        &self,
+        consent: &Consent,
+        path: &Path,
         owner: Owner,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Changes and syncs the mode of a file or directory. Fails for a link.
-    fn chmod<'a>(
-        &'a self,
-        consent: &'a Consent,
-        path: &'a Path,
+    async fn chmod(
+        &self,
+        consent: &Consent,
+        path: &Path,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 
     /// Sends a signal to exactly this process. [`HostError::NotFound`] if it has exited or is a zombie.
-    fn send_signal<'a>(
-        &'a self,
-        consent: &'a Consent,
+    async fn send_signal(
+        &self,
+        consent: &Consent,
         process: ProcessId,
         signal: Signal,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()>;
+    ) -> Result<(), HostError>;
 }
 
 /// Connects to nothing.

@@ -13,9 +13,10 @@ mod transport;
 use super::child::{ChildInput, OutputSink};
 use super::local::{TimeLimit, check_path, two_path_operation};
 use super::{
-    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostFuture, HostOperation, OUTPUT_LIMIT,
-    Owner, Process, ProcessId, Signal, parent_dir,
+    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, OUTPUT_LIMIT, Owner,
+    Process, ProcessId, Signal, parent_dir,
 };
+use async_trait::async_trait;
 
 use crate::transport::Deadline;
 use crate::trust;
@@ -118,18 +119,16 @@ impl SshHost {
     }
 
     /// Runs a script on a path and parses its output.
-    fn query_path<'a, T: Send + 'a>(
-        &'a self,
+    async fn query_path<T: Send>(
+        &self,
         doing: &'static str,
-        path: &'a Path,
+        path: &Path,
         script: &'static str,
         deadline: Deadline,
         parse: fn(&[u8]) -> Option<T>,
-    ) -> HostFuture<'a, T> {
-        Box::pin(async move {
-            let (operation, printed) = self.run_on_path(doing, path, script, &[], deadline).await?;
-            parse(&printed).ok_or_else(|| unexpected_reply(operation))
-        })
+    ) -> Result<T, HostError> {
+        let (operation, printed) = self.run_on_path(doing, path, script, &[], deadline).await?;
+        parse(&printed).ok_or_else(|| unexpected_reply(operation))
     }
 
     async fn run_command(
@@ -171,254 +170,202 @@ fn format_octal(mode: u32) -> String {
     format!("{mode:04o}")
 }
 
+#[async_trait]
 impl Host for SshHost {
     fn name(&self) -> &str {
         &self.destination
     }
 
-    fn run_read_only<'a>(
-        &'a self,
-        argv: &'a [OsString],
-        deadline: Deadline,
-    ) -> HostFuture<'a, CommandOutput> {
-        Box::pin(self.run_command(argv, ChildInput::Nothing, false, deadline))
+    async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
+        self.run_command(argv, ChildInput::Nothing, false, deadline).await
     }
 
-    fn run<'a>(
-        &'a self,
-        _: &'a Consent,
-        argv: &'a [OsString],
-        stdin: Option<&'a [u8]>,
+    async fn run(
+        &self,
+        _: &Consent,
+        argv: &[OsString],
+        stdin: Option<&[u8]>,
         deadline: Deadline,
-    ) -> HostFuture<'a, CommandOutput> {
+    ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        Box::pin(self.run_command(argv, input, true, deadline))
+        self.run_command(argv, input, true, deadline).await
     }
 
-    fn stat<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Option<FileStat>> {
-        self.query_path("access", path, script::STAT, deadline, reply::parse_stat)
+    async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
+        self.query_path("access", path, script::STAT, deadline, reply::parse_stat).await
     }
 
-    fn list_dir<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<OsString>> {
+    async fn list_dir(&self, path: &Path, deadline: Deadline) -> Result<Vec<OsString>, HostError> {
         self.query_path("list", path, script::LIST, deadline, |printed| Some(reply::parse_names(printed)))
+            .await
     }
 
-    fn real_path<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, PathBuf> {
+    async fn real_path(&self, path: &Path, deadline: Deadline) -> Result<PathBuf, HostError> {
         self.query_path("resolve", path, script::REAL_PATH, deadline, |printed| {
             reply::parse_names(printed).pop().map(PathBuf::from)
         })
+        .await
     }
 
-    fn read_file<'a>(&'a self, path: &'a Path, limit: u64, deadline: Deadline) -> HostFuture<'a, Vec<u8>> {
-        Box::pin(async move {
-            let count = limit.saturating_add(1).to_string();
-            let more = [OsStr::new(&count)];
-            let (operation, printed) = self.run_on_path("read", path, script::READ, &more, deadline).await?;
-            if printed.len() as u64 > limit {
-                return Err(operation.refused_error(format_args!("larger than {limit} bytes")));
-            }
-            Ok(printed)
-        })
+    async fn read_file(&self, path: &Path, limit: u64, deadline: Deadline) -> Result<Vec<u8>, HostError> {
+        let count = limit.saturating_add(1).to_string();
+        let more = [OsStr::new(&count)];
+        let (operation, printed) = self.run_on_path("read", path, script::READ, &more, deadline).await?;
+        if printed.len() as u64 > limit {
+            return Err(operation.refused_error(format_args!("larger than {limit} bytes")));
+        }
+        Ok(printed)
     }
 
-    fn fetch_file<'a>(&'a self, path: &'a Path, into: &'a File, deadline: Deadline) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let operation = HostOperation::on_path(&self.destination, "fetch", path);
-            check_path(path, &operation)?;
-            let sink = into.try_clone().map_err(|error| operation.clone().error_from(error.into()))?;
-            let arguments = [path.as_os_str()];
-            let sink = OutputSink::File(sink);
-            self.run_script_into(&operation, script::FETCH, &arguments, ChildInput::Nothing, sink, deadline)
-                .await
-                .map(drop)
-        })
+    async fn fetch_file(&self, path: &Path, into: &File, deadline: Deadline) -> Result<(), HostError> {
+        let operation = HostOperation::on_path(&self.destination, "fetch", path);
+        check_path(path, &operation)?;
+        let sink = into.try_clone().map_err(|error| operation.clone().error_from(error.into()))?;
+        let arguments = [path.as_os_str()];
+        let sink = OutputSink::File(sink);
+        self.run_script_into(&operation, script::FETCH, &arguments, ChildInput::Nothing, sink, deadline)
+            .await
+            .map(drop)
     }
 
-    fn free_space<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, u64> {
+    async fn free_space(&self, path: &Path, deadline: Deadline) -> Result<u64, HostError> {
         self.query_path("measure the space at", path, script::FREE_SPACE, deadline, reply::parse_free_space)
+            .await
     }
 
-    fn sha256<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, String> {
-        self.query_path("hash", path, script::SHA256, deadline, reply::parse_sha256)
+    async fn sha256(&self, path: &Path, deadline: Deadline) -> Result<String, HostError> {
+        self.query_path("hash", path, script::SHA256, deadline, reply::parse_sha256).await
     }
 
-    fn same_filesystem<'a>(&'a self, a: &'a Path, b: &'a Path, deadline: Deadline) -> HostFuture<'a, bool> {
-        Box::pin(self.compare_filesystems(a, b, deadline))
+    async fn same_filesystem(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError> {
+        self.compare_filesystems(a, b, deadline).await
     }
 
-    fn is_locked<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, bool> {
-        self.query_path("see locks on", path, script::LOCKS, deadline, reply::parse_locked)
+    async fn is_locked(&self, path: &Path, deadline: Deadline) -> Result<bool, HostError> {
+        self.query_path("see locks on", path, script::LOCKS, deadline, reply::parse_locked).await
     }
 
-    fn lock_holders<'a>(&'a self, path: &'a Path, deadline: Deadline) -> HostFuture<'a, Vec<u32>> {
-        self.query_path("see locks on", path, script::LOCKS, deadline, reply::parse_lock_holders)
+    async fn lock_holders(&self, path: &Path, deadline: Deadline) -> Result<Vec<u32>, HostError> {
+        self.query_path("see locks on", path, script::LOCKS, deadline, reply::parse_lock_holders).await
     }
 
-    fn user_id<'a>(&'a self, deadline: Deadline) -> HostFuture<'a, u32> {
-        Box::pin(async move {
-            let operation = HostOperation::new(&self.destination, "ask for", "the user");
-            let printed =
-                self.run_script(&operation, script::USER, &[], ChildInput::Nothing, deadline).await?;
-            let uid = std::str::from_utf8(&printed).ok().and_then(|text| text.trim().parse().ok());
-            uid.ok_or_else(|| unexpected_reply(operation))
-        })
+    async fn user_id(&self, deadline: Deadline) -> Result<u32, HostError> {
+        let operation = HostOperation::new(&self.destination, "ask for", "the user");
+        let printed = self.run_script(&operation, script::USER, &[], ChildInput::Nothing, deadline).await?;
+        let uid = std::str::from_utf8(&printed).ok().and_then(|text| text.trim().parse().ok());
+        uid.ok_or_else(|| unexpected_reply(operation))
     }
 
-    fn list_processes<'a>(
-        &'a self,
-        prefixes: &'a [&'a str],
-        deadline: Deadline,
-    ) -> HostFuture<'a, Vec<Process>> {
-        Box::pin(async move {
-            let operation = HostOperation::new(&self.destination, "list", "processes");
-            let patterns: Vec<String> =
-                prefixes.iter().flat_map(|prefix| script::grep_prefix_pattern(prefix)).collect();
-            let patterns: Vec<&OsStr> = patterns.iter().map(OsStr::new).collect();
-            let printed = self
-                .run_script(&operation, script::PROCESSES, &patterns, ChildInput::Nothing, deadline)
-                .await?;
-            Ok(reply::parse_processes(&printed, prefixes))
-        })
+    async fn list_processes(&self, prefixes: &[&str], deadline: Deadline) -> Result<Vec<Process>, HostError> {
+        let operation = HostOperation::new(&self.destination, "list", "processes");
+        let patterns: Vec<String> =
+            prefixes.iter().flat_map(|prefix| script::grep_prefix_pattern(prefix)).collect();
+        let patterns: Vec<&OsStr> = patterns.iter().map(OsStr::new).collect();
+        let printed =
+            self.run_script(&operation, script::PROCESSES, &patterns, ChildInput::Nothing, deadline).await?;
+        Ok(reply::parse_processes(&printed, prefixes))
     }
 
-    fn write_new_file<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        content: FileContent<'a>,
+    async fn write_new_file(
+        &self,
+        _: &Consent,
+        path: &Path,
+        content: FileContent<'_>,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let operation = HostOperation::on_path(&self.destination, "write", path);
-            check_path(path, &operation)?;
-            let (input, length) = match content {
-                FileContent::Bytes(bytes) => (ChildInput::Bytes(bytes.to_vec()), bytes.len() as u64),
-                FileContent::File(from) => {
-                    let opened =
-                        trust::open_regular(from).and_then(|file| Ok((file.metadata()?.len(), file)));
-                    let reading = HostOperation::on_path("localhost", "read", from);
-                    let (length, file) = opened.map_err(|error| reading.error_from(error.into()))?;
-                    (ChildInput::File(file), length)
-                }
-            };
-            // A broken connection looks like the end of the input, so the script compares the length.
-            let mode = format_octal(mode);
-            let length = length.to_string();
-            let arguments =
-                [path.as_os_str(), parent_dir(path).as_os_str(), OsStr::new(&mode), OsStr::new(&length)];
-            self.run_script(&operation, script::WRITE, &arguments, input, deadline).await.map(drop)
-        })
-    }
-
-    fn rename<'a>(
-        &'a self,
-        _: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let operation = two_path_operation(&self.destination, "rename", from, to);
-            let from = check_path(from, &operation)?;
-            let to = check_path(to, &operation)?;
-            // `mv` would copy between file systems.
-            if !self.compare_filesystems(parent_dir(&from), parent_dir(&to), deadline).await? {
-                return Err(HostError::CrossDevice(operation));
+    ) -> Result<(), HostError> {
+        let operation = HostOperation::on_path(&self.destination, "write", path);
+        check_path(path, &operation)?;
+        let (input, length) = match content {
+            FileContent::Bytes(bytes) => (ChildInput::Bytes(bytes.to_vec()), bytes.len() as u64),
+            FileContent::File(from) => {
+                let opened = trust::open_regular(from).and_then(|file| Ok((file.metadata()?.len(), file)));
+                let reading = HostOperation::on_path("localhost", "read", from);
+                let (length, file) = opened.map_err(|error| reading.error_from(error.into()))?;
+                (ChildInput::File(file), length)
             }
-            let arguments = [&*from, &*to, parent_dir(&from), parent_dir(&to)].map(Path::as_os_str);
-            self.run_script(&operation, script::RENAME, &arguments, ChildInput::Nothing, deadline)
-                .await
-                .map(drop)
-        })
+        };
+        // A broken connection looks like the end of the input, so the script compares the length.
+        let mode = format_octal(mode);
+        let length = length.to_string();
+        let arguments =
+            [path.as_os_str(), parent_dir(path).as_os_str(), OsStr::new(&mode), OsStr::new(&length)];
+        self.run_script(&operation, script::WRITE, &arguments, input, deadline).await.map(drop)
     }
 
-    fn copy_tree<'a>(
-        &'a self,
-        _: &'a Consent,
-        from: &'a Path,
-        to: &'a Path,
+    async fn rename(&self, _: &Consent, from: &Path, to: &Path, deadline: Deadline) -> Result<(), HostError> {
+        let operation = two_path_operation(&self.destination, "rename", from, to);
+        let from = check_path(from, &operation)?;
+        let to = check_path(to, &operation)?;
+        // `mv` would copy between file systems.
+        if !self.compare_filesystems(parent_dir(&from), parent_dir(&to), deadline).await? {
+            return Err(HostError::CrossDevice(operation));
+        }
+        let arguments = [&*from, &*to, parent_dir(&from), parent_dir(&to)].map(Path::as_os_str);
+        self.run_script(&operation, script::RENAME, &arguments, ChildInput::Nothing, deadline).await.map(drop)
+    }
+
+    async fn copy_tree(
+        &self,
+        _: &Consent,
+        from: &Path,
+        to: &Path,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let operation = two_path_operation(&self.destination, "copy", from, to);
-            let from = check_path(from, &operation)?;
-            let to = check_path(to, &operation)?;
-            let arguments = [&*from, &*to, parent_dir(&to)].map(Path::as_os_str);
-            self.run_script(&operation, script::COPY, &arguments, ChildInput::Nothing, deadline)
-                .await
-                .map(drop)
-        })
+    ) -> Result<(), HostError> {
+        let operation = two_path_operation(&self.destination, "copy", from, to);
+        let from = check_path(from, &operation)?;
+        let to = check_path(to, &operation)?;
+        let arguments = [&*from, &*to, parent_dir(&to)].map(Path::as_os_str);
+        self.run_script(&operation, script::COPY, &arguments, ChildInput::Nothing, deadline).await.map(drop)
     }
 
-    fn make_dir<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
+    async fn make_dir(
+        &self,
+        _: &Consent,
+        path: &Path,
         mode: u32,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let mode = format_octal(mode);
-            let more = [OsStr::new(&mode), parent_dir(path).as_os_str()];
-            self.run_on_path("make the directory", path, script::MAKE_DIR, &more, deadline).await.map(drop)
-        })
+    ) -> Result<(), HostError> {
+        let mode = format_octal(mode);
+        let more = [OsStr::new(&mode), parent_dir(path).as_os_str()];
+        self.run_on_path("make the directory", path, script::MAKE_DIR, &more, deadline).await.map(drop)
     }
 
-    fn remove_empty_dir<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        self.query_path("remove the directory", path, script::REMOVE_EMPTY_DIR, deadline, |_| Some(()))
+    async fn remove_empty_dir(&self, _: &Consent, path: &Path, deadline: Deadline) -> Result<(), HostError> {
+        self.query_path("remove the directory", path, script::REMOVE_EMPTY_DIR, deadline, |_| Some(())).await
     }
 
-    fn chown_tree<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
+    async fn chown_tree(
+        &self,
+        _: &Consent,
+        path: &Path,
         owner: Owner,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let owner = format!("{}:{}", owner.uid, owner.gid);
-            let more = [OsStr::new(&owner), parent_dir(path).as_os_str()];
-            self.run_on_path("change the owner of", path, script::CHOWN, &more, deadline).await.map(drop)
-        })
+    ) -> Result<(), HostError> {
+        let owner = format!("{}:{}", owner.uid, owner.gid);
+        let more = [OsStr::new(&owner), parent_dir(path).as_os_str()];
+        self.run_on_path("change the owner of", path, script::CHOWN, &more, deadline).await.map(drop)
     }
 
-    fn chmod<'a>(
-        &'a self,
-        _: &'a Consent,
-        path: &'a Path,
-        mode: u32,
-        deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let mode = format_octal(mode);
-            self.run_on_path("change the mode of", path, script::CHMOD, &[OsStr::new(&mode)], deadline)
-                .await
-                .map(drop)
-        })
+    async fn chmod(&self, _: &Consent, path: &Path, mode: u32, deadline: Deadline) -> Result<(), HostError> {
+        let mode = format_octal(mode);
+        self.run_on_path("change the mode of", path, script::CHMOD, &[OsStr::new(&mode)], deadline)
+            .await
+            .map(drop)
     }
 
-    fn send_signal<'a>(
-        &'a self,
-        _: &'a Consent,
+    async fn send_signal(
+        &self,
+        _: &Consent,
         process: ProcessId,
         signal: Signal,
         deadline: Deadline,
-    ) -> HostFuture<'a, ()> {
-        Box::pin(async move {
-            let operation =
-                HostOperation::new(&self.destination, "signal", format_args!("process {}", process.pid));
-            let pid = process.pid.to_string();
-            let ticks = process.start_ticks.to_string();
-            let arguments = [&pid, &ticks, signal.name()].map(OsStr::new);
-            self.run_script(&operation, script::SIGNAL, &arguments, ChildInput::Nothing, deadline)
-                .await
-                .map(drop)
-        })
+    ) -> Result<(), HostError> {
+        let operation =
+            HostOperation::new(&self.destination, "signal", format_args!("process {}", process.pid));
+        let pid = process.pid.to_string();
+        let ticks = process.start_ticks.to_string();
+        let arguments = [&pid, &ticks, signal.name()].map(OsStr::new);
+        self.run_script(&operation, script::SIGNAL, &arguments, ChildInput::Nothing, deadline).await.map(drop)
     }
 }

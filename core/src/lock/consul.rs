@@ -9,16 +9,15 @@ use super::deadline::Renewal;
 use super::failover::Failover;
 use super::repeat::repeat_until_answered;
 use super::{
-    LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
-    parse_epoch,
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
 };
 use crate::backend::consul::Consul;
-use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX};
-use crate::backend::{LocalBoxFuture, OpenError};
+use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, OpenError};
 use crate::consent::Consent;
 use crate::format::base64::{decode_base64, encode_base64};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::json;
 use std::cell::Cell;
@@ -90,108 +89,97 @@ impl ConsulLocks {
     }
 }
 
+#[async_trait(?Send)]
 impl LockService for ConsulLocks {
-    fn open_session<'a>(
+    async fn open_session<'a>(
         &'a self,
         request: &'a LockRequest,
         deadline: Deadline,
-    ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
-        Box::pin(async move {
-            self.wait_out_outage(deadline).await?;
-            let deadline = deadline.extended_by(outage::RECOVERY_PAUSE);
-            let key = lock_key(&request.name);
-            let ttl = Duration::from_secs(request.ttl.as_secs_f64().ceil() as u64);
-            // It does not depend on a node's health. If it is destroyed early, the lock-delay covers the time until we notice.
-            let body = json!({
-                "Name": format!("{LOCK_SESSION_PREFIX}{}", request.name),
-                "TTL": format!("{}s", ttl.as_secs()),
-                "Behavior": "release",
-                "LockDelay": format!("{}s", ttl.min(MAX_LOCK_DELAY).as_secs()),
-                "NodeChecks": [],
-                "ServiceChecks": [],
-            });
-            let sent = boot_time();
-            let body = body.to_string();
-            let (created, found) = tokio::join!(
-                self.put::<CreatedSession>("session/create", body.as_bytes(), deadline),
-                self.read_key(&key, deadline)
+    ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError> {
+        self.wait_out_outage(deadline).await?;
+        let deadline = deadline.extended_by(outage::RECOVERY_PAUSE);
+        let key = lock_key(&request.name);
+        let ttl = Duration::from_secs(request.ttl.as_secs_f64().ceil() as u64);
+        // It does not depend on a node's health. If it is destroyed early, the lock-delay covers the time until we notice.
+        let body = json!({
+            "Name": format!("{LOCK_SESSION_PREFIX}{}", request.name),
+            "TTL": format!("{}s", ttl.as_secs()),
+            "Behavior": "release",
+            "LockDelay": format!("{}s", ttl.min(MAX_LOCK_DELAY).as_secs()),
+            "NodeChecks": [],
+            "ServiceChecks": [],
+        });
+        let sent = boot_time();
+        let body = body.to_string();
+        let (created, found) = tokio::join!(
+            self.put::<CreatedSession>("session/create", body.as_bytes(), deadline),
+            self.read_key(&key, deadline)
+        );
+        let entry: Box<dyn LockSession + 'a> = Box::new(ConsulEntry {
+            locks: self,
+            request,
+            ttl,
+            key,
+            session: created?.id,
+            token: Cell::new(0),
+            is_queued: Cell::new(false),
+        });
+        if let Some(found) = found?.filter(|found| found.flags != LOCK_FLAGS) {
+            entry.abandon(deadline).await;
+            let why = format!(
+                "the key {} exists and is not a lock (flags {:#x}): use another name",
+                found.key, found.flags
             );
-            let entry: Box<dyn LockSession + 'a> = Box::new(ConsulEntry {
-                locks: self,
-                request,
-                ttl,
-                key,
-                session: created?.id,
-                token: Cell::new(0),
-                is_queued: Cell::new(false),
+            return Err(LockError::Refused(why));
+        }
+        Ok((entry, Renewal { sent, ttl }))
+    }
+
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        let found = self.read_key(LOCK_EPOCH_KEY, deadline).await?;
+        found.map_or(Ok(0), |found| parse_epoch(found.text().as_bytes()))
+    }
+
+    async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
+        let found = self.read_key(&lock_key(name), deadline).await?;
+        let entry =
+            found.filter(|found| found.is_held() && found.flags == LOCK_FLAGS).map(|found| QueueEntry {
+                holder: found.text(),
+                token: found.modify_index,
+                session: found.session.unwrap_or_default(),
+                key: found.key,
+                is_overdue: false,
             });
-            if let Some(found) = found?.filter(|found| found.flags != LOCK_FLAGS) {
-                entry.abandon(deadline).await;
-                let why = format!(
-                    "the key {} exists and is not a lock (flags {:#x}): use another name",
-                    found.key, found.flags
-                );
-                return Err(LockError::Refused(why));
+        Ok(entry.into_iter().collect())
+    }
+
+    async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
+        let (keys, _) = self.get::<String>("kv/?keys&consistent", deadline).await?;
+        let mut names = Vec::new();
+        for name in keys.iter().filter_map(|key| key.strip_suffix("/.lock")) {
+            if self.read_key(&format!("{name}/.lock"), deadline).await?.is_some_and(|key| key.is_held()) {
+                names.push(name.to_owned());
             }
-            Ok((entry, Renewal { sent, ttl }))
-        })
+        }
+        Ok(names)
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(async move {
-            let found = self.read_key(LOCK_EPOCH_KEY, deadline).await?;
-            found.map_or(Ok(0), |found| parse_epoch(found.text().as_bytes()))
-        })
-    }
-
-    fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
-        Box::pin(async move {
-            let found = self.read_key(&lock_key(name), deadline).await?;
-            let entry =
-                found.filter(|found| found.is_held() && found.flags == LOCK_FLAGS).map(|found| QueueEntry {
-                    holder: found.text(),
-                    token: found.modify_index,
-                    session: found.session.unwrap_or_default(),
-                    key: found.key,
-                    is_overdue: false,
-                });
-            Ok(entry.into_iter().collect())
-        })
-    }
-
-    fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>> {
-        Box::pin(async move {
-            let (keys, _) = self.get::<String>("kv/?keys&consistent", deadline).await?;
-            let mut names = Vec::new();
-            for name in keys.iter().filter_map(|key| key.strip_suffix("/.lock")) {
-                if self.read_key(&format!("{name}/.lock"), deadline).await?.is_some_and(|key| key.is_held()) {
-                    names.push(name.to_owned());
-                }
-            }
-            Ok(names)
-        })
-    }
-
-    fn take_from<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a LockName,
-        holder: &'a QueueEntry,
+    async fn take_from(
+        &self,
+        _: &Consent,
+        _: &LockName,
+        holder: &QueueEntry,
         deadline: Deadline,
-    ) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let delete = json!({ "KV": { "Verb": "delete-cas", "Key": holder.key, "Index": holder.token } });
-            match self.transact_if_held(&holder.key, &holder.session, delete, deadline).await? {
-                true => Ok(()),
-                false => Err(LockError::Lost("it has another holder now".into())),
-            }
-        })
+    ) -> Result<(), LockError> {
+        let delete = json!({ "KV": { "Verb": "delete-cas", "Key": holder.key, "Index": holder.token } });
+        match self.transact_if_held(&holder.key, &holder.session, delete, deadline).await? {
+            true => Ok(()),
+            false => Err(LockError::Lost("it has another holder now".into())),
+        }
     }
 
-    fn read_record<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Option<String>> {
-        Box::pin(
-            async move { Ok(self.read_key(&record_key(name), deadline).await?.map(|found| found.text())) },
-        )
+    async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
+        Ok(self.read_key(&record_key(name), deadline).await?.map(|found| found.text()))
     }
 }
 
@@ -253,6 +241,7 @@ impl ConsulEntry<'_> {
     }
 }
 
+#[async_trait(?Send)]
 impl LockSession for ConsulEntry<'_> {
     fn key(&self) -> String {
         self.key.clone()
@@ -262,111 +251,91 @@ impl LockSession for ConsulEntry<'_> {
         self.session.clone()
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(self.locks.read_or_create_epoch(deadline))
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        self.locks.read_or_create_epoch(deadline).await
     }
 
-    fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
-        Box::pin(self.try_acquire(deadline))
+    async fn join(&self, deadline: Deadline) -> Result<Option<u64>, LockError> {
+        self.try_acquire(deadline).await
     }
 
-    fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
-        Box::pin(async move {
-            let mut index = 0;
-            let mut is_behind = self.enter_queue().await;
-            loop {
-                if is_behind {
-                    (is_behind, index) = (self.wait_in_queue().await, 0);
-                }
-                let outcome = match self.locks.watch_key(&self.key, index).await {
-                    Ok((found, changed)) => {
-                        index = changed;
-                        match found.is_some_and(|found| found.is_held() && !self.is_ours(&found)) {
-                            true => continue,
-                            false => self.acquire_after_wait().await,
-                        }
-                    }
-                    Err(error) => Err(error),
-                };
-                match outcome {
-                    Ok(Some(token)) => {
-                        self.leave_queue(Deadline::after(REQUEST_TIMEOUT)).await;
-                        return Ok((token, None));
-                    }
-                    Err(error) if !error.is_temporary() => return Err(error),
-                    Ok(None) | Err(_) => {
-                        index = 0;
-                        tokio::time::sleep(RETRY_PAUSE).await;
+    async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError> {
+        let mut index = 0;
+        let mut is_behind = self.enter_queue().await;
+        loop {
+            if is_behind {
+                (is_behind, index) = (self.wait_in_queue().await, 0);
+            }
+            let outcome = match self.locks.watch_key(&self.key, index).await {
+                Ok((found, changed)) => {
+                    index = changed;
+                    match found.is_some_and(|found| found.is_held() && !self.is_ours(&found)) {
+                        true => continue,
+                        false => self.acquire_after_wait().await,
                     }
                 }
-            }
-        })
-    }
-
-    fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
-        Box::pin(async move {
-            let sent = boot_time();
-            self.locks.renew_session(&self.session, deadline).await?;
-            Ok(Renewal { sent, ttl: self.ttl })
-        })
-    }
-
-    fn watch_loss(&self) -> LocalBoxFuture<'_, String> {
-        Box::pin(async move {
-            tokio::time::sleep(WATCH_DELAY).await;
-            let mut index = 0;
-            loop {
-                match self.locks.watch_key(&self.key, index).await {
-                    Ok((Some(found), changed)) if self.is_ours(&found) => index = changed,
-                    Ok(_) => return self.lock_lost_error().to_string(),
-                    Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(error) => Err(error),
+            };
+            match outcome {
+                Ok(Some(token)) => {
+                    self.leave_queue(Deadline::after(REQUEST_TIMEOUT)).await;
+                    return Ok((token, None));
+                }
+                Err(error) if !error.is_temporary() => return Err(error),
+                Ok(None) | Err(_) => {
+                    index = 0;
+                    tokio::time::sleep(RETRY_PAUSE).await;
                 }
             }
-        })
+        }
     }
 
-    fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let key = record_key(&self.request.name);
-            let value = encode_base64(text.as_bytes());
-            let set = json!({ "KV": { "Verb": "set", "Key": key, "Value": value } });
-            match self.locks.transact_if_held(&self.key, &self.session, set, deadline).await? {
-                true => Ok(()),
-                false => Err(self.lock_lost_error()),
+    async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError> {
+        let sent = boot_time();
+        self.locks.renew_session(&self.session, deadline).await?;
+        Ok(Renewal { sent, ttl: self.ttl })
+    }
+
+    async fn watch_loss(&self) -> String {
+        tokio::time::sleep(WATCH_DELAY).await;
+        let mut index = 0;
+        loop {
+            match self.locks.watch_key(&self.key, index).await {
+                Ok((Some(found), changed)) if self.is_ours(&found) => index = changed,
+                Ok(_) => return self.lock_lost_error().to_string(),
+                Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
             }
-        })
+        }
     }
 
-    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
-        Box::pin(async move {
-            let found = self.locks.read_key(&self.key, deadline).await?;
-            found.filter(|found| self.is_ours(found)).map(drop).ok_or_else(|| self.lock_lost_error())
-        })
+    async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError> {
+        let key = record_key(&self.request.name);
+        let value = encode_base64(text.as_bytes());
+        let set = json!({ "KV": { "Verb": "set", "Key": key, "Value": value } });
+        match self.locks.transact_if_held(&self.key, &self.session, set, deadline).await? {
+            true => Ok(()),
+            false => Err(self.lock_lost_error()),
+        }
     }
 
-    fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            let outcome =
-                repeat_until_answered(deadline, async |deadline| self.delete_if_held(deadline).await).await;
-            self.destroy(deadline.limited_to(REQUEST_TIMEOUT)).await;
-            outcome
-        })
+    async fn confirm(&self, deadline: Deadline) -> Result<(), LockError> {
+        let found = self.locks.read_key(&self.key, deadline).await?;
+        found.filter(|found| self.is_ours(found)).map(drop).ok_or_else(|| self.lock_lost_error())
     }
 
-    fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            // A key that we hold nevertheless must not wait for the lock-delay.
-            if self.confirm(deadline).await.is_ok() {
-                let _ = self.delete_if_held(deadline).await;
-            }
-            self.destroy(deadline).await;
-        })
+    async fn release(self: Box<Self>, deadline: Deadline) -> Result<(), LockError> {
+        let outcome =
+            repeat_until_answered(deadline, async |deadline| self.delete_if_held(deadline).await).await;
+        self.destroy(deadline.limited_to(REQUEST_TIMEOUT)).await;
+        outcome
+    }
+
+    async fn abandon(self: Box<Self>, deadline: Deadline) {
+        // A key that we hold nevertheless must not wait for the lock-delay.
+        if self.confirm(deadline).await.is_ok() {
+            let _ = self.delete_if_held(deadline).await;
+        }
+        self.destroy(deadline).await;
     }
 }
 

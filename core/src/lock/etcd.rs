@@ -8,15 +8,15 @@ use super::deadline::Renewal;
 use super::failover::Failover;
 use super::repeat::repeat_until_answered;
 use super::{
-    LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
-    parse_epoch,
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
 };
 use crate::backend::etcd::{Etcd, await_response, list_lock_keys};
-use crate::backend::{LOCK_EPOCH_KEY, LocalBoxFuture, OpenError};
+use crate::backend::{LOCK_EPOCH_KEY, OpenError};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use etcd_client::{
     Client, Compare, CompareOp, Error, GetOptions, GetResponse, KeyValue, SortOrder, SortTarget, Txn, TxnOp,
     TxnOpResponse, WatchFilterType, WatchOptions, WatchStream,
@@ -141,88 +141,79 @@ struct Outcome {
     found: Vec<GetResponse>,
 }
 
+#[async_trait(?Send)]
 impl LockService for EtcdLocks {
-    fn open_session<'a>(
+    async fn open_session<'a>(
         &'a self,
         request: &'a LockRequest,
         deadline: Deadline,
-    ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
-        Box::pin(async move {
-            let seconds = i64::try_from(request.ttl.as_secs_f64().ceil() as u64).unwrap_or(i64::MAX);
-            let grant = async |client: Client, deadline| {
-                let sent = boot_time();
-                let lease = await_response(deadline, client.lease_client().grant(seconds, None)).await?;
-                let renewal = Renewal { sent, ttl: Duration::from_secs(lease.ttl().unsigned_abs()) };
-                Ok((lease.id(), renewal))
-            };
-            let (lease, renewal) = self.request(deadline, grant).await?;
-            let prefix = queue_prefix(&request.name);
-            let entry = EtcdEntry {
-                locks: self,
-                holder: &request.holder,
-                lease,
-                ttl: renewal.ttl,
-                key: format!("{prefix}{lease:x}"),
-                record: record_key(&request.name),
-                prefix,
-                created: Cell::new(0),
-                epoch: Cell::new(None),
-            };
-            let entry: Box<dyn LockSession + 'a> = Box::new(entry);
-            Ok((entry, renewal))
-        })
+    ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError> {
+        let seconds = i64::try_from(request.ttl.as_secs_f64().ceil() as u64).unwrap_or(i64::MAX);
+        let grant = async |client: Client, deadline| {
+            let sent = boot_time();
+            let lease = await_response(deadline, client.lease_client().grant(seconds, None)).await?;
+            let renewal = Renewal { sent, ttl: Duration::from_secs(lease.ttl().unsigned_abs()) };
+            Ok((lease.id(), renewal))
+        };
+        let (lease, renewal) = self.request(deadline, grant).await?;
+        let prefix = queue_prefix(&request.name);
+        let entry = EtcdEntry {
+            locks: self,
+            holder: &request.holder,
+            lease,
+            ttl: renewal.ttl,
+            key: format!("{prefix}{lease:x}"),
+            record: record_key(&request.name),
+            prefix,
+            created: Cell::new(0),
+            epoch: Cell::new(None),
+        };
+        let entry: Box<dyn LockSession + 'a> = Box::new(entry);
+        Ok((entry, renewal))
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(async move { decode_epoch(&self.get(LOCK_EPOCH_KEY, GetOptions::new(), deadline).await?) })
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        decode_epoch(&self.get(LOCK_EPOCH_KEY, GetOptions::new(), deadline).await?)
     }
 
-    fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
-        Box::pin(async move {
-            let prefix = queue_prefix(name);
-            let options = GetOptions::new().with_prefix().with_sort(SortTarget::Create, SortOrder::Ascend);
-            let found = self.get(&prefix, options, deadline).await?;
-            Ok(found.kvs().iter().filter(|pair| is_queue_entry(pair, &prefix)).map(read_entry).collect())
-        })
+    async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
+        let prefix = queue_prefix(name);
+        let options = GetOptions::new().with_prefix().with_sort(SortTarget::Create, SortOrder::Ascend);
+        let found = self.get(&prefix, options, deadline).await?;
+        Ok(found.kvs().iter().filter(|pair| is_queue_entry(pair, &prefix)).map(read_entry).collect())
     }
 
-    fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>> {
-        Box::pin(async move {
-            let list = async |client: Client, deadline| {
-                let keys = list_lock_keys(&client, deadline).await?;
-                let mut names: Vec<String> =
-                    keys.iter().map(|lock| String::from_utf8_lossy(lock.name()).into_owned()).collect();
-                names.sort();
-                names.dedup();
-                Ok(names)
-            };
-            self.request(deadline, list).await
-        })
+    async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
+        let list = async |client: Client, deadline| {
+            let keys = list_lock_keys(&client, deadline).await?;
+            let mut names: Vec<String> =
+                keys.iter().map(|lock| String::from_utf8_lossy(lock.name()).into_owned()).collect();
+            names.sort();
+            names.dedup();
+            Ok(names)
+        };
+        self.request(deadline, list).await
     }
 
-    fn take_from<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a LockName,
-        holder: &'a QueueEntry,
+    async fn take_from(
+        &self,
+        _: &Consent,
+        _: &LockName,
+        holder: &QueueEntry,
         deadline: Deadline,
-    ) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let created = holder.token.cast_signed();
-            let same = Compare::create_revision(holder.key.as_str(), CompareOp::Equal, created);
-            let txn = Txn::new().when([same]).and_then([TxnOp::delete(holder.key.as_str(), None)]);
-            match self.transact(txn, deadline).await?.succeeded {
-                true => Ok(()),
-                false => Err(LockError::Lost("it has another holder now".into())),
-            }
-        })
+    ) -> Result<(), LockError> {
+        let created = holder.token.cast_signed();
+        let same = Compare::create_revision(holder.key.as_str(), CompareOp::Equal, created);
+        let txn = Txn::new().when([same]).and_then([TxnOp::delete(holder.key.as_str(), None)]);
+        match self.transact(txn, deadline).await?.succeeded {
+            true => Ok(()),
+            false => Err(LockError::Lost("it has another holder now".into())),
+        }
     }
 
-    fn read_record<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Option<String>> {
-        Box::pin(async move {
-            let found = self.get(&record_key(name), GetOptions::new(), deadline).await?;
-            Ok(found.kvs().first().map(|pair| String::from_utf8_lossy(pair.value()).into_owned()))
-        })
+    async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
+        let found = self.get(&record_key(name), GetOptions::new(), deadline).await?;
+        Ok(found.kvs().first().map(|pair| String::from_utf8_lossy(pair.value()).into_owned()))
     }
 }
 
@@ -327,6 +318,7 @@ impl EtcdEntry<'_> {
     }
 }
 
+#[async_trait(?Send)]
 impl LockSession for EtcdEntry<'_> {
     fn key(&self) -> String {
         self.key.clone()
@@ -336,104 +328,85 @@ impl LockSession for EtcdEntry<'_> {
         format!("{:x}", self.lease)
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
         match self.epoch.take() {
-            Some(epoch) => Box::pin(async move { Ok(epoch) }),
-            None => self.locks.read_epoch(deadline),
+            Some(epoch) => Ok(epoch),
+            None => self.locks.read_epoch(deadline).await,
         }
     }
 
-    fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
-        Box::pin(self.join_queue(deadline))
+    async fn join(&self, deadline: Deadline) -> Result<Option<u64>, LockError> {
+        self.join_queue(deadline).await
     }
 
-    fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
-        Box::pin(async move {
-            loop {
-                let waited = match self.find_predecessor(Deadline::after(REQUEST_TIMEOUT)).await {
-                    Ok(None) => return Ok((self.created.get().cast_unsigned(), None)),
-                    Ok(Some((before, revision))) => {
-                        self.locks.watch_deletion(&[&before, &self.key], revision).await
-                    }
-                    Err(error) => Err(error),
-                };
-                match waited {
-                    Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
-                    other => other?,
+    async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError> {
+        loop {
+            let waited = match self.find_predecessor(Deadline::after(REQUEST_TIMEOUT)).await {
+                Ok(None) => return Ok((self.created.get().cast_unsigned(), None)),
+                Ok(Some((before, revision))) => {
+                    self.locks.watch_deletion(&[&before, &self.key], revision).await
                 }
-            }
-        })
-    }
-
-    fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
-        Box::pin(async move {
-            let renew = async |client: Client, deadline: Deadline| {
-                let sent = boot_time();
-                // Opening the stream renews once; dropping it ends the stream, not the lease.
-                let mut leases = client.lease_client();
-                let answer = deadline.run(leases.keep_alive(self.lease)).await;
-                if let Some(Err(Error::LeaseKeepAliveError(why))) = &answer
-                    && why.contains("lease not found")
-                {
-                    return Err(LockError::Lost("its lease has expired or was revoked".into()));
-                }
-                let answer = answer
-                    .ok_or_else(|| Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline"))?;
-                await_response(deadline, async { answer }).await?;
-                Ok(Renewal { sent, ttl: self.ttl })
+                Err(error) => Err(error),
             };
-            self.locks.request(deadline, renew).await
-        })
-    }
-
-    fn watch_loss(&self) -> LocalBoxFuture<'_, String> {
-        Box::pin(async move {
-            tokio::time::sleep(WATCH_DELAY).await;
-            loop {
-                let watched = match self.confirm_key(Deadline::after(REQUEST_TIMEOUT)).await {
-                    Ok(None) => return self.deleted().to_string(),
-                    Ok(Some(revision)) => self.locks.watch_deletion(&[&self.key], revision).await,
-                    Err(error) => Err(error),
-                };
-                if watched.is_err() {
-                    tokio::time::sleep(RETRY_PAUSE).await;
-                }
+            match waited {
+                Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
+                other => other?,
             }
-        })
+        }
     }
 
-    fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let ours = Compare::create_revision(self.key.as_str(), CompareOp::Equal, self.created.get());
-            let txn = Txn::new().when([ours]).and_then([TxnOp::put(self.record.as_str(), text, None)]);
-            match self.locks.transact(txn, deadline).await?.succeeded {
-                true => Ok(()),
-                false => Err(self.deleted()),
+    async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError> {
+        let renew = async |client: Client, deadline: Deadline| {
+            let sent = boot_time();
+            // Opening the stream renews once; dropping it ends the stream, not the lease.
+            let mut leases = client.lease_client();
+            let answer = deadline.run(leases.keep_alive(self.lease)).await;
+            if let Some(Err(Error::LeaseKeepAliveError(why))) = &answer
+                && why.contains("lease not found")
+            {
+                return Err(LockError::Lost("its lease has expired or was revoked".into()));
             }
-        })
+            let answer =
+                answer.ok_or_else(|| Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline"))?;
+            await_response(deadline, async { answer }).await?;
+            Ok(Renewal { sent, ttl: self.ttl })
+        };
+        self.locks.request(deadline, renew).await
     }
 
-    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
-        Box::pin(async move { self.confirm_key(deadline).await?.map(drop).ok_or_else(|| self.deleted()) })
+    async fn watch_loss(&self) -> String {
+        tokio::time::sleep(WATCH_DELAY).await;
+        loop {
+            let watched = match self.confirm_key(Deadline::after(REQUEST_TIMEOUT)).await {
+                Ok(None) => return self.deleted().to_string(),
+                Ok(Some(revision)) => self.locks.watch_deletion(&[&self.key], revision).await,
+                Err(error) => Err(error),
+            };
+            if watched.is_err() {
+                tokio::time::sleep(RETRY_PAUSE).await;
+            }
+        }
     }
 
-    fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
-    where
-        Self: 'a,
-    {
+    async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError> {
+        let ours = Compare::create_revision(self.key.as_str(), CompareOp::Equal, self.created.get());
+        let txn = Txn::new().when([ours]).and_then([TxnOp::put(self.record.as_str(), text, None)]);
+        match self.locks.transact(txn, deadline).await?.succeeded {
+            true => Ok(()),
+            false => Err(self.deleted()),
+        }
+    }
+
+    async fn confirm(&self, deadline: Deadline) -> Result<(), LockError> {
+        self.confirm_key(deadline).await?.map(drop).ok_or_else(|| self.deleted())
+    }
+
+    async fn release(self: Box<Self>, deadline: Deadline) -> Result<(), LockError> {
         // The end of the lease deletes the key.
-        Box::pin(async move {
-            repeat_until_answered(deadline, async |deadline| self.locks.revoke(self.lease, deadline).await)
-                .await
-        })
+        repeat_until_answered(deadline, async |deadline| self.locks.revoke(self.lease, deadline).await).await
     }
 
-    fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            let _ = self.locks.revoke(self.lease, deadline).await;
-        })
+    async fn abandon(self: Box<Self>, deadline: Deadline) {
+        let _ = self.locks.revoke(self.lease, deadline).await;
     }
 }

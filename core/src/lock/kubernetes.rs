@@ -12,11 +12,12 @@ pub use access::KubernetesAccess;
 use super::clock::boot_time;
 use super::deadline::{BootTime, Renewal};
 use super::repeat::repeat_until_answered;
-use super::{LockError, LockFuture, LockName, LockRequest, LockService, LockSession, QueueEntry};
+use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEntry};
 use crate::backend::LocalBoxFuture;
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::cell::{Cell, RefCell};
@@ -143,60 +144,53 @@ fn describe_lease(lease: &Value, now: Timestamp) -> Option<QueueEntry> {
     })
 }
 
+#[async_trait(?Send)]
 impl LockService for KubernetesLocks {
-    fn open_session<'a>(
+    async fn open_session<'a>(
         &'a self,
         request: &'a LockRequest,
         _: Deadline,
-    ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
+    ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError> {
         let entry = KubernetesEntry::new(self, request);
         let renewal = Renewal { sent: boot_time(), ttl: entry.ttl };
         let entry: Box<dyn LockSession + 'a> = Box::new(entry);
-        Box::pin(std::future::ready(Ok((entry, renewal))))
+        std::future::ready(Ok((entry, renewal))).await
     }
 
     /// Kubernetes stores its objects in etcd, whose versions a recovery raises. An old tool of etcd cannot do that: `runbooks/fencing.md`
     /// says so.
-    fn read_epoch(&self, _: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(std::future::ready(Ok(0)))
+    async fn read_epoch(&self, _: Deadline) -> Result<u64, LockError> {
+        std::future::ready(Ok(0)).await
     }
 
-    fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
-        Box::pin(async move {
-            let lease = self.read(name.as_str(), deadline).await?;
-            Ok(lease.as_ref().and_then(|lease| describe_lease(lease, self.now())).into_iter().collect())
-        })
+    async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
+        let lease = self.read(name.as_str(), deadline).await?;
+        Ok(lease.as_ref().and_then(|lease| describe_lease(lease, self.now())).into_iter().collect())
     }
 
-    fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>> {
-        Box::pin(async move {
-            let (_, list) = self.request("", None, deadline).await?;
-            let leases = list["items"].as_array().into_iter().flatten();
-            Ok(leases.filter_map(|lease| describe_lease(lease, self.now())).map(|entry| entry.key).collect())
-        })
+    async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
+        let (_, list) = self.request("", None, deadline).await?;
+        let leases = list["items"].as_array().into_iter().flatten();
+        Ok(leases.filter_map(|lease| describe_lease(lease, self.now())).map(|entry| entry.key).collect())
     }
 
-    fn take_from<'a>(
-        &'a self,
-        _: &'a Consent,
-        name: &'a LockName,
-        holder: &'a QueueEntry,
+    async fn take_from(
+        &self,
+        _: &Consent,
+        name: &LockName,
+        holder: &QueueEntry,
         deadline: Deadline,
-    ) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let release = |lease: &mut Value| self.release(lease);
-            match self.change_held(name.as_str(), &holder.holder, release, deadline).await? {
-                true => Ok(()),
-                false => Err(LockError::Lost("it has another holder now".into())),
-            }
-        })
+    ) -> Result<(), LockError> {
+        let release = |lease: &mut Value| self.release(lease);
+        match self.change_held(name.as_str(), &holder.holder, release, deadline).await? {
+            true => Ok(()),
+            false => Err(LockError::Lost("it has another holder now".into())),
+        }
     }
 
-    fn read_record<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Option<String>> {
-        Box::pin(async move {
-            let lease = self.read(name.as_str(), deadline).await?.unwrap_or_default();
-            Ok(lease["metadata"]["annotations"][RECORD_NOTE].as_str().map(str::to_owned))
-        })
+    async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
+        let lease = self.read(name.as_str(), deadline).await?.unwrap_or_default();
+        Ok(lease["metadata"]["annotations"][RECORD_NOTE].as_str().map(str::to_owned))
     }
 }
 
@@ -335,6 +329,7 @@ impl<'a> KubernetesEntry<'a> {
     }
 }
 
+#[async_trait(?Send)]
 impl LockSession for KubernetesEntry<'_> {
     fn key(&self) -> String {
         format!("{}/{}", self.locks.access.namespace, self.name())
@@ -344,15 +339,15 @@ impl LockSession for KubernetesEntry<'_> {
         self.lease.borrow()["metadata"]["uid"].as_str().unwrap_or_default().to_owned()
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        self.locks.read_epoch(deadline)
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        self.locks.read_epoch(deadline).await
     }
 
-    fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
-        Box::pin(async move { Ok(self.try_take(deadline).await?.map(|(token, _)| token)) })
+    async fn join(&self, deadline: Deadline) -> Result<Option<u64>, LockError> {
+        Ok(self.try_take(deadline).await?.map(|(token, _)| token))
     }
 
-    fn succeed_dead_holder(&self) -> Option<LockFuture<'_, Option<(u64, Renewal)>>> {
+    fn succeed_dead_holder(&self) -> Option<LocalBoxFuture<'_, Result<Option<(u64, Renewal)>, LockError>>> {
         let (lease, _) =
             self.seen.borrow().clone().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
         Some(Box::pin(async move {
@@ -370,79 +365,59 @@ impl LockSession for KubernetesEntry<'_> {
         }))
     }
 
-    fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
-        Box::pin(async move {
-            let mut answered = boot_time();
-            loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
-                match self.try_take(Deadline::after(REQUEST_TIMEOUT)).await {
-                    Ok(Some((token, renewal))) => return Ok((token, Some(renewal))),
-                    Ok(None) => answered = boot_time(),
-                    // An API server that starts can deny requests until it has read the roles.
-                    Err(LockError::Trouble(_)) if boot_time() < answered.after(self.ttl) => {}
-                    Err(error) => return Err(error),
-                }
+    async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError> {
+        let mut answered = boot_time();
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            match self.try_take(Deadline::after(REQUEST_TIMEOUT)).await {
+                Ok(Some((token, renewal))) => return Ok((token, Some(renewal))),
+                Ok(None) => answered = boot_time(),
+                // An API server that starts can deny requests until it has read the roles.
+                Err(LockError::Trouble(_)) if boot_time() < answered.after(self.ttl) => {}
+                Err(error) => return Err(error),
             }
-        })
+        }
     }
 
-    fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
-        Box::pin(async move {
-            if self.token.get() == 0 {
-                // Who waits has nothing in the cluster that could expire.
-                return std::future::pending().await;
+    async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError> {
+        if self.token.get() == 0 {
+            // Who waits has nothing in the cluster that could expire.
+            return std::future::pending().await;
+        }
+        let renewal = Renewal { sent: boot_time(), ttl: self.ttl };
+        let now = self.locks.format_now();
+        self.rewrite(|lease| lease["spec"]["renewTime"] = now.as_str().into(), deadline).await?;
+        Ok(renewal)
+    }
+
+    async fn watch_loss(&self) -> String {
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            if let Err(LockError::Lost(why)) = self.confirm(Deadline::after(REQUEST_TIMEOUT)).await {
+                return why;
             }
-            let renewal = Renewal { sent: boot_time(), ttl: self.ttl };
-            let now = self.locks.format_now();
-            self.rewrite(|lease| lease["spec"]["renewTime"] = now.as_str().into(), deadline).await?;
-            Ok(renewal)
-        })
+        }
     }
 
-    fn watch_loss(&self) -> LocalBoxFuture<'_, String> {
-        Box::pin(async move {
-            loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
-                if let Err(LockError::Lost(why)) = self.confirm(Deadline::after(REQUEST_TIMEOUT)).await {
-                    return why;
-                }
-            }
-        })
+    async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError> {
+        self.rewrite(move |lease| lease["metadata"]["annotations"][RECORD_NOTE] = text.into(), deadline).await
     }
 
-    fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
-        Box::pin(
-            self.rewrite(move |lease| lease["metadata"]["annotations"][RECORD_NOTE] = text.into(), deadline),
-        )
+    async fn confirm(&self, deadline: Deadline) -> Result<(), LockError> {
+        self.read_own(deadline).await?.map(drop).ok_or_else(|| self.lock_lost_error())
     }
 
-    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
-        Box::pin(
-            async move { self.read_own(deadline).await?.map(drop).ok_or_else(|| self.lock_lost_error()) },
-        )
+    async fn release(self: Box<Self>, deadline: Deadline) -> Result<(), LockError> {
+        let release = async |deadline| self.rewrite(|lease| self.locks.release(lease), deadline).await;
+        match repeat_until_answered(deadline, release).await {
+            // An attempt without an answer has released it.
+            Err(LockError::Lost(_)) => Ok(()),
+            other => other,
+        }
     }
 
-    fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            let release = async |deadline| self.rewrite(|lease| self.locks.release(lease), deadline).await;
-            match repeat_until_answered(deadline, release).await {
-                // An attempt without an answer has released it.
-                Err(LockError::Lost(_)) => Ok(()),
-                other => other,
-            }
-        })
-    }
-
-    fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            let release = |lease: &mut Value| self.locks.release(lease);
-            let _ = self.locks.change_held(self.name(), &self.request.holder, release, deadline).await;
-        })
+    async fn abandon(self: Box<Self>, deadline: Deadline) {
+        let release = |lease: &mut Value| self.locks.release(lease);
+        let _ = self.locks.change_held(self.name(), &self.request.holder, release, deadline).await;
     }
 }

@@ -26,13 +26,12 @@ use crate::consent::Consent;
 use crate::facts::{BackendKind, Trouble, TroubleKind};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use deadline::Renewal;
 use std::time::Duration;
 
 /// Makes a PostgreSQL database refuse writes with an older token.
 pub const POSTGRES_FENCE: &str = include_str!("postgres.sql");
-
-pub type LockFuture<'a, T> = LocalBoxFuture<'a, Result<T, LockError>>;
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum LockError {
@@ -81,37 +80,39 @@ pub struct LockRequest {
 }
 
 /// The locks of one cluster.
+#[async_trait(?Send)]
 pub trait LockService {
     /// Opens a session that holds nothing yet. The renewal counts from before the request.
-    fn open_session<'a>(
+    async fn open_session<'a>(
         &'a self,
         request: &'a LockRequest,
         deadline: Deadline,
-    ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)>;
+    ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError>;
 
     /// The number that grows when a recovery may have set the tokens back; 0 without such a number.
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64>;
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError>;
 
     /// The holder, then those who wait where they are known.
-    fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>>;
+    async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError>;
 
     /// Names of the locks that are held.
-    fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>>;
+    async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError>;
 
     /// Takes the lock from its holder, if that is still this one.
-    fn take_from<'a>(
-        &'a self,
-        consent: &'a Consent,
-        name: &'a LockName,
-        holder: &'a QueueEntry,
+    async fn take_from(
+        &self,
+        consent: &Consent,
+        name: &LockName,
+        holder: &QueueEntry,
         deadline: Deadline,
-    ) -> LockFuture<'a, ()>;
+    ) -> Result<(), LockError>;
 
     /// What the last holder of this name left with [`LockSession::write_record`].
-    fn read_record<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Option<String>>;
+    async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError>;
 }
 
 /// One client of one lock. The session ends, and with it the lock, if it is not renewed.
+#[async_trait(?Send)]
 pub trait LockSession {
     /// The key or znode that others see.
     fn key(&self) -> String;
@@ -120,23 +121,23 @@ pub trait LockSession {
     fn id(&self) -> String;
 
     /// The epoch of the token that was just acquired. Consul gets its first epoch here.
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64>;
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError>;
 
     /// Joins the queue. Returns the token if the lock was free. After an error it is unknown what was written: abandon the
     /// session.
-    fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>>;
+    async fn join(&self, deadline: Deadline) -> Result<Option<u64>, LockError>;
 
     /// After [`Self::join`]: if the holder seems to have died, a future that makes sure and takes the lock. It returns `None` as
     /// soon as another client uses the lock. A Lease does not expire by itself.
-    fn succeed_dead_holder(&self) -> Option<LockFuture<'_, Option<(u64, Renewal)>>> {
+    fn succeed_dead_holder(&self) -> Option<LocalBoxFuture<'_, Result<Option<(u64, Renewal)>, LockError>>> {
         None
     }
 
     /// Waits until all who came before are gone and our own entry is still there, as a quorum confirms. Returns the token, and a
     /// renewal if the request that took the lock was one.
-    fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)>;
+    async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError>;
 
-    fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal>;
+    async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError>;
 
     /// No renewal is faster.
     fn shortest_renewal(&self) -> Duration {
@@ -144,23 +145,19 @@ pub trait LockSession {
     }
 
     /// Returns a reason when the lock is certainly not ours any more. Never returns while that is unknown.
-    fn watch_loss(&self) -> LocalBoxFuture<'_, String>;
+    async fn watch_loss(&self) -> String;
 
     /// Writes a text beside the lock if it is still ours.
-    fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()>;
+    async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError>;
 
     /// Asks a quorum. [`LockError::Lost`] if the lock is not ours any more.
-    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()>;
+    async fn confirm(&self, deadline: Deadline) -> Result<(), LockError>;
 
     /// Gives the lock back if it is still ours, also across an election. After an error it expires by itself.
-    fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
-    where
-        Self: 'a;
+    async fn release(self: Box<Self>, deadline: Deadline) -> Result<(), LockError>;
 
     /// Ends the session, whatever it holds. Without an answer it expires by itself.
-    fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>
-    where
-        Self: 'a;
+    async fn abandon(self: Box<Self>, deadline: Deadline);
 }
 
 /// A client in the queue of a lock.

@@ -9,15 +9,15 @@ use super::clock::boot_time;
 use super::deadline::Renewal;
 use super::repeat::repeat_until_answered;
 use super::{
-    LockError, LockFuture, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry,
-    parse_epoch,
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
 };
+use crate::backend::OpenError;
 use crate::backend::zookeeper::{EnsembleSession, Zookeeper};
-use crate::backend::{LocalBoxFuture, OpenError};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use names::{CURATOR_MARK, KAZOO_MARK, read_sequence, sort_queue};
 use search::{MAX_SEARCHED, search_locks};
 use std::cell::RefCell;
@@ -93,104 +93,95 @@ fn record_path(name: &LockName) -> String {
     format!("/{OWN_PREFIX}/last/{}", name.without_slash().replace('/', "|"))
 }
 
+#[async_trait(?Send)]
 impl LockService for ZookeeperLocks {
-    fn open_session<'a>(
+    async fn open_session<'a>(
         &'a self,
         request: &'a LockRequest,
         deadline: Deadline,
-    ) -> LockFuture<'a, (Box<dyn LockSession + 'a>, Renewal)> {
-        Box::pin(async move {
-            let sent = boot_time();
-            let session = EnsembleSession::open(&self.zookeeper, request.ttl, deadline).await?;
-            let renewal = Renewal { sent, ttl: session.client.session_timeout() };
-            let entry = ZookeeperEntry {
-                ttl: renewal.ttl,
-                session,
-                request,
-                parent: lock_path(&request.name),
-                own: RefCell::default(),
-            };
-            let entry: Box<dyn LockSession + 'a> = Box::new(entry);
-            Ok((entry, renewal))
-        })
+    ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError> {
+        let sent = boot_time();
+        let session = EnsembleSession::open(&self.zookeeper, request.ttl, deadline).await?;
+        let renewal = Renewal { sent, ttl: session.client.session_timeout() };
+        let entry = ZookeeperEntry {
+            ttl: renewal.ttl,
+            session,
+            request,
+            parent: lock_path(&request.name),
+            own: RefCell::default(),
+        };
+        let entry: Box<dyn LockSession + 'a> = Box::new(entry);
+        Ok((entry, renewal))
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(async move { self.with_client(deadline, read_epoch).await? })
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        self.with_client(deadline, read_epoch).await?
     }
 
-    fn list_queue<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Vec<QueueEntry>> {
+    async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
         let parent = lock_path(name);
-        Box::pin(async move {
-            let list = async |client: &Client| {
-                client.sync(&parent).await?;
-                let children = match client.list_children(&parent).await {
-                    Err(Error::NoNode) => Vec::new(),
-                    children => children?,
-                };
-                let mut entries = Vec::new();
-                for node in sort_queue(children, i32::MIN) {
-                    let key = format!("{parent}/{node}");
-                    match client.get_data(&key).await {
-                        Err(Error::NoNode) => {}
-                        Ok((_, stat)) if stat.ephemeral_owner == 0 => {}
-                        found => entries.push(describe_entry(key, found?)),
-                    }
-                }
-                // The two nodes of one client were made in one transaction.
-                entries.dedup_by_key(|entry| entry.token);
-                Ok(entries)
+        let list = async |client: &Client| {
+            client.sync(&parent).await?;
+            let children = match client.list_children(&parent).await {
+                Err(Error::NoNode) => Vec::new(),
+                children => children?,
             };
-            self.with_client(deadline, list).await
-        })
-    }
-
-    fn list_names(&self, deadline: Deadline) -> LockFuture<'_, Vec<String>> {
-        Box::pin(async move {
-            let (names, is_complete) = self.with_client(deadline, search_locks).await?;
-            match is_complete {
-                true => Ok(names),
-                false => Err(LockError::Refused(format!(
-                    "there are more than {MAX_SEARCHED} znodes to search for locks: name a lock"
-                ))),
+            let mut entries = Vec::new();
+            for node in sort_queue(children, i32::MIN) {
+                let key = format!("{parent}/{node}");
+                match client.get_data(&key).await {
+                    Err(Error::NoNode) => {}
+                    Ok((_, stat)) if stat.ephemeral_owner == 0 => {}
+                    found => entries.push(describe_entry(key, found?)),
+                }
             }
-        })
+            // The two nodes of one client were made in one transaction.
+            entries.dedup_by_key(|entry| entry.token);
+            Ok(entries)
+        };
+        self.with_client(deadline, list).await
     }
 
-    fn take_from<'a>(
-        &'a self,
-        _: &'a Consent,
-        name: &'a LockName,
-        holder: &'a QueueEntry,
+    async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
+        let (names, is_complete) = self.with_client(deadline, search_locks).await?;
+        match is_complete {
+            true => Ok(names),
+            false => Err(LockError::Refused(format!(
+                "there are more than {MAX_SEARCHED} znodes to search for locks: name a lock"
+            ))),
+        }
+    }
+
+    async fn take_from(
+        &self,
+        _: &Consent,
+        name: &LockName,
+        holder: &QueueEntry,
         deadline: Deadline,
-    ) -> LockFuture<'a, ()> {
+    ) -> Result<(), LockError> {
         let parent = lock_path(name);
-        Box::pin(async move {
-            let delete = async |client: &Client| {
-                let mut nodes = Vec::new();
-                for node in client.list_children(&parent).await? {
-                    let path = format!("{parent}/{node}");
-                    let stat = client.check_stat(&path).await?;
-                    if stat.is_some_and(|stat| stat.czxid.cast_unsigned() == holder.token) {
-                        nodes.push(path);
-                    }
+        let delete = async |client: &Client| {
+            let mut nodes = Vec::new();
+            for node in client.list_children(&parent).await? {
+                let path = format!("{parent}/{node}");
+                let stat = client.check_stat(&path).await?;
+                if stat.is_some_and(|stat| stat.czxid.cast_unsigned() == holder.token) {
+                    nodes.push(path);
                 }
-                delete_nodes(client, &nodes).await
-            };
-            match self.with_client(deadline, delete).await? {
-                true => Ok(()),
-                false => Err(LockError::Lost("it has another holder now".into())),
             }
-        })
+            delete_nodes(client, &nodes).await
+        };
+        match self.with_client(deadline, delete).await? {
+            true => Ok(()),
+            false => Err(LockError::Lost("it has another holder now".into())),
+        }
     }
 
-    fn read_record<'a>(&'a self, name: &'a LockName, deadline: Deadline) -> LockFuture<'a, Option<String>> {
+    async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
         let path = record_path(name);
-        Box::pin(async move {
-            let read = async |client: &Client| read_newest(client, &path).await;
-            let text = self.with_client(deadline, read).await?;
-            Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
-        })
+        let read = async |client: &Client| read_newest(client, &path).await;
+        let text = self.with_client(deadline, read).await?;
+        Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
     }
 }
 
@@ -350,6 +341,7 @@ fn deleted(own: &OwnNodes) -> LockError {
     LockError::Lost(format!("the znode {} was deleted", own.path))
 }
 
+#[async_trait(?Send)]
 impl LockSession for ZookeeperEntry<'_> {
     fn key(&self) -> String {
         self.own_nodes().path
@@ -359,120 +351,100 @@ impl LockSession for ZookeeperEntry<'_> {
         format!("{:x}", self.session.client.session_id().0)
     }
 
-    fn read_epoch(&self, deadline: Deadline) -> LockFuture<'_, u64> {
-        Box::pin(async move { answer(deadline, read_epoch(&self.session.client)).await? })
+    async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
+        answer(deadline, read_epoch(&self.session.client)).await?
     }
 
-    fn join(&self, deadline: Deadline) -> LockFuture<'_, Option<u64>> {
-        Box::pin(async move {
-            let own = answer(deadline, self.create_nodes()).await?;
-            self.own.replace(own.clone());
-            let before = answer(deadline, self.find_predecessor(&own)).await?;
-            Ok(before.is_none().then_some(own.token))
-        })
+    async fn join(&self, deadline: Deadline) -> Result<Option<u64>, LockError> {
+        let own = answer(deadline, self.create_nodes()).await?;
+        self.own.replace(own.clone());
+        let before = answer(deadline, self.find_predecessor(&own)).await?;
+        Ok(before.is_none().then_some(own.token))
     }
 
-    fn wait_for_turn(&self) -> LockFuture<'_, (u64, Option<Renewal>)> {
-        Box::pin(async move {
-            let own = self.own_nodes();
-            loop {
-                match self.take_turn(&own).await.map_err(explain_error) {
-                    Ok(Some(token)) => return Ok((token, None)),
-                    Ok(None) => {}
-                    Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
-                    Err(error) => return Err(error),
-                }
+    async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError> {
+        let own = self.own_nodes();
+        loop {
+            match self.take_turn(&own).await.map_err(explain_error) {
+                Ok(Some(token)) => return Ok((token, None)),
+                Ok(None) => {}
+                Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(error) => return Err(error),
             }
-        })
+        }
     }
 
-    fn renew(&self, deadline: Deadline) -> LockFuture<'_, Renewal> {
-        Box::pin(async move {
-            let own = self.own_nodes();
-            let sent = boot_time();
-            answer(deadline, self.session.client.sync(&own.path)).await?;
-            // The answer to the second request proves that the leader has received the heartbeat after the first.
-            tokio::time::sleep(HEARTBEAT).await;
-            match answer(deadline.extended_by(HEARTBEAT), self.is_still_ours(&own)).await? {
-                true => Ok(Renewal { sent, ttl: self.ttl }),
-                false => Err(deleted(&own)),
-            }
-        })
+    async fn renew(&self, deadline: Deadline) -> Result<Renewal, LockError> {
+        let own = self.own_nodes();
+        let sent = boot_time();
+        answer(deadline, self.session.client.sync(&own.path)).await?;
+        // The answer to the second request proves that the leader has received the heartbeat after the first.
+        tokio::time::sleep(HEARTBEAT).await;
+        match answer(deadline.extended_by(HEARTBEAT), self.is_still_ours(&own)).await? {
+            true => Ok(Renewal { sent, ttl: self.ttl }),
+            false => Err(deleted(&own)),
+        }
     }
 
     fn shortest_renewal(&self) -> Duration {
         HEARTBEAT
     }
 
-    fn watch_loss(&self) -> LocalBoxFuture<'_, String> {
-        Box::pin(async move {
-            tokio::time::sleep(WATCH_DELAY).await;
-            let own = self.own_nodes();
-            loop {
-                match self.session.client.check_and_watch_stat(&own.path).await.map_err(explain_error) {
-                    Ok((None, _)) => return deleted(&own).to_string(),
-                    Ok((Some(_), watch)) => drop(watch.changed().await),
-                    Err(LockError::Lost(why)) => return why,
-                    Err(_) => {}
-                }
-                tokio::time::sleep(RETRY_PAUSE).await;
+    async fn watch_loss(&self) -> String {
+        tokio::time::sleep(WATCH_DELAY).await;
+        let own = self.own_nodes();
+        loop {
+            match self.session.client.check_and_watch_stat(&own.path).await.map_err(explain_error) {
+                Ok((None, _)) => return deleted(&own).to_string(),
+                Ok((Some(_), watch)) => drop(watch.changed().await),
+                Err(LockError::Lost(why)) => return why,
+                Err(_) => {}
             }
-        })
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
     }
 
-    fn write_record<'a>(&'a self, text: &'a str, deadline: Deadline) -> LockFuture<'a, ()> {
-        Box::pin(async move {
-            let own = self.own_nodes();
-            let path = record_path(&self.request.name);
-            let client = &self.session.client;
-            let write = async {
-                if client.check_stat(&path).await?.is_none() {
-                    paths::create_path(client, &path).await?;
-                }
-                let mut writer = client.new_multi_writer();
-                writer.add_check_version(&own.path, 0)?;
-                writer.add_set_data(&path, text.as_bytes(), None)?;
-                writer.commit().await.map(drop).map_err(Error::from)
-            };
-            match answer(deadline, write).await {
-                Err(LockError::Trouble(trouble)) if trouble.detail == Error::NoNode.to_string() => {
-                    Err(deleted(&own))
-                }
-                other => other,
+    async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError> {
+        let own = self.own_nodes();
+        let path = record_path(&self.request.name);
+        let client = &self.session.client;
+        let write = async {
+            if client.check_stat(&path).await?.is_none() {
+                paths::create_path(client, &path).await?;
             }
-        })
-    }
-
-    fn confirm(&self, deadline: Deadline) -> LockFuture<'_, ()> {
-        Box::pin(async move {
-            let own = self.own_nodes();
-            if answer(deadline, self.is_still_ours(&own)).await? { Ok(()) } else { Err(deleted(&own)) }
-        })
-    }
-
-    fn release<'a>(self: Box<Self>, deadline: Deadline) -> LockFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(async move {
-            let own = self.own_nodes();
-            let nodes = [own.path, own.twin];
-            let client = &self.session.client;
-            let delete = async |deadline| answer(deadline, delete_nodes(client, &nodes)).await;
-            let deleted = repeat_until_answered(deadline, delete).await;
-            self.session.close(deadline).await;
-            match deleted {
-                Err(error) if error.is_temporary() => Err(error),
-                // The end of the session deletes the nodes, also without the permission for that.
-                Ok(_) | Err(_) => Ok(()),
+            let mut writer = client.new_multi_writer();
+            writer.add_check_version(&own.path, 0)?;
+            writer.add_set_data(&path, text.as_bytes(), None)?;
+            writer.commit().await.map(drop).map_err(Error::from)
+        };
+        match answer(deadline, write).await {
+            Err(LockError::Trouble(trouble)) if trouble.detail == Error::NoNode.to_string() => {
+                Err(deleted(&own))
             }
-        })
+            other => other,
+        }
     }
 
-    fn abandon<'a>(self: Box<Self>, deadline: Deadline) -> LocalBoxFuture<'a, ()>
-    where
-        Self: 'a,
-    {
-        Box::pin(self.session.close(deadline))
+    async fn confirm(&self, deadline: Deadline) -> Result<(), LockError> {
+        let own = self.own_nodes();
+        if answer(deadline, self.is_still_ours(&own)).await? { Ok(()) } else { Err(deleted(&own)) }
+    }
+
+    async fn release(self: Box<Self>, deadline: Deadline) -> Result<(), LockError> {
+        let own = self.own_nodes();
+        let nodes = [own.path, own.twin];
+        let client = &self.session.client;
+        let delete = async |deadline| answer(deadline, delete_nodes(client, &nodes)).await;
+        let deleted = repeat_until_answered(deadline, delete).await;
+        self.session.close(deadline).await;
+        match deleted {
+            Err(error) if error.is_temporary() => Err(error),
+            // The end of the session deletes the nodes, also without the permission for that.
+            Ok(_) | Err(_) => Ok(()),
+        }
+    }
+
+    async fn abandon(self: Box<Self>, deadline: Deadline) {
+        self.session.close(deadline).await
     }
 }

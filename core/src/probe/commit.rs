@@ -180,8 +180,8 @@ impl CommitMeasurement {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backend::LocalBoxFuture;
     use crate::facts::TroubleKind;
+    use async_trait::async_trait;
 
     /// Fails the writes whose number is in `failing`, counted from 1.
     struct FakeScratch {
@@ -189,22 +189,21 @@ mod tests {
         failing: std::ops::RangeInclusive<u64>,
     }
 
+    #[async_trait(?Send)]
     impl ScratchKey for FakeScratch {
         fn key(&self) -> &str {
             "scratch"
         }
-        fn keep_alive(&mut self, _: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-            Box::pin(async { Ok(()) })
+        async fn keep_alive(&mut self, _: Deadline) -> Result<(), Trouble> {
+            Ok(())
         }
-        fn write<'a>(&'a mut self, _: &'a [u8], _: Deadline) -> LocalBoxFuture<'a, Result<(), Trouble>> {
+        async fn write(&mut self, _: &[u8], _: Deadline) -> Result<(), Trouble> {
             self.written += 1;
             let fails = self.failing.contains(&self.written);
-            Box::pin(async move {
-                if fails { Err(Trouble::new(TroubleKind::NoAnswer, "silence")) } else { Ok(()) }
-            })
+            if fails { Err(Trouble::new(TroubleKind::NoAnswer, "silence")) } else { Ok(()) }
         }
-        fn remove(&mut self, _: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-            Box::pin(async { Ok(()) })
+        async fn remove(&mut self, _: Deadline) -> Result<(), Trouble> {
+            Ok(())
         }
     }
 

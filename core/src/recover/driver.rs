@@ -7,13 +7,14 @@ use super::verified_snapshots::VerifiedSnapshots;
 use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
 use crate::backend::zookeeper::Zookeeper;
-use crate::backend::{Backend, LocalBoxFuture, ObserveOptions, OpenError};
+use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
 use crate::facts::{BackendKind, Facts};
 use crate::host::{FileContent, FileKind, Host, HostError};
 use crate::quorum::{self, Quorum};
 use crate::target::Target;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
@@ -31,8 +32,6 @@ const QUORUM_TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
 /// What a server may take for its own work beside a stop or a start: to agree to a change, to serve after it.
 pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
-
-pub type CheckFuture<'a> = LocalBoxFuture<'a, Result<CheckResult, String>>;
 
 /// How long hosts and servers are waited for, where it depends on them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -197,28 +196,23 @@ pub async fn free_space_near(host: &dyn Host, path: &Path, deadline: Deadline) -
     Err(format!("nothing above {} exists", path.display()))
 }
 
+#[async_trait(?Send)]
 impl Driver for LiveDriver {
-    fn check<'a>(&'a self, condition: &'a AnyCondition) -> LocalBoxFuture<'a, CheckResult> {
-        Box::pin(async move { condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown) })
+    async fn check(&self, condition: &AnyCondition) -> CheckResult {
+        condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown)
     }
 
-    fn apply<'a>(
-        &'a self,
-        action: &'a AnyOperation,
-        consent: &'a Consent,
-    ) -> LocalBoxFuture<'a, Result<(), String>> {
-        action.operation().apply(self, consent)
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
+        action.operation().apply(self, consent).await
     }
 
-    fn is_idle<'a>(&'a self, action: &'a AnyOperation) -> LocalBoxFuture<'a, CheckResult> {
-        Box::pin(async move { action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown) })
+    async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
+        action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown)
     }
 
-    fn wait_for_retry<'a>(&'a self, deadline: Deadline) -> LocalBoxFuture<'a, bool> {
-        Box::pin(async move {
-            tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
-            !deadline.remaining().is_zero()
-        })
+    async fn wait_for_retry(&self, deadline: Deadline) -> bool {
+        tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
+        !deadline.remaining().is_zero()
     }
 }
 

@@ -13,9 +13,9 @@
 
 use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
 use super::plan::{AnyCondition, AnyOperation, Plan, Step, Undo};
-use crate::backend::LocalBoxFuture;
 use crate::consent::Consent;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use jiff::Timestamp;
 use serde::Serialize;
 use std::time::Duration;
@@ -30,22 +30,19 @@ const CHECK_RETRY_LIMIT: Duration = Duration::from_secs(8);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// What looks and acts: the real one asks hosts and servers, a test's one a model.
+#[async_trait(?Send)]
 pub trait Driver {
     /// Whether something is so. Changes nothing.
-    fn check<'a>(&'a self, condition: &'a AnyCondition) -> LocalBoxFuture<'a, CheckResult>;
+    async fn check(&self, condition: &AnyCondition) -> CheckResult;
 
     /// Carries it out. An error says only that it is not known to be done.
-    fn apply<'a>(
-        &'a self,
-        action: &'a AnyOperation,
-        consent: &'a Consent,
-    ) -> LocalBoxFuture<'a, Result<(), String>>;
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String>;
 
     /// Whether nothing that an earlier process began for this action is still at work.
-    fn is_idle<'a>(&'a self, action: &'a AnyOperation) -> LocalBoxFuture<'a, CheckResult>;
+    async fn is_idle(&self, action: &AnyOperation) -> CheckResult;
 
     /// Waits a moment before the next look; whether there is time for one.
-    fn wait_for_retry<'a>(&'a self, deadline: Deadline) -> LocalBoxFuture<'a, bool>;
+    async fn wait_for_retry(&self, deadline: Deadline) -> bool;
 }
 
 /// What a look gave.

@@ -2,11 +2,11 @@
 
 pub(super) use super::condition::{Condition, Scope, ScriptContext};
 pub(super) use super::driver::{
-    CheckFuture, LiveDriver, POLL_INTERVAL, QUERY_TIMEOUT, SERVER_TIMEOUT, TRANSFER_TIMEOUT, error_text,
-    met_or, try_endpoints,
+    LiveDriver, POLL_INTERVAL, QUERY_TIMEOUT, SERVER_TIMEOUT, TRANSFER_TIMEOUT, error_text, met_or,
+    try_endpoints,
 };
 pub(super) use super::executor::CheckResult;
-pub(super) use super::operation::{ApplyFuture, Operation, Resource};
+pub(super) use super::operation::{Operation, Resource};
 pub(super) use super::part::{is_whole, join_part, path_in_part};
 pub(super) use super::plan::{LOCAL_HOST, Ownership};
 pub(super) use super::shell::{
@@ -15,10 +15,10 @@ pub(super) use super::shell::{
 #[cfg(test)]
 pub(super) use super::testing::ModelState;
 pub(super) use super::variants::variants;
-pub(super) use crate::backend::LocalBoxFuture;
 pub(super) use crate::consent::Consent;
 pub(super) use crate::host::{FileContent, Host};
 pub(super) use crate::transport::Deadline;
+pub(super) use async_trait::async_trait;
 pub(super) use schemars::JsonSchema;
 pub(super) use serde::{Deserialize, Serialize};
 pub(super) use std::path::{Path, PathBuf};

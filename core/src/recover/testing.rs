@@ -13,10 +13,10 @@ use super::journal::{JournalError, JournalStorage};
 use super::part::join_part;
 use super::plan::{AnyCondition, AnyOperation, Plan, Resource};
 use super::situation::Situation;
-use crate::backend::LocalBoxFuture;
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::BackendKind;
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use replication::Replica;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -346,8 +346,9 @@ impl ModelDriver {
     }
 }
 
+#[async_trait(?Send)]
 impl Driver for ModelDriver {
-    fn check<'a>(&'a self, condition: &'a AnyCondition) -> LocalBoxFuture<'a, CheckResult> {
+    async fn check(&self, condition: &AnyCondition) -> CheckResult {
         if let Some((after, other)) = self.other.get()
             && self.acted.get() >= after
         {
@@ -365,14 +366,10 @@ impl Driver for ModelDriver {
             _ if condition.condition().holds_in(&self.state.borrow()) => CheckResult::Yes,
             _ => CheckResult::No("it is not".into()),
         };
-        Box::pin(async move { truth })
+        truth
     }
 
-    fn apply<'a>(
-        &'a self,
-        action: &'a AnyOperation,
-        _: &'a Consent,
-    ) -> LocalBoxFuture<'a, Result<(), String>> {
+    async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), String> {
         let number = self.acted.get();
         self.acted.set(number + 1);
         self.harm.borrow_mut().extend(self.state.borrow().find_harm(action));
@@ -384,14 +381,14 @@ impl Driver for ModelDriver {
             }
             _ => self.state.borrow_mut().simulate(action),
         };
-        Box::pin(async move { done })
+        done
     }
 
-    fn is_idle<'a>(&'a self, _: &'a AnyOperation) -> LocalBoxFuture<'a, CheckResult> {
-        Box::pin(async { CheckResult::Yes })
+    async fn is_idle(&self, _: &AnyOperation) -> CheckResult {
+        CheckResult::Yes
     }
 
-    fn wait_for_retry<'a>(&'a self, _: Deadline) -> LocalBoxFuture<'a, bool> {
-        Box::pin(async { false })
+    async fn wait_for_retry(&self, _: Deadline) -> bool {
+        false
     }
 }

@@ -2,7 +2,6 @@
 
 use super::progress::ProgressDisplay;
 use super::{EvidenceArgs, backends, formats, list_formats};
-use crate::backend::LocalBoxFuture;
 use crate::cli::check::duration;
 use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::recover::{self, OperatorInput, RunDirs};
@@ -27,6 +26,7 @@ use crate::render::{self, Page, Style};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
 use crate::value::format_hex;
+use async_trait::async_trait;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::path::{Path, PathBuf};
@@ -319,23 +319,17 @@ struct TypedRecovery<'w> {
     context: &'w Context,
 }
 
+#[async_trait(?Send)]
 impl RecoveryCommand for TypedRecovery<'_> {
     fn read_target(&self, lab: &Lab) -> Result<Target, String> {
         read_target(&lab.config, &lab.name, self.context).map_err(|failure| failure.message)
     }
 
-    fn plan_recovery<'a>(
-        &'a self,
-        target: &'a Target,
-        dead: &'a [String],
-        runs: &'a Path,
-    ) -> LocalBoxFuture<'a, Result<Plan, String>> {
-        Box::pin(async move {
-            let places = RunDirs::new(runs.to_owned());
-            let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
-            let plan = recover::plan_recovery(target, operator, &places, self.context).await;
-            plan.map_err(|error| error.to_string())
-        })
+    async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String> {
+        let places = RunDirs::new(runs.to_owned());
+        let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
+        let plan = recover::plan_recovery(target, operator, &places, self.context).await;
+        plan.map_err(|error| error.to_string())
     }
 
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String> {

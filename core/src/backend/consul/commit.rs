@@ -2,11 +2,11 @@
 
 use super::Consul;
 use super::connect::{self, ServerConnection};
-use crate::backend::LocalBoxFuture;
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use serde::Deserialize;
 use std::time::Duration;
 
@@ -22,6 +22,7 @@ struct CreatedSession {
     id: String,
 }
 
+#[async_trait(?Send)]
 impl CommitProbe for Consul {
     fn key_prefix(&self) -> &'static str {
         KEY_PREFIX
@@ -31,36 +32,30 @@ impl CommitProbe for Consul {
         "session"
     }
 
-    fn create_scratch_key<'a>(
-        &'a self,
-        _: &'a Consent,
-        endpoint: &'a str,
+    async fn create_scratch_key(
+        &self,
+        _: &Consent,
+        endpoint: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn ScratchKey>, Trouble>> {
-        Box::pin(async move {
-            let server = ServerConnection::open(self, endpoint)?;
-            // It does not depend on a node's health, and does not lock the key after it ends.
-            let body = serde_json::json!({
-                "Name": "quorate probe commit",
-                "TTL": format!("{}s", SCRATCH_TTL.as_secs()),
-                "Behavior": "delete",
-                "LockDelay": "0s",
-                "NodeChecks": [],
-                "ServiceChecks": [],
-            });
-            let answer = connect::require_success(
-                server.api().put("session/create", body.to_string().as_bytes(), deadline).await?,
-            )?;
-            let created: CreatedSession = super::parse::parse_json(&answer.body, "the session")?;
-            let key = format!("{KEY_PREFIX}{}", created.id);
-            let scratch: Box<dyn ScratchKey> = Box::new(SessionKey {
-                server,
-                session: created.id,
-                key,
-                renewed: Deadline::after(RENEW_AFTER),
-            });
-            Ok(scratch)
-        })
+    ) -> Result<Box<dyn ScratchKey>, Trouble> {
+        let server = ServerConnection::open(self, endpoint)?;
+        // It does not depend on a node's health, and does not lock the key after it ends.
+        let body = serde_json::json!({
+            "Name": "quorate probe commit",
+            "TTL": format!("{}s", SCRATCH_TTL.as_secs()),
+            "Behavior": "delete",
+            "LockDelay": "0s",
+            "NodeChecks": [],
+            "ServiceChecks": [],
+        });
+        let answer = connect::require_success(
+            server.api().put("session/create", body.to_string().as_bytes(), deadline).await?,
+        )?;
+        let created: CreatedSession = super::parse::parse_json(&answer.body, "the session")?;
+        let key = format!("{KEY_PREFIX}{}", created.id);
+        let scratch: Box<dyn ScratchKey> =
+            Box::new(SessionKey { server, session: created.id, key, renewed: Deadline::after(RENEW_AFTER) });
+        Ok(scratch)
     }
 }
 
@@ -79,41 +74,32 @@ impl SessionKey {
     }
 }
 
+#[async_trait(?Send)]
 impl ScratchKey for SessionKey {
     fn key(&self) -> &str {
         &self.key
     }
 
-    fn keep_alive(&mut self, deadline: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-        Box::pin(async move {
-            if self.renewed.remaining().is_zero() {
-                self.put_accepted(&format!("session/renew/{}", self.session), b"", deadline).await?;
-                self.renewed = Deadline::after(RENEW_AFTER);
-            }
-            Ok(())
-        })
+    async fn keep_alive(&mut self, deadline: Deadline) -> Result<(), Trouble> {
+        if self.renewed.remaining().is_zero() {
+            self.put_accepted(&format!("session/renew/{}", self.session), b"", deadline).await?;
+            self.renewed = Deadline::after(RENEW_AFTER);
+        }
+        Ok(())
     }
 
-    fn write<'a>(
-        &'a mut self,
-        value: &'a [u8],
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<(), Trouble>> {
-        Box::pin(async move {
-            // The holder of a key can acquire it again, which replaces its value. Once the session has ended, this is refused.
-            let path = format!("kv/{}?acquire={}", self.key, self.session);
-            if self.put_accepted(&path, value, deadline).await? {
-                return Ok(());
-            }
-            Err(Trouble::new(TroubleKind::ServerError, "our session no longer holds the key"))
-        })
+    async fn write(&mut self, value: &[u8], deadline: Deadline) -> Result<(), Trouble> {
+        // The holder of a key can acquire it again, which replaces its value. Once the session has ended, this is refused.
+        let path = format!("kv/{}?acquire={}", self.key, self.session);
+        if self.put_accepted(&path, value, deadline).await? {
+            return Ok(());
+        }
+        Err(Trouble::new(TroubleKind::ServerError, "our session no longer holds the key"))
     }
 
-    fn remove(&mut self, deadline: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-        Box::pin(async move {
-            // The end of the session also deletes the key: a failed delete does not matter.
-            let _ = self.server.api().delete(&format!("kv/{}", self.key), deadline).await;
-            self.put_accepted(&format!("session/destroy/{}", self.session), b"", deadline).await.map(drop)
-        })
+    async fn remove(&mut self, deadline: Deadline) -> Result<(), Trouble> {
+        // The end of the session also deletes the key: a failed delete does not matter.
+        let _ = self.server.api().delete(&format!("kv/{}", self.key), deadline).await;
+        self.put_accepted(&format!("session/destroy/{}", self.session), b"", deadline).await.map(drop)
     }
 }

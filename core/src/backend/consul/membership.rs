@@ -5,82 +5,74 @@ use super::agent::Agent;
 use super::connect::{ServerApi, ServerConnection, require_success};
 use super::merge::to_listed_members;
 use super::{Consul, parse};
-use crate::backend::LocalBoxFuture;
 use crate::backend::membership::{
-    ChangeFuture, ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember,
-    ProposedChange,
+    ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
 use crate::consent::Consent;
 use crate::facts::{Facts, GossipServer, Role, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpResponse;
+use async_trait::async_trait;
 
 /// Since this version a leader can hand over to a server of choice.
 const LEADER_TRANSFER: [u32; 2] = [1, 16];
 
+#[async_trait(?Send)]
 impl Membership for Consul {
-    fn list_members<'a>(
-        &'a self,
-        through: &'a str,
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<ListedMembers, Trouble>> {
-        Box::pin(async move {
-            let server = ServerConnection::open(self, through)?;
-            let answer = server.api().get_ok("operator/raft/configuration", deadline).await?;
-            Ok(to_listed_members(&parse::parse_raft_configuration(&answer.body)?))
-        })
+    async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
+        let server = ServerConnection::open(self, through)?;
+        let answer = server.api().get_ok("operator/raft/configuration", deadline).await?;
+        Ok(to_listed_members(&parse::parse_raft_configuration(&answer.body)?))
     }
 
     fn joins_when_started(&self) -> bool {
         true
     }
 
-    fn add_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: NewMember<'a>,
+    async fn add_member(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: NewMember<'_>,
         _: Deadline,
-    ) -> ChangeFuture<'a, String> {
+    ) -> Result<String, MemberChangeError> {
         let why = "a Consul server becomes a member when it starts";
-        Box::pin(async move { Err(MemberChangeError::Refused(why.to_owned())) })
+        Err(MemberChangeError::Refused(why.to_owned()))
     }
 
-    fn remove_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn remove_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(self.remove_server(through, id, deadline))
+    ) -> Result<(), MemberChangeError> {
+        self.remove_server(through, id, deadline).await
     }
 
-    fn promote_learner<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: &'a str,
+    async fn promote_learner(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: &str,
         _: Deadline,
-    ) -> ChangeFuture<'a, ()> {
+    ) -> Result<(), MemberChangeError> {
         let why =
             "autopilot gives it a vote when it has been healthy for its stabilization time (10 s by default)";
-        Box::pin(async move { Err(MemberChangeError::NotYet(why.to_owned())) })
+        Err(MemberChangeError::NotYet(why.to_owned()))
     }
 
-    fn move_leader<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn move_leader(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            let server = ServerConnection::open(self, through).map_err(MemberChangeError::NotAsked)?;
-            let path = format!("operator/raft/transfer-leader?id={id}");
-            run_change(server.api().post(&path, deadline)).await
-        })
+    ) -> Result<(), MemberChangeError> {
+        let server = ServerConnection::open(self, through).map_err(MemberChangeError::NotAsked)?;
+        let path = format!("operator/raft/transfer-leader?id={id}");
+        run_change(server.api().post(&path, deadline)).await
     }
 
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {

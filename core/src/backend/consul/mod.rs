@@ -36,10 +36,11 @@ use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
 use super::snapshots::Snapshots;
-use super::{Backend, LocalBoxFuture, ObserveOptions, OpenError};
+use super::{Backend, ObserveOptions, OpenError};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
 use crate::transport::address::Address;
+use async_trait::async_trait;
 
 /// A cluster of Consul servers.
 #[derive(Debug)]
@@ -59,6 +60,7 @@ fn parse_address(endpoint: &str) -> Result<Address, String> {
     Address::parse(endpoint, false, if endpoint.starts_with("https://") { 8501 } else { 8500 })
 }
 
+#[async_trait(?Send)]
 impl Backend for Consul {
     fn kind(&self) -> BackendKind {
         BackendKind::Consul
@@ -68,8 +70,8 @@ impl Backend for Consul {
         self.connection.sends_credentials_to(parse_address(endpoint))
     }
 
-    fn observe<'a>(&'a self, options: &'a ObserveOptions) -> LocalBoxFuture<'a, Facts> {
-        Box::pin(discover::observe_cluster(self, options))
+    async fn observe(&self, options: &ObserveOptions) -> Facts {
+        discover::observe_cluster(self, options).await
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

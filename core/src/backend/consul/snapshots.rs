@@ -2,11 +2,11 @@
 
 use super::Consul;
 use super::connect::{ServerApi, ServerConnection, require_success};
-use crate::backend::LocalBoxFuture;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::http::HttpStream;
+use async_trait::async_trait;
 use std::future::Future;
 use std::pin::pin;
 use std::time::Duration;
@@ -24,31 +24,30 @@ const REFUSALS: [(&str, &str); 2] = [
     ),
 ];
 
+#[async_trait(?Send)]
 impl Snapshots for Consul {
-    fn open_stream<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn open_stream(
+        &self,
+        endpoint: &str,
         source: SnapshotSource,
         connect: Deadline,
         idle: Duration,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn SnapshotStream>, Trouble>> {
-        Box::pin(async move {
-            let server = ServerConnection::open(self, endpoint)?;
-            let api = server.api();
-            api.get_ok("status/leader", connect).await?;
-            let path = match source {
-                SnapshotSource::Cluster => "snapshot",
-                SnapshotSource::Member => "snapshot?stale",
-            };
-            let answer = wait_while_alive(&api, api.open(path), idle).await?;
-            if answer.status() == 200 {
-                return Ok(Box::new(ArchiveStream { answer, idle }) as Box<dyn SnapshotStream>);
-            }
-            let refused = require_success(answer.read_all(Deadline::after(idle)).await?);
-            Err(refused.map_or_else(explain_refusal, |_| {
-                Trouble::new(TroubleKind::Garbage, "it answers a request for a snapshot with something else")
-            }))
-        })
+    ) -> Result<Box<dyn SnapshotStream>, Trouble> {
+        let server = ServerConnection::open(self, endpoint)?;
+        let api = server.api();
+        api.get_ok("status/leader", connect).await?;
+        let path = match source {
+            SnapshotSource::Cluster => "snapshot",
+            SnapshotSource::Member => "snapshot?stale",
+        };
+        let answer = wait_while_alive(&api, api.open(path), idle).await?;
+        if answer.status() == 200 {
+            return Ok(Box::new(ArchiveStream { answer, idle }) as Box<dyn SnapshotStream>);
+        }
+        let refused = require_success(answer.read_all(Deadline::after(idle)).await?);
+        Err(refused.map_or_else(explain_refusal, |_| {
+            Trouble::new(TroubleKind::Garbage, "it answers a request for a snapshot with something else")
+        }))
     }
 }
 
@@ -84,12 +83,13 @@ struct ArchiveStream {
     idle: Duration,
 }
 
+#[async_trait(?Send)]
 impl SnapshotStream for ArchiveStream {
     fn announced_bytes(&self) -> Option<u64> {
         None
     }
 
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>> {
-        Box::pin(self.answer.read_piece(into, Deadline::after(self.idle)))
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
+        self.answer.read_piece(into, Deadline::after(self.idle)).await
     }
 }

@@ -2,12 +2,12 @@
 
 use super::connect::{self, await_response};
 use super::{Etcd, auth, parse, parse_address};
-use crate::backend::LocalBoxFuture;
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::consent::Consent;
 use crate::facts::{Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::credentials::is_withheld;
+use async_trait::async_trait;
 use etcd_client::{Client, PutOptions};
 use std::time::Duration;
 
@@ -16,27 +16,26 @@ const KEY_PREFIX: &str = "quorate.probe/";
 /// The lease is renewed after this part of its TTL.
 const RENEW_AFTER: Duration = Duration::from_secs(SCRATCH_TTL.as_secs() / 3);
 
+#[async_trait(?Send)]
 impl CommitProbe for Etcd {
     fn key_prefix(&self) -> &'static str {
         KEY_PREFIX
     }
 
-    fn create_scratch_key<'a>(
-        &'a self,
-        _: &'a Consent,
-        endpoint: &'a str,
+    async fn create_scratch_key(
+        &self,
+        _: &Consent,
+        endpoint: &str,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn ScratchKey>, Trouble>> {
-        Box::pin(async move {
-            let client = self.client_for(endpoint, deadline).await?;
-            let ttl = SCRATCH_TTL.as_secs() as i64;
-            let lease = await_response(deadline, client.lease_client().grant(ttl, None)).await?.id();
-            // Lease ids are unique, so the key is new.
-            let key = format!("{KEY_PREFIX}{}", parse::format_id(lease as u64));
-            let scratch: Box<dyn ScratchKey> =
-                Box::new(LeasedKey { client, lease, key, renewed: Deadline::after(RENEW_AFTER) });
-            Ok(scratch)
-        })
+    ) -> Result<Box<dyn ScratchKey>, Trouble> {
+        let client = self.client_for(endpoint, deadline).await?;
+        let ttl = SCRATCH_TTL.as_secs() as i64;
+        let lease = await_response(deadline, client.lease_client().grant(ttl, None)).await?.id();
+        // Lease ids are unique, so the key is new.
+        let key = format!("{KEY_PREFIX}{}", parse::format_id(lease as u64));
+        let scratch: Box<dyn ScratchKey> =
+            Box::new(LeasedKey { client, lease, key, renewed: Deadline::after(RENEW_AFTER) });
+        Ok(scratch)
     }
 }
 
@@ -72,40 +71,31 @@ struct LeasedKey {
     renewed: Deadline,
 }
 
+#[async_trait(?Send)]
 impl ScratchKey for LeasedKey {
     fn key(&self) -> &str {
         &self.key
     }
 
-    fn keep_alive(&mut self, deadline: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-        Box::pin(async move {
-            if self.renewed.remaining().is_zero() {
-                // Opening the stream renews once; dropping it ends the stream, not the lease.
-                await_response(deadline, self.client.lease_client().keep_alive(self.lease)).await?;
-                self.renewed = Deadline::after(RENEW_AFTER);
-            }
-            Ok(())
-        })
+    async fn keep_alive(&mut self, deadline: Deadline) -> Result<(), Trouble> {
+        if self.renewed.remaining().is_zero() {
+            // Opening the stream renews once; dropping it ends the stream, not the lease.
+            await_response(deadline, self.client.lease_client().keep_alive(self.lease)).await?;
+            self.renewed = Deadline::after(RENEW_AFTER);
+        }
+        Ok(())
     }
 
-    fn write<'a>(
-        &'a mut self,
-        value: &'a [u8],
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<(), Trouble>> {
-        Box::pin(async move {
-            let options = PutOptions::new().with_lease(self.lease);
-            let mut kv = self.client.kv_client();
-            await_response(deadline, kv.put(self.key.as_bytes(), value, Some(options))).await.map(drop)
-        })
+    async fn write(&mut self, value: &[u8], deadline: Deadline) -> Result<(), Trouble> {
+        let options = PutOptions::new().with_lease(self.lease);
+        let mut kv = self.client.kv_client();
+        await_response(deadline, kv.put(self.key.as_bytes(), value, Some(options))).await.map(drop)
     }
 
-    fn remove(&mut self, deadline: Deadline) -> LocalBoxFuture<'_, Result<(), Trouble>> {
-        Box::pin(async move {
-            // Revoking the lease also deletes the key, even for a user without permission for the key: a failed delete does not
-            // matter.
-            let _ = await_response(deadline, self.client.kv_client().delete(self.key.as_bytes(), None)).await;
-            await_response(deadline, self.client.lease_client().revoke(self.lease)).await.map(drop)
-        })
+    async fn remove(&mut self, deadline: Deadline) -> Result<(), Trouble> {
+        // Revoking the lease also deletes the key, even for a user without permission for the key: a failed delete does not
+        // matter.
+        let _ = await_response(deadline, self.client.kv_client().delete(self.key.as_bytes(), None)).await;
+        await_response(deadline, self.client.lease_client().revoke(self.lease)).await.map(drop)
     }
 }

@@ -1,93 +1,78 @@
 //! Membership calls, each through the client of one member.
 
-use super::connect::await_response;
-use super::{Etcd, connect, parse};
-use crate::backend::LocalBoxFuture;
-use crate::backend::membership::{
-    ChangeFuture, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember,
-};
+use super::connect::{self, await_response};
+use super::{Etcd, parse};
+use crate::backend::membership::{JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::consent::Consent;
 use crate::facts::{Facts, Trouble, TroubleKind, etcd_variable};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use etcd_client::{Client, Error, GetOptions, MemberAddOptions};
 
+#[async_trait(?Send)]
 impl Membership for Etcd {
-    fn list_members<'a>(
-        &'a self,
-        through: &'a str,
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<ListedMembers, Trouble>> {
-        Box::pin(async move {
-            let client = self.client_for(through, deadline).await?;
-            // etcd-client requests only the member's own list: after a linearizable read, that is up to date.
-            let options = GetOptions::new().with_count_only();
-            match await_response(deadline, client.kv_client().get("health", Some(options))).await {
-                Err(trouble) if trouble.kind != TroubleKind::PermissionDenied => return Err(trouble),
-                _ => {}
-            }
-            await_response(deadline, client.cluster_client().member_list())
-                .await
-                .and_then(|list| parse::parse_members(&list))
-        })
+    async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
+        let client = self.client_for(through, deadline).await?;
+        // etcd-client requests only the member's own list: after a linearizable read, that is up to date.
+        let options = GetOptions::new().with_count_only();
+        match await_response(deadline, client.kv_client().get("health", Some(options))).await {
+            Err(trouble) if trouble.kind != TroubleKind::PermissionDenied => return Err(trouble),
+            _ => {}
+        }
+        await_response(deadline, client.cluster_client().member_list())
+            .await
+            .and_then(|list| parse::parse_members(&list))
     }
 
-    fn add_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        member: NewMember<'a>,
+    async fn add_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        member: NewMember<'_>,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, String> {
-        Box::pin(async move {
-            let client = self.client_for_change(through, deadline).await?;
-            let options = MemberAddOptions::new();
-            let options = if member.learner { options.with_is_learner() } else { options };
-            let mut cluster = client.cluster_client();
-            let added = run_change(deadline, cluster.member_add(member.peer_urls, Some(options))).await?;
-            Ok(added.member().map_or_else(String::new, |m| parse::format_id(m.id())))
-        })
+    ) -> Result<String, MemberChangeError> {
+        let client = self.client_for_change(through, deadline).await?;
+        let options = MemberAddOptions::new();
+        let options = if member.learner { options.with_is_learner() } else { options };
+        let mut cluster = client.cluster_client();
+        let added = run_change(deadline, cluster.member_add(member.peer_urls, Some(options))).await?;
+        Ok(added.member().map_or_else(String::new, |m| parse::format_id(m.id())))
     }
 
-    fn remove_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn remove_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            let client = self.client_for_change(through, deadline).await?;
-            let id = parse_member_id(id)?;
-            run_change(deadline, client.cluster_client().member_remove(id)).await.map(drop)
-        })
+    ) -> Result<(), MemberChangeError> {
+        let client = self.client_for_change(through, deadline).await?;
+        let id = parse_member_id(id)?;
+        run_change(deadline, client.cluster_client().member_remove(id)).await.map(drop)
     }
 
-    fn promote_learner<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn promote_learner(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            let client = self.client_for_change(through, deadline).await?;
-            let id = parse_member_id(id)?;
-            run_change(deadline, client.cluster_client().member_promote(id)).await.map(drop)
-        })
+    ) -> Result<(), MemberChangeError> {
+        let client = self.client_for_change(through, deadline).await?;
+        let id = parse_member_id(id)?;
+        run_change(deadline, client.cluster_client().member_promote(id)).await.map(drop)
     }
 
-    fn move_leader<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn move_leader(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            let client = self.client_for_change(through, deadline).await?;
-            let id = parse_member_id(id)?;
-            run_change(deadline, client.maintenance_client().move_leader(id)).await.map(drop)
-        })
+    ) -> Result<(), MemberChangeError> {
+        let client = self.client_for_change(through, deadline).await?;
+        let id = parse_member_id(id)?;
+        run_change(deadline, client.maintenance_client().move_leader(id)).await.map(drop)
     }
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {

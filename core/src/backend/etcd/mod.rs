@@ -28,10 +28,11 @@ use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
 use super::snapshots::{Snapshots, StoreHashes};
-use super::{Backend, LOCK_EPOCH_KEY, LocalBoxFuture, ObserveOptions, OpenError};
+use super::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
 use crate::transport::address::Address;
+use async_trait::async_trait;
 
 /// An etcd cluster.
 #[derive(Debug)]
@@ -76,6 +77,7 @@ fn open_sample() -> Etcd {
     Etcd::open(target).expect("an address")
 }
 
+#[async_trait(?Send)]
 impl Backend for Etcd {
     fn kind(&self) -> BackendKind {
         BackendKind::Etcd
@@ -85,8 +87,8 @@ impl Backend for Etcd {
         self.connection.sends_credentials_to(parse_address(endpoint))
     }
 
-    fn observe<'a>(&'a self, options: &'a ObserveOptions) -> LocalBoxFuture<'a, Facts> {
-        Box::pin(discover::observe_cluster(self, options))
+    async fn observe(&self, options: &ObserveOptions) -> Facts {
+        discover::observe_cluster(self, options).await
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

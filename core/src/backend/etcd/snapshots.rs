@@ -1,40 +1,40 @@
 //! `Maintenance/Snapshot` and `HashKV` of one member. Neither needs a quorum or a leader.
 
 use super::{Etcd, connect};
-use crate::backend::LocalBoxFuture;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots, StoreHash, StoreHashes};
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use etcd_client::{Client, SnapshotResponse, SnapshotStreaming};
 use std::time::Duration;
 
+#[async_trait(?Send)]
 impl Snapshots for Etcd {
-    fn open_stream<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn open_stream(
+        &self,
+        endpoint: &str,
         _: SnapshotSource,
         connect: Deadline,
         idle: Duration,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn SnapshotStream>, Trouble>> {
-        Box::pin(self.open_snapshot(endpoint, connect, idle))
+    ) -> Result<Box<dyn SnapshotStream>, Trouble> {
+        self.open_snapshot(endpoint, connect, idle).await
     }
 }
 
+#[async_trait(?Send)]
 impl StoreHashes for Etcd {
-    fn hash_at_revision<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn hash_at_revision(
+        &self,
+        endpoint: &str,
         revision: i64,
         deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<StoreHash, Trouble>> {
-        Box::pin(async move {
-            let question = async |client: Client| client.maintenance_client().hash_kv(revision).await;
-            let answer = self.call_without_quorum(endpoint, deadline, question).await?;
-            Ok(StoreHash {
-                hash: answer.hash(),
-                compacted: answer.compact_version(),
-                current: answer.header().map_or(0, |header| header.revision()),
-            })
+    ) -> Result<StoreHash, Trouble> {
+        let question = async |client: Client| client.maintenance_client().hash_kv(revision).await;
+        let answer = self.call_without_quorum(endpoint, deadline, question).await?;
+        Ok(StoreHash {
+            hash: answer.hash(),
+            compacted: answer.compact_version(),
+            current: answer.header().map_or(0, |header| header.revision()),
         })
     }
 }
@@ -68,22 +68,21 @@ impl EtcdSnapshotStream {
     }
 }
 
+#[async_trait(?Send)]
 impl SnapshotStream for EtcdSnapshotStream {
     fn announced_bytes(&self) -> Option<u64> {
         self.announced
     }
 
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>> {
-        Box::pin(async move {
-            let message = match self.first.take() {
-                Some(first) => Some(first),
-                None => self.next_message(Deadline::after(self.idle)).await?,
-            };
-            if let Some(message) = &message {
-                into.extend_from_slice(message.blob());
-            }
-            Ok(message.is_some())
-        })
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
+        let message = match self.first.take() {
+            Some(first) => Some(first),
+            None => self.next_message(Deadline::after(self.idle)).await?,
+        };
+        if let Some(message) = &message {
+            into.extend_from_slice(message.blob());
+        }
+        Ok(message.is_some())
     }
 }
 

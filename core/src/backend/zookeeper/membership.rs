@@ -4,10 +4,8 @@
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
 use super::parse::parse_member_list;
-use crate::backend::LocalBoxFuture;
 use crate::backend::membership::{
-    ChangeFuture, ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember,
-    ProposedChange,
+    ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
 use crate::consent::Consent;
 use crate::facts::{
@@ -15,6 +13,7 @@ use crate::facts::{
     ZookeeperSettings,
 };
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use zookeeper_client::{EnsembleUpdate, Error};
@@ -31,40 +30,35 @@ const FOLLOWER_INTERVAL: Duration = Duration::from_millis(200);
 
 const DISABLED: &str = "dynamic reconfiguration is off (reconfigEnabled)";
 
+#[async_trait(?Send)]
 impl Membership for Zookeeper {
-    fn list_members<'a>(
-        &'a self,
-        through: &'a str,
-        deadline: Deadline,
-    ) -> LocalBoxFuture<'a, Result<ListedMembers, Trouble>> {
-        Box::pin(async move {
-            let session = self.open_session(through, deadline).await?;
-            let config = read_config(&session, deadline).await?;
-            let list = parse_member_list(&config)
-                .ok_or_else(|| Trouble::new(TroubleKind::Garbage, "/zookeeper/config names no server"))?;
-            Ok(to_listed_members(&list))
-        })
+    async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
+        let session = self.open_session(through, deadline).await?;
+        let config = read_config(&session, deadline).await?;
+        let list = parse_member_list(&config)
+            .ok_or_else(|| Trouble::new(TroubleKind::Garbage, "/zookeeper/config names no server"))?;
+        Ok(to_listed_members(&list))
     }
 
-    fn add_member<'a>(
-        &'a self,
-        consent: &'a Consent,
-        through: &'a str,
-        member: NewMember<'a>,
+    async fn add_member(
+        &self,
+        consent: &Consent,
+        through: &str,
+        member: NewMember<'_>,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, String> {
-        self.add_named_member(consent, through, "", member, deadline)
+    ) -> Result<String, MemberChangeError> {
+        self.add_named_member(consent, through, "", member, deadline).await
     }
 
-    fn add_named_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        name: &'a str,
-        member: NewMember<'a>,
+    async fn add_named_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        name: &str,
+        member: NewMember<'_>,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, String> {
-        Box::pin(self.reconfigure(through, deadline, move |config| {
+    ) -> Result<String, MemberChangeError> {
+        self.reconfigure(through, deadline, move |config| {
             let list = parse_member_list(config).unwrap_or_default();
             let id = parse_server_number(name).unwrap_or_else(|| next_id(&list));
             if list.servers.contains_key(&id) {
@@ -72,55 +66,44 @@ impl Membership for Zookeeper {
             }
             let server = new_server(member, &list).map_err(MemberChangeError::Refused)?;
             Ok((id.clone(), Update::Join(format_server(&id, &server))))
-        }))
-    }
-
-    fn remove_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
-        deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            self.reconfigure(through, deadline, |_| Ok((id.to_owned(), Update::Leave))).await.map(drop)
         })
+        .await
     }
 
-    fn promote_learner<'a>(
-        &'a self,
-        _: &'a Consent,
-        through: &'a str,
-        id: &'a str,
+    async fn remove_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
         deadline: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async move {
-            let session = self.open_session(through, deadline).await.map_err(MemberChangeError::NotAsked)?;
-            let config = read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
-            // Its line as it is, because it may have several addresses.
-            let line = config.lines().find(|line| line.starts_with(&format!("server.{id}=")));
-            let line = line.ok_or_else(|| {
-                MemberChangeError::Refused(format!("server.{id} is not in the configuration"))
-            })?;
-            let promoted =
-                self.join_server(through, id, line.replacen(":observer", ":participant", 1), deadline);
-            match promoted.await {
-                Err(MemberChangeError::NotYet(_)) if count_voters(&config) == 1 => {
-                    self.promote_second_voter(through, id, line, deadline).await
-                }
-                result => result,
+    ) -> Result<(), MemberChangeError> {
+        self.reconfigure(through, deadline, |_| Ok((id.to_owned(), Update::Leave))).await.map(drop)
+    }
+
+    async fn promote_learner(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
+        deadline: Deadline,
+    ) -> Result<(), MemberChangeError> {
+        let session = self.open_session(through, deadline).await.map_err(MemberChangeError::NotAsked)?;
+        let config = read_config(&session, deadline).await.map_err(MemberChangeError::NotAsked)?;
+        // Its line as it is, because it may have several addresses.
+        let line = config.lines().find(|line| line.starts_with(&format!("server.{id}=")));
+        let line = line
+            .ok_or_else(|| MemberChangeError::Refused(format!("server.{id} is not in the configuration")))?;
+        let promoted = self.join_server(through, id, line.replacen(":observer", ":participant", 1), deadline);
+        match promoted.await {
+            Err(MemberChangeError::NotYet(_)) if count_voters(&config) == 1 => {
+                self.promote_second_voter(through, id, line, deadline).await
             }
-        })
+            result => result,
+        }
     }
 
-    fn move_leader<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: &'a str,
-        _: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async { Err(MemberChangeError::Refused(NO_TRANSFER.to_owned())) })
+    async fn move_leader(&self, _: &Consent, _: &str, _: &str, _: Deadline) -> Result<(), MemberChangeError> {
+        Err(MemberChangeError::Refused(NO_TRANSFER.to_owned()))
     }
 
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {

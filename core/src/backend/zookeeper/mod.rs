@@ -33,11 +33,12 @@ use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
 use super::snapshots::Snapshots;
-use super::{Backend, LocalBoxFuture, ObserveOptions, OpenError};
+use super::{Backend, ObserveOptions, OpenError};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
 use crate::transport::address::Address;
 use crate::transport::four_letter;
+use async_trait::async_trait;
 use client_port::ClientPorts;
 
 /// A ZooKeeper ensemble, or one server.
@@ -70,6 +71,7 @@ fn uses_tls(target: &Target) -> bool {
     target.tls.ca.is_some() || target.tls.cert.is_some()
 }
 
+#[async_trait(?Send)]
 impl Backend for Zookeeper {
     fn kind(&self) -> BackendKind {
         BackendKind::Zookeeper
@@ -79,8 +81,8 @@ impl Backend for Zookeeper {
         self.connection.sends_credentials_to(self.member_address(endpoint))
     }
 
-    fn observe<'a>(&'a self, options: &'a ObserveOptions) -> LocalBoxFuture<'a, Facts> {
-        Box::pin(discover::observe_cluster(self, options))
+    async fn observe(&self, options: &ObserveOptions) -> Facts {
+        discover::observe_cluster(self, options).await
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

@@ -3,47 +3,44 @@
 use super::Zookeeper;
 use super::admin_server::DEFAULT_ADMIN_PORT;
 use super::parse;
-use crate::backend::LocalBoxFuture;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::{HttpClient, HttpStream};
+use async_trait::async_trait;
 use std::time::Duration;
 
+#[async_trait(?Send)]
 impl Snapshots for Zookeeper {
-    fn open_stream<'a>(
-        &'a self,
-        endpoint: &'a str,
+    async fn open_stream(
+        &self,
+        endpoint: &str,
         _: SnapshotSource,
         connect: Deadline,
         idle: Duration,
-    ) -> LocalBoxFuture<'a, Result<Box<dyn SnapshotStream>, Trouble>> {
-        Box::pin(async move {
-            let admin = self.admin_address(endpoint)?;
-            let http = HttpClient::with_credentials(&self.connection.credentials)?;
-            let url = format!("{}/commands/snapshot?streaming=true", admin.url());
-            // Without a user, the server knows us by our address.
-            let login = match self.connection.credentials.login_for(&admin) {
-                Some(Auth::Password { user, password, .. }) => {
-                    Secret::new(format!("digest {user}:{}", password.expose()))
-                }
-                Some(Auth::Token { .. }) | None => Secret::new("ip address"),
-            };
-            http.get(&format!("{}/commands/ruok", admin.url()), connect).await?;
-            let request = http.open_stream(&url, Some(("Authorization", login.expose())));
-            let answer = Deadline::after(idle).run(request).await.unwrap_or_else(|| {
-                Err(Trouble::new(TroubleKind::NoAnswer, "the AdminServer sent no snapshot in time"))
-            })?;
-            let position = answer.header("last_zxid").and_then(parse_zxid);
-            match (answer.status(), position) {
-                (200, Some(zxid)) => {
-                    Ok(Box::new(AdminStream { answer, zxid, idle }) as Box<dyn SnapshotStream>)
-                }
-                (status, _) => Err(explain_refusal(status, answer, idle).await),
+    ) -> Result<Box<dyn SnapshotStream>, Trouble> {
+        let admin = self.admin_address(endpoint)?;
+        let http = HttpClient::with_credentials(&self.connection.credentials)?;
+        let url = format!("{}/commands/snapshot?streaming=true", admin.url());
+        // Without a user, the server knows us by our address.
+        let login = match self.connection.credentials.login_for(&admin) {
+            Some(Auth::Password { user, password, .. }) => {
+                Secret::new(format!("digest {user}:{}", password.expose()))
             }
-        })
+            Some(Auth::Token { .. }) | None => Secret::new("ip address"),
+        };
+        http.get(&format!("{}/commands/ruok", admin.url()), connect).await?;
+        let request = http.open_stream(&url, Some(("Authorization", login.expose())));
+        let answer = Deadline::after(idle).run(request).await.unwrap_or_else(|| {
+            Err(Trouble::new(TroubleKind::NoAnswer, "the AdminServer sent no snapshot in time"))
+        })?;
+        let position = answer.header("last_zxid").and_then(parse_zxid);
+        match (answer.status(), position) {
+            (200, Some(zxid)) => Ok(Box::new(AdminStream { answer, zxid, idle }) as Box<dyn SnapshotStream>),
+            (status, _) => Err(explain_refusal(status, answer, idle).await),
+        }
     }
 }
 
@@ -83,6 +80,7 @@ struct AdminStream {
     idle: Duration,
 }
 
+#[async_trait(?Send)]
 impl SnapshotStream for AdminStream {
     fn announced_bytes(&self) -> Option<u64> {
         self.answer.header("snapshot_size").and_then(|size| size.parse().ok())
@@ -92,7 +90,7 @@ impl SnapshotStream for AdminStream {
         Some(self.zxid)
     }
 
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>> {
-        Box::pin(self.answer.read_piece(into, Deadline::after(self.idle)))
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
+        self.answer.read_piece(into, Deadline::after(self.idle)).await
     }
 }

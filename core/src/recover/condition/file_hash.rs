@@ -13,6 +13,7 @@ pub struct FileHash {
     pub sha256: String,
 }
 
+#[async_trait(?Send)]
 impl Condition for FileHash {
     fn describe(&self) -> String {
         format!("{} has the SHA-256 {}", self.path.display(), self.sha256)
@@ -26,15 +27,13 @@ impl Condition for FileHash {
         function_call("has_hash", &[&path_text(&self.path), &self.sha256])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            match host.sha256(&self.path, Deadline::after(TRANSFER_TIMEOUT)).await {
-                Ok(found) => Ok(met_or(found == self.sha256, || format!("it is {found}"))),
-                Err(HostError::NotFound(_)) => Ok(CheckResult::No("the file does not exist".into())),
-                Err(error) => Err(error_text(error)),
-            }
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        match host.sha256(&self.path, Deadline::after(TRANSFER_TIMEOUT)).await {
+            Ok(found) => Ok(met_or(found == self.sha256, || format!("it is {found}"))),
+            Err(HostError::NotFound(_)) => Ok(CheckResult::No("the file does not exist".into())),
+            Err(error) => Err(error_text(error)),
+        }
     }
 
     #[cfg(test)]

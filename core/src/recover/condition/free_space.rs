@@ -14,6 +14,7 @@ pub struct FreeSpace {
     pub bytes: u64,
 }
 
+#[async_trait(?Send)]
 impl Condition for FreeSpace {
     fn describe(&self) -> String {
         format!("{} are free on the file system of {}", format_bytes(self.bytes), self.path.display())
@@ -32,12 +33,10 @@ impl Condition for FreeSpace {
         false
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let free = free_space_near(host, &self.path, Deadline::after(QUERY_TIMEOUT)).await?;
-            Ok(met_or(free >= self.bytes, || format!("only {} are", format_bytes(free))))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let free = free_space_near(host, &self.path, Deadline::after(QUERY_TIMEOUT)).await?;
+        Ok(met_or(free >= self.bytes, || format!("only {} are", format_bytes(free))))
     }
 
     #[cfg(test)]

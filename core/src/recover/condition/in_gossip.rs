@@ -10,6 +10,7 @@ pub struct InGossip {
     pub address: String,
 }
 
+#[async_trait(?Send)]
 impl Condition for InGossip {
     fn describe(&self) -> String {
         format!("{} knows the server at {} as alive", self.through, self.address)
@@ -19,13 +20,11 @@ impl Condition for InGossip {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let status = driver.consul()?.fetch_gossip_status(&self.through, &self.address, deadline).await;
-            let status = status.map_err(error_text)?;
-            Ok(met_or(status == "alive", || format!("it is {status} there")))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let status = driver.consul()?.fetch_gossip_status(&self.through, &self.address, deadline).await;
+        let status = status.map_err(error_text)?;
+        Ok(met_or(status == "alive", || format!("it is {status} there")))
     }
 
     #[cfg(test)]

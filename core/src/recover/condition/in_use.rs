@@ -11,6 +11,7 @@ pub struct InUse {
     pub path: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Condition for InUse {
     fn describe(&self) -> String {
         format!("a server uses {}", self.path.display())
@@ -24,17 +25,15 @@ impl Condition for InUse {
         function_call("in_use", &[&path_text(&self.path)])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            match host.is_locked(&self.path, Deadline::after(driver.limits.host)).await {
-                Ok(locked) => Ok(met_or(locked, || format!("no server uses {}", self.path.display()))),
-                Err(HostError::NotFound(_)) => {
-                    Ok(CheckResult::No(format!("{} does not exist", self.path.display())))
-                }
-                Err(error) => Err(error_text(error)),
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        match host.is_locked(&self.path, Deadline::after(driver.limits.host)).await {
+            Ok(locked) => Ok(met_or(locked, || format!("no server uses {}", self.path.display()))),
+            Err(HostError::NotFound(_)) => {
+                Ok(CheckResult::No(format!("{} does not exist", self.path.display())))
             }
-        })
+            Err(error) => Err(error_text(error)),
+        }
     }
 
     #[cfg(test)]

@@ -13,6 +13,7 @@ pub struct LogReplayable {
     pub raft_dir: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Condition for LogReplayable {
     fn describe(&self) -> String {
         format!("a start with peers.json can apply the log in {}", self.raft_dir.display())
@@ -26,17 +27,15 @@ impl Condition for LogReplayable {
         matches!(resource, Resource::Member(_))
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let covered = find_consul_snapshot(host, &self.raft_dir).await?.map_or(0, |(index, _)| index);
-            let log = read_consul_log(host, &self.raft_dir, covered, &mut |_, _| {}).await?;
-            Ok(met_or(!log.behind_by_kind.contains_key(COMMAND_PART), || {
-                "it contains a write of 512 KiB or more, on which that start crashes. Let the recovery start a lost server at \
-                 its old address instead: declare its `host`, `data_dir` and `service`, and do not use --alone"
-                    .to_owned()
-            }))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let covered = find_consul_snapshot(host, &self.raft_dir).await?.map_or(0, |(index, _)| index);
+        let log = read_consul_log(host, &self.raft_dir, covered, &mut |_, _| {}).await?;
+        Ok(met_or(!log.behind_by_kind.contains_key(COMMAND_PART), || {
+            "it contains a write of 512 KiB or more, on which that start crashes. Let the recovery start a lost server at \
+             its old address instead: declare its `host`, `data_dir` and `service`, and do not use --alone"
+                .to_owned()
+        }))
     }
 
     #[cfg(test)]

@@ -8,6 +8,7 @@ pub struct MembersAnswer {
     pub endpoints: Vec<String>,
 }
 
+#[async_trait(?Send)]
 impl Condition for MembersAnswer {
     fn describe(&self) -> String {
         format!("the servers at {} answer", self.endpoints.join(", "))
@@ -18,23 +19,21 @@ impl Condition for MembersAnswer {
     }
 
     /// One that has just been started reads its snapshot first.
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let limit = Deadline::after(driver.limits.service);
-            loop {
-                let members = driver.observe_members().await.common.members;
-                let answers = |url: &&String| {
-                    members.iter().any(|one| one.reachable && one.endpoint.as_ref() == Some(*url))
-                };
-                match self.endpoints.iter().find(|url| !answers(url)) {
-                    None => return Ok(CheckResult::Yes),
-                    Some(url) if limit.remaining().is_zero() => {
-                        return Ok(CheckResult::No(format!("{url} does not")));
-                    }
-                    Some(_) => tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await,
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let limit = Deadline::after(driver.limits.service);
+        loop {
+            let members = driver.observe_members().await.common.members;
+            let answers = |url: &&String| {
+                members.iter().any(|one| one.reachable && one.endpoint.as_ref() == Some(*url))
+            };
+            match self.endpoints.iter().find(|url| !answers(url)) {
+                None => return Ok(CheckResult::Yes),
+                Some(url) if limit.remaining().is_zero() => {
+                    return Ok(CheckResult::No(format!("{url} does not")));
                 }
+                Some(_) => tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await,
             }
-        })
+        }
     }
 
     #[cfg(test)]

@@ -73,6 +73,7 @@ variants! {
     }
 }
 
+#[async_trait(?Send)]
 pub trait Condition {
     fn condition(&self) -> &dyn Condition
     where
@@ -112,7 +113,7 @@ pub trait Condition {
     }
 
     /// The error says why it cannot be seen.
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a>;
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String>;
 
     /// Whether it is so on the model of the tests.
     #[cfg(test)]

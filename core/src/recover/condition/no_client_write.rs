@@ -30,6 +30,7 @@ pub struct NoClientWrite {
     pub seeded: Vec<MemberDirs>,
 }
 
+#[async_trait(?Send)]
 impl Condition for NoClientWrite {
     fn describe(&self) -> String {
         "no client has written since the recovery".to_owned()
@@ -39,29 +40,27 @@ impl Condition for NoClientWrite {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            for one in &self.kept {
-                let host = driver.find_host(&one.host)?;
-                // The rollback is past the last check.
-                if is_present(host, &one.given_up).await? {
-                    return Ok(CheckResult::Yes);
-                }
-            }
-            if self.is_seeded_data_unused(driver).await? {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        for one in &self.kept {
+            let host = driver.find_host(&one.host)?;
+            // The rollback is past the last check.
+            if is_present(host, &one.given_up).await? {
                 return Ok(CheckResult::Yes);
             }
-            let Some(why) = self.find_obstacle(driver).await? else { return self.search_logs(driver).await };
-            if is_present(driver.local_host()?, &self.served).await? {
-                return Ok(CheckResult::No(format!("the cluster has had a quorum again, and {why}")));
-            }
-            if self.start.is_some()
-                && let written @ CheckResult::No(_) = self.search_logs(driver).await?
-            {
-                return Ok(written);
-            }
-            QuorumLost {}.check(driver).await
-        })
+        }
+        if self.is_seeded_data_unused(driver).await? {
+            return Ok(CheckResult::Yes);
+        }
+        let Some(why) = self.find_obstacle(driver).await? else { return self.search_logs(driver).await };
+        if is_present(driver.local_host()?, &self.served).await? {
+            return Ok(CheckResult::No(format!("the cluster has had a quorum again, and {why}")));
+        }
+        if self.start.is_some()
+            && let written @ CheckResult::No(_) = self.search_logs(driver).await?
+        {
+            return Ok(written);
+        }
+        QuorumLost {}.check(driver).await
     }
 
     #[cfg(test)]

@@ -34,6 +34,7 @@ impl NoOtherRun {
     }
 }
 
+#[async_trait(?Send)]
 impl Condition for NoOtherRun {
     fn describe(&self) -> String {
         let at: Vec<String> = self.at.iter().map(|at| at.dir.display().to_string()).collect();
@@ -52,21 +53,19 @@ impl Condition for NoOtherRun {
         false
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            for at in &self.at {
-                let host = driver.find_host(&at.host)?;
-                let deadline = Deadline::after(QUERY_TIMEOUT);
-                let found = find_runs_beside(host, &at.dir, at.wal_dir.as_deref(), deadline).await;
-                for (other, left) in found.map_err(error_text)? {
-                    if let Some(done) = self.find_conflict(&other, &left) {
-                        let why = format!("run {other} {done} at {}", at.dir.display());
-                        return Ok(CheckResult::No(why));
-                    }
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        for at in &self.at {
+            let host = driver.find_host(&at.host)?;
+            let deadline = Deadline::after(QUERY_TIMEOUT);
+            let found = find_runs_beside(host, &at.dir, at.wal_dir.as_deref(), deadline).await;
+            for (other, left) in found.map_err(error_text)? {
+                if let Some(done) = self.find_conflict(&other, &left) {
+                    let why = format!("run {other} {done} at {}", at.dir.display());
+                    return Ok(CheckResult::No(why));
                 }
             }
-            Ok(CheckResult::Yes)
-        })
+        }
+        Ok(CheckResult::Yes)
     }
 
     #[cfg(test)]

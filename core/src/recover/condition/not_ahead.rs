@@ -11,30 +11,29 @@ pub struct NotAhead {
     pub of: MemberDirs,
 }
 
+#[async_trait(?Send)]
 impl Condition for NotAhead {
     fn describe(&self) -> String {
         format!("{} has no entry that {} lacks", self.at.dir.display(), self.of.dir.display())
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let read = async |at: &MemberDirs| {
-                driver
-                    .read_position(at)
-                    .await?
-                    .ok_or_else(|| format!("the log of {} cannot be read", at.dir.display()))
-            };
-            // In this order, because both can grow meanwhile.
-            let own = read(&self.at).await?;
-            let other = read(&self.of).await?;
-            Ok(met_or(own <= other, || {
-                format!(
-                    "clients may have written: {} on {} has entries that the first member lacks",
-                    self.at.dir.display(),
-                    self.at.host
-                )
-            }))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let read = async |at: &MemberDirs| {
+            driver
+                .read_position(at)
+                .await?
+                .ok_or_else(|| format!("the log of {} cannot be read", at.dir.display()))
+        };
+        // In this order, because both can grow meanwhile.
+        let own = read(&self.at).await?;
+        let other = read(&self.of).await?;
+        Ok(met_or(own <= other, || {
+            format!(
+                "clients may have written: {} on {} has entries that the first member lacks",
+                self.at.dir.display(),
+                self.at.host
+            )
+        }))
     }
 
     #[cfg(test)]

@@ -10,6 +10,7 @@ pub struct NotServing {
     pub endpoint: String,
 }
 
+#[async_trait(?Send)]
 impl Condition for NotServing {
     fn describe(&self) -> String {
         format!("{} does not serve", self.endpoint)
@@ -19,8 +20,8 @@ impl Condition for NotServing {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move { Ok(self.judge(&driver.observe_members().await.common)) })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(self.judge(&driver.observe_members().await.common))
     }
 
     #[cfg(test)]

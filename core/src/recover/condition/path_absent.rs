@@ -10,6 +10,7 @@ pub struct PathAbsent {
     pub path: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Condition for PathAbsent {
     fn describe(&self) -> String {
         format!("{} does not exist", self.path.display())
@@ -23,12 +24,10 @@ impl Condition for PathAbsent {
         function_call("path_absent", &[&path_text(&self.path)])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let found = host.stat(&self.path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
-            Ok(met_or(found.is_none(), || format!("{} exists", self.path.display())))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let found = host.stat(&self.path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?;
+        Ok(met_or(found.is_none(), || format!("{} exists", self.path.display())))
     }
 
     #[cfg(test)]

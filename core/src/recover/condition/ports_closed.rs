@@ -18,6 +18,7 @@ pub struct PortsClosed {
     pub addresses: Vec<String>,
 }
 
+#[async_trait(?Send)]
 impl Condition for PortsClosed {
     fn describe(&self) -> String {
         format!("{} is not running", self.member)
@@ -27,12 +28,10 @@ impl Condition for PortsClosed {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, _: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            Ok(match find_open_port(&self.addresses).await {
-                Some(open) => CheckResult::No(format!("{open} accepts connections")),
-                None => CheckResult::Yes,
-            })
+    async fn check(&self, _: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(match find_open_port(&self.addresses).await {
+            Some(open) => CheckResult::No(format!("{open} accepts connections")),
+            None => CheckResult::Yes,
         })
     }
 

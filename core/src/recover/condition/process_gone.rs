@@ -12,6 +12,7 @@ pub struct ProcessGone {
     pub started_ticks: u64,
 }
 
+#[async_trait(?Send)]
 impl Condition for ProcessGone {
     fn describe(&self) -> String {
         format!("process {} has ended", self.pid)
@@ -25,14 +26,11 @@ impl Condition for ProcessGone {
         function_call("process_gone", &[&self.pid.to_string(), &self.started_ticks.to_string()])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let all =
-                host.list_processes(&[], Deadline::after(driver.limits.host)).await.map_err(error_text)?;
-            let runs = all.iter().any(|p| p.id.pid == self.pid && p.id.start_ticks == self.started_ticks);
-            Ok(met_or(!runs, || "it still runs".into()))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let all = host.list_processes(&[], Deadline::after(driver.limits.host)).await.map_err(error_text)?;
+        let runs = all.iter().any(|p| p.id.pid == self.pid && p.id.start_ticks == self.started_ticks);
+        Ok(met_or(!runs, || "it still runs".into()))
     }
 
     /// The only process that a plan knows is n1's old one.

@@ -6,6 +6,7 @@ use crate::recover::prelude::*;
 #[serde(deny_unknown_fields)]
 pub struct QuorumLost {}
 
+#[async_trait(?Send)]
 impl Condition for QuorumLost {
     fn describe(&self) -> String {
         "the cluster has no quorum".to_owned()
@@ -15,16 +16,14 @@ impl Condition for QuorumLost {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let quorum = driver.assess_quorum().await;
-            Ok(match quorum.state {
-                QuorumState::Lost => CheckResult::Yes,
-                QuorumState::Unknown => CheckResult::Unknown(quorum.why),
-                QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {
-                    CheckResult::No(format!("it has one: {}", quorum.why))
-                }
-            })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let quorum = driver.assess_quorum().await;
+        Ok(match quorum.state {
+            QuorumState::Lost => CheckResult::Yes,
+            QuorumState::Unknown => CheckResult::Unknown(quorum.why),
+            QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => {
+                CheckResult::No(format!("it has one: {}", quorum.why))
+            }
         })
     }
 

@@ -14,6 +14,7 @@ pub struct QuorumServes {
     pub except: Vec<String>,
 }
 
+#[async_trait(?Send)]
 impl Condition for QuorumServes {
     fn describe(&self) -> String {
         format!("the cluster has a quorum, with {} serving", format_count(self.voters, "voter"))
@@ -23,19 +24,16 @@ impl Condition for QuorumServes {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let facts = driver.observe_starting_members().await;
-            let quorum = quorum::assess_quorum(&facts.common);
-            let counts = |voter: &&Member| !self.except.contains(&voter.id);
-            let serving =
-                quorum::list_serving_voters(&facts.common).chain(list_voters_seen_by_leader(&facts));
-            let serving = serving.filter(counts).count();
-            Ok(match quorum.state {
-                QuorumState::Unknown => CheckResult::Unknown(quorum.why),
-                state if state.is_serving() && serving >= self.voters => CheckResult::Yes,
-                _ => CheckResult::No(format!("{serving} serve: {}", quorum.why)),
-            })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let facts = driver.observe_starting_members().await;
+        let quorum = quorum::assess_quorum(&facts.common);
+        let counts = |voter: &&Member| !self.except.contains(&voter.id);
+        let serving = quorum::list_serving_voters(&facts.common).chain(list_voters_seen_by_leader(&facts));
+        let serving = serving.filter(counts).count();
+        Ok(match quorum.state {
+            QuorumState::Unknown => CheckResult::Unknown(quorum.why),
+            state if state.is_serving() && serving >= self.voters => CheckResult::Yes,
+            _ => CheckResult::No(format!("{serving} serve: {}", quorum.why)),
         })
     }
 

@@ -14,6 +14,7 @@ struct NodeCount<'a> {
     nodes: u64,
 }
 
+#[async_trait(?Send)]
 impl Condition for SameNodeCount {
     fn describe(&self) -> String {
         "all servers have the same number of nodes".to_owned()
@@ -23,15 +24,13 @@ impl Condition for SameNodeCount {
         Scope::AnyHost
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let facts = driver.observe_starting_members().await;
-            let serving = facts.native.zookeeper().into_iter().flat_map(|native| native.serving_members());
-            let counts = serving.filter_map(|(member, srvr)| {
-                Some(NodeCount { server: &member.endpoint, zxid: srvr.zxid, nodes: srvr.nodes? })
-            });
-            Ok(self.compare_counts(&counts.collect::<Vec<_>>()))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let facts = driver.observe_starting_members().await;
+        let serving = facts.native.zookeeper().into_iter().flat_map(|native| native.serving_members());
+        let counts = serving.filter_map(|(member, srvr)| {
+            Some(NodeCount { server: &member.endpoint, zxid: srvr.zxid, nodes: srvr.nodes? })
+        });
+        Ok(self.compare_counts(&counts.collect::<Vec<_>>()))
     }
 
     #[cfg(test)]

@@ -23,6 +23,7 @@ pub struct ServerSeeded {
     pub accepted_epoch: u64,
 }
 
+#[async_trait(?Send)]
 impl Condition for ServerSeeded {
     fn describe(&self) -> String {
         format!("{} has the copied data", self.dir.display())
@@ -32,33 +33,29 @@ impl Condition for ServerSeeded {
         Scope::Path(&self.host, &self.dir)
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            if self.files == SeededFiles::Logs {
-                let names = driver.local_host()?.list_dir(&self.from, deadline).await.map_err(error_text)?;
-                let Some(newest) = find_newest_log(&names) else {
-                    let found = host.stat(&self.dir, deadline).await.map_err(error_text)?;
-                    return Ok(met_or(found.is_some(), || format!("{} does not exist", self.dir.display())));
-                };
-                let log = self.dir.join(newest);
-                let found = host.stat(&log, deadline).await.map_err(error_text)?;
-                return Ok(met_or(found.is_some(), || format!("{} does not exist", log.display())));
-            }
-            let file = self.dir.join("acceptedEpoch");
-            let text = match host.read_file(&file, EPOCH_LIMIT, deadline).await {
-                Ok(text) => String::from_utf8_lossy(&text).trim().to_owned(),
-                Err(HostError::NotFound(_)) => {
-                    return Ok(CheckResult::No(format!("{} does not exist", file.display())));
-                }
-                Err(error) => return Err(error_text(error)),
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        if self.files == SeededFiles::Logs {
+            let names = driver.local_host()?.list_dir(&self.from, deadline).await.map_err(error_text)?;
+            let Some(newest) = find_newest_log(&names) else {
+                let found = host.stat(&self.dir, deadline).await.map_err(error_text)?;
+                return Ok(met_or(found.is_some(), || format!("{} does not exist", self.dir.display())));
             };
-            let is_ours = text.parse::<u64>().is_ok_and(|epoch| epoch >= self.accepted_epoch);
-            Ok(met_or(is_ours, || {
-                format!("{} contains {text}: a server made other data there", file.display())
-            }))
-        })
+            let log = self.dir.join(newest);
+            let found = host.stat(&log, deadline).await.map_err(error_text)?;
+            return Ok(met_or(found.is_some(), || format!("{} does not exist", log.display())));
+        }
+        let file = self.dir.join("acceptedEpoch");
+        let text = match host.read_file(&file, EPOCH_LIMIT, deadline).await {
+            Ok(text) => String::from_utf8_lossy(&text).trim().to_owned(),
+            Err(HostError::NotFound(_)) => {
+                return Ok(CheckResult::No(format!("{} does not exist", file.display())));
+            }
+            Err(error) => return Err(error_text(error)),
+        };
+        let is_ours = text.parse::<u64>().is_ok_and(|epoch| epoch >= self.accepted_epoch);
+        Ok(met_or(is_ours, || format!("{} contains {text}: a server made other data there", file.display())))
     }
 
     #[cfg(test)]

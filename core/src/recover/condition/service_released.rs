@@ -12,6 +12,7 @@ pub struct ServiceReleased {
     pub service: ServiceSpec,
 }
 
+#[async_trait(?Send)]
 impl Condition for ServiceReleased {
     fn describe(&self) -> String {
         format!("the start of {} is enabled as before", self.service.describe())
@@ -29,14 +30,12 @@ impl Condition for ServiceReleased {
         }
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let declared = self.service.to_declared();
-            let service = Service::new(driver.find_host(&self.host)?, &declared, None);
-            let now = service.read_state(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
-            let as_before = now.is_held() == self.service.standing.is_held();
-            Ok(met_or(as_before, || "its start is disabled".into()))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let declared = self.service.to_declared();
+        let service = Service::new(driver.find_host(&self.host)?, &declared, None);
+        let now = service.read_state(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
+        let as_before = now.is_held() == self.service.standing.is_held();
+        Ok(met_or(as_before, || "its start is disabled".into()))
     }
 
     #[cfg(test)]

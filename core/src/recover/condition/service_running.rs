@@ -13,6 +13,7 @@ pub struct ServiceRunning {
     pub service: ServiceSpec,
 }
 
+#[async_trait(?Send)]
 impl Condition for ServiceRunning {
     fn describe(&self) -> String {
         format!("{} runs", self.service.describe())
@@ -26,13 +27,11 @@ impl Condition for ServiceRunning {
         self.service.shell_check("running")
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            Ok(match read_status(driver, &self.host, &self.service, true).await? {
-                RunStatus::Running => CheckResult::Yes,
-                not_yet @ (RunStatus::Starting | RunStatus::Stopped) => CheckResult::No(not_yet.to_string()),
-                RunStatus::Unknown(why) => CheckResult::Unknown(why),
-            })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(match read_status(driver, &self.host, &self.service, true).await? {
+            RunStatus::Running => CheckResult::Yes,
+            not_yet @ (RunStatus::Starting | RunStatus::Stopped) => CheckResult::No(not_yet.to_string()),
+            RunStatus::Unknown(why) => CheckResult::Unknown(why),
         })
     }
 

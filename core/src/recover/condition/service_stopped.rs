@@ -13,6 +13,7 @@ pub struct ServiceStopped {
     pub service: ServiceSpec,
 }
 
+#[async_trait(?Send)]
 impl Condition for ServiceStopped {
     fn describe(&self) -> String {
         format!("{} is stopped", self.service.describe())
@@ -26,14 +27,12 @@ impl Condition for ServiceStopped {
         self.service.shell_check("stopped")
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            Ok(match read_status(driver, &self.host, &self.service, false).await? {
-                RunStatus::Stopped => CheckResult::Yes,
-                RunStatus::Running => CheckResult::No("it runs".into()),
-                RunStatus::Starting => CheckResult::No(RunStatus::Starting.to_string()),
-                RunStatus::Unknown(why) => CheckResult::Unknown(why),
-            })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(match read_status(driver, &self.host, &self.service, false).await? {
+            RunStatus::Stopped => CheckResult::Yes,
+            RunStatus::Running => CheckResult::No("it runs".into()),
+            RunStatus::Starting => CheckResult::No(RunStatus::Starting.to_string()),
+            RunStatus::Unknown(why) => CheckResult::Unknown(why),
         })
     }
 

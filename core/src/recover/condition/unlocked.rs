@@ -10,6 +10,7 @@ pub struct Unlocked {
     pub path: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Condition for Unlocked {
     fn describe(&self) -> String {
         format!("no process has {} locked", self.path.display())
@@ -23,14 +24,12 @@ impl Condition for Unlocked {
         function_call("unlocked", &[&path_text(&self.path)])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(driver.limits.host);
-            let exists = host.stat(&self.path, deadline).await.map_err(error_text)?.is_some();
-            let locked = exists && host.is_locked(&self.path, deadline).await.map_err(error_text)?;
-            Ok(met_or(!locked, || "a process has locked it: a server is using it".into()))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let deadline = Deadline::after(driver.limits.host);
+        let exists = host.stat(&self.path, deadline).await.map_err(error_text)?.is_some();
+        let locked = exists && host.is_locked(&self.path, deadline).await.map_err(error_text)?;
+        Ok(met_or(!locked, || "a process has locked it: a server is using it".into()))
     }
 
     #[cfg(test)]

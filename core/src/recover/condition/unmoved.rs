@@ -15,6 +15,7 @@ pub struct Unmoved {
     pub own_term: Option<u64>,
 }
 
+#[async_trait(?Send)]
 impl Condition for Unmoved {
     fn describe(&self) -> String {
         let names: Vec<&str> = self.copies.iter().map(|copy| copy.member.as_str()).collect();
@@ -30,11 +31,9 @@ impl Condition for Unmoved {
         true
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let results = try_join_all(self.copies.iter().map(|copy| self.check_copy(copy, driver))).await?;
-            Ok(results.into_iter().find(|result| *result != CheckResult::Yes).unwrap_or(CheckResult::Yes))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let results = try_join_all(self.copies.iter().map(|copy| self.check_copy(copy, driver))).await?;
+        Ok(results.into_iter().find(|result| *result != CheckResult::Yes).unwrap_or(CheckResult::Yes))
     }
 
     #[cfg(test)]

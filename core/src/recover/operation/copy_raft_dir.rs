@@ -26,27 +26,24 @@ pub struct CopyRaftDir {
     pub term: Option<u64>,
 }
 
+#[async_trait(?Send)]
 impl Operation for CopyRaftDir {
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let part = new_part_path(&self.to)?;
-            host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            let (copied, written) = tokio::join!(
-                self.copy_other_files(host, consent, &part),
-                self.write_log(host, consent, &part)
-            );
-            copied.and(written)?;
-            // The server can write its log, also if the directory belongs to root.
-            let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
-            let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
-            publish_dir(host, consent, &part, &self.to, owner).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let part = new_part_path(&self.to)?;
+        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        let (copied, written) =
+            tokio::join!(self.copy_other_files(host, consent, &part), self.write_log(host, consent, &part));
+        copied.and(written)?;
+        // The server can write its log, also if the directory belongs to root.
+        let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
+        let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
+        publish_dir(host, consent, &part, &self.to, owner).await
     }
 
     #[cfg(test)]

@@ -16,6 +16,7 @@ pub struct CopyTree {
     pub below: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for CopyTree {
     fn commands(&self) -> Vec<Vec<String>> {
         let to = path_text(&join_part(&self.to, &self.below));
@@ -35,22 +36,20 @@ impl Operation for CopyTree {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let part = new_part_path(&self.to)?;
-            // From the copy's own directory up to the one that gets the name.
-            let above: Vec<&Path> = self.below.ancestors().skip(1).collect();
-            for dir in above.iter().rev() {
-                let dir = join_part(&part, dir);
-                let made = host.make_dir(consent, &dir, 0o700, Deadline::after(QUERY_TIMEOUT)).await;
-                made.map_err(error_text)?;
-            }
-            let copy = join_part(&part, &self.below);
-            let copied = host.copy_tree(consent, &self.from, &copy, Deadline::after(TRANSFER_TIMEOUT)).await;
-            copied.map_err(error_text)?;
-            host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let part = new_part_path(&self.to)?;
+        // From the copy's own directory up to the one that gets the name.
+        let above: Vec<&Path> = self.below.ancestors().skip(1).collect();
+        for dir in above.iter().rev() {
+            let dir = join_part(&part, dir);
+            let made = host.make_dir(consent, &dir, 0o700, Deadline::after(QUERY_TIMEOUT)).await;
+            made.map_err(error_text)?;
+        }
+        let copy = join_part(&part, &self.below);
+        let copied = host.copy_tree(consent, &self.from, &copy, Deadline::after(TRANSFER_TIMEOUT)).await;
+        copied.map_err(error_text)?;
+        host.rename(consent, &part, &self.to, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)
     }
 
     #[cfg(test)]

@@ -37,6 +37,7 @@ pub struct FetchTree {
     pub to: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for FetchTree {
     fn commands(&self) -> Vec<Vec<String>> {
         let from = format!("{}:{}", self.host, path_text(&self.from));
@@ -47,17 +48,15 @@ impl Operation for FetchTree {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            // The same name again: what a killed attempt has fetched is hashed, and not fetched once more.
-            let mut part = self.to.clone().into_os_string();
-            part.push(".part");
-            let part = PathBuf::from(part);
-            let host = driver.find_host(&self.host)?;
-            fetch_files(host, &self.from, &part, 0, Deadline::after(TRANSFER_TIMEOUT)).await?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            driver.local_host()?.rename(consent, &part, &self.to, deadline).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        // The same name again: what a killed attempt has fetched is hashed, and not fetched once more.
+        let mut part = self.to.clone().into_os_string();
+        part.push(".part");
+        let part = PathBuf::from(part);
+        let host = driver.find_host(&self.host)?;
+        fetch_files(host, &self.from, &part, 0, Deadline::after(TRANSFER_TIMEOUT)).await?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        driver.local_host()?.rename(consent, &part, &self.to, deadline).await.map_err(error_text)
     }
 }
 

@@ -14,6 +14,7 @@ pub struct JoinGossip {
     pub address: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for JoinGossip {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![to_argv(["consul", "join", &format!("-http-addr={}", self.through), &self.address])]
@@ -25,23 +26,21 @@ impl Operation for JoinGossip {
 
     /// The other one may have found the cluster by its own settings, and this server may refuse a token that it cannot
     /// check without a leader: what counts is the effect of the step.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let consul = driver.consul()?;
-            let limit = Deadline::after(JOIN_TIMEOUT);
-            while consul
-                .join_agent(consent, &self.through, &self.address, Deadline::after(QUERY_TIMEOUT))
-                .await
-                .is_err()
-                && !limit.remaining().is_zero()
-            {
-                let status = consul.fetch_gossip_status(&self.through, &self.address, limit).await;
-                if status.is_ok_and(|status| status == "alive") {
-                    break;
-                }
-                tokio::time::sleep(POLL_INTERVAL).await;
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let consul = driver.consul()?;
+        let limit = Deadline::after(JOIN_TIMEOUT);
+        while consul
+            .join_agent(consent, &self.through, &self.address, Deadline::after(QUERY_TIMEOUT))
+            .await
+            .is_err()
+            && !limit.remaining().is_zero()
+        {
+            let status = consul.fetch_gossip_status(&self.through, &self.address, limit).await;
+            if status.is_ok_and(|status| status == "alive") {
+                break;
             }
-            Ok(())
-        })
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
     }
 }

@@ -37,6 +37,7 @@ pub struct KeptDir {
     pub given_up: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for KeepFiles {
     fn commands(&self) -> Vec<Vec<String>> {
         self.dirs
@@ -50,15 +51,13 @@ impl Operation for KeepFiles {
         kept.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let mut errors = Vec::new();
-            for dir in &self.dirs {
-                errors.extend(dir.keep_files(driver.find_host(&dir.host)?, consent).await.err());
-            }
-            let result = serde_json::json!({ "kept": errors.is_empty(), "errors": errors });
-            driver.write_record(&self.record, &result, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let mut errors = Vec::new();
+        for dir in &self.dirs {
+            errors.extend(dir.keep_files(driver.find_host(&dir.host)?, consent).await.err());
+        }
+        let result = serde_json::json!({ "kept": errors.is_empty(), "errors": errors });
+        driver.write_record(&self.record, &result, consent).await
     }
 
     #[cfg(test)]

@@ -12,6 +12,7 @@ pub struct MakeDir {
     pub mode: u32,
 }
 
+#[async_trait(?Send)]
 impl Operation for MakeDir {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![to_argv(["mkdir", "-m", &format_mode(self.mode), &path_text(&self.path)])]
@@ -25,11 +26,9 @@ impl Operation for MakeDir {
         vec![Resource::Path(&self.host, &self.path)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            host.make_dir(consent, &self.path, self.mode, deadline).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        host.make_dir(consent, &self.path, self.mode, deadline).await.map_err(error_text)
     }
 }

@@ -23,32 +23,29 @@ pub struct MakeServerDir {
     pub term: Option<u64>,
 }
 
+#[async_trait(?Send)]
 impl Operation for MakeServerDir {
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(&self.host, &self.path)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            make_parent(host, consent, &self.path, self.owner).await?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let above = host
-                .real_path(self.path.parent().unwrap_or(&self.path), deadline)
-                .await
-                .map_err(error_text)?;
-            let above = host.stat(&above, deadline).await.map_err(error_text)?;
-            let inherited = above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 });
-            let part = new_part_path(&self.path)?;
-            host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
-            if let Some(snapshot) = &self.snapshot {
-                send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
-            }
-            if let Some(term) = self.term {
-                write_term(host, consent, term, &part).await.map_err(error_text)?;
-            }
-            publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        make_parent(host, consent, &self.path, self.owner).await?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let above =
+            host.real_path(self.path.parent().unwrap_or(&self.path), deadline).await.map_err(error_text)?;
+        let above = host.stat(&above, deadline).await.map_err(error_text)?;
+        let inherited = above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 });
+        let part = new_part_path(&self.path)?;
+        host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
+        if let Some(snapshot) = &self.snapshot {
+            send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
+        }
+        if let Some(term) = self.term {
+            write_term(host, consent, term, &part).await.map_err(error_text)?;
+        }
+        publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
     }
 
     #[cfg(test)]

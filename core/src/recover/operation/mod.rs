@@ -86,8 +86,7 @@ variants! {
     }
 }
 
-pub type ApplyFuture<'a> = LocalBoxFuture<'a, Result<(), String>>;
-
+#[async_trait(?Send)]
 pub trait Operation {
     fn operation(&self) -> &dyn Operation
     where
@@ -112,11 +111,11 @@ pub trait Operation {
     fn resources(&self) -> Vec<Resource<'_>>;
 
     /// Carries it out. An error says only that it is not known to be done.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a>;
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String>;
 
     /// Whether nothing that an earlier process began for it is still at work. Only commands of services outlive quorate.
-    fn is_idle<'a>(&'a self, _: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async { Ok(CheckResult::Yes) })
+    async fn is_idle(&self, _: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(CheckResult::Yes)
     }
 
     /// Carries it out on the model of the tests. What only writes files needs nothing of its own.

@@ -19,6 +19,7 @@ pub struct MoveLog {
     pub to: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for MoveLog {
     fn commands(&self) -> Vec<Vec<String>> {
         let files = move_files_command(&self.from, &self.to);
@@ -40,25 +41,23 @@ impl Operation for MoveLog {
 
     /// While files are on their way, the directory has another name: an attempt that was killed is seen by it, and can be
     /// completed, or undone.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(SERVER_TIMEOUT);
-            if self.moves_out() {
-                let moving = moving_path(&self.to);
-                if host.stat(&moving, deadline).await.map_err(error_text)?.is_none() {
-                    host.make_dir(consent, &moving, 0o700, deadline).await.map_err(error_text)?;
-                }
-                move_files(host, consent, &self.from, &moving, deadline).await?;
-                return host.rename(consent, &moving, &self.to, deadline).await.map_err(error_text);
-            }
-            let moving = moving_path(&self.from);
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let deadline = Deadline::after(SERVER_TIMEOUT);
+        if self.moves_out() {
+            let moving = moving_path(&self.to);
             if host.stat(&moving, deadline).await.map_err(error_text)?.is_none() {
-                host.rename(consent, &self.from, &moving, deadline).await.map_err(error_text)?;
+                host.make_dir(consent, &moving, 0o700, deadline).await.map_err(error_text)?;
             }
-            move_files(host, consent, &moving, &self.to, deadline).await?;
-            host.remove_empty_dir(consent, &moving, deadline).await.map_err(error_text)
-        })
+            move_files(host, consent, &self.from, &moving, deadline).await?;
+            return host.rename(consent, &moving, &self.to, deadline).await.map_err(error_text);
+        }
+        let moving = moving_path(&self.from);
+        if host.stat(&moving, deadline).await.map_err(error_text)?.is_none() {
+            host.rename(consent, &self.from, &moving, deadline).await.map_err(error_text)?;
+        }
+        move_files(host, consent, &moving, &self.to, deadline).await?;
+        host.remove_empty_dir(consent, &moving, deadline).await.map_err(error_text)
     }
 
     #[cfg(test)]

@@ -27,6 +27,7 @@ pub struct PutFilesBack {
     pub members: Vec<String>,
 }
 
+#[async_trait(?Send)]
 impl Operation for PutFilesBack {
     fn commands(&self) -> Vec<Vec<String>> {
         let renames = self.dirs.iter().flat_map(|one| [(&one.dir, &one.given_up), (&one.kept, &one.dir)]);
@@ -39,28 +40,26 @@ impl Operation for PutFilesBack {
         dirs.chain([Resource::Servers(&self.host), Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let (is_needed, is_put_back) = if self.has_begun(driver).await? {
-                (true, true)
-            } else if self.has_newer_data(driver).await? {
-                // An attempt that was killed may have stopped it.
-                (true, false)
-            } else if self.has_changed(driver).await? {
-                // A client can write until the server has stopped.
-                self.stop_server().apply(driver, consent).await?;
-                (true, !self.has_newer_data(driver).await?)
-            } else {
-                (false, false)
-            };
-            if is_put_back {
-                self.exchange_files(driver, consent).await?;
-            }
-            if is_needed {
-                self.start_server().apply(driver, consent).await?;
-            }
-            driver.write_record(&self.record, &serde_json::json!({ "restarted": is_put_back }), consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let (is_needed, is_put_back) = if self.has_begun(driver).await? {
+            (true, true)
+        } else if self.has_newer_data(driver).await? {
+            // An attempt that was killed may have stopped it.
+            (true, false)
+        } else if self.has_changed(driver).await? {
+            // A client can write until the server has stopped.
+            self.stop_server().apply(driver, consent).await?;
+            (true, !self.has_newer_data(driver).await?)
+        } else {
+            (false, false)
+        };
+        if is_put_back {
+            self.exchange_files(driver, consent).await?;
+        }
+        if is_needed {
+            self.start_server().apply(driver, consent).await?;
+        }
+        driver.write_record(&self.record, &serde_json::json!({ "restarted": is_put_back }), consent).await
     }
 
     #[cfg(test)]
@@ -78,8 +77,8 @@ impl Operation for PutFilesBack {
         model.create_path(&self.record, "")
     }
 
-    fn is_idle<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move { self.start_server().is_idle(driver).await })
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        self.start_server().is_idle(driver).await
     }
 }
 

@@ -19,6 +19,7 @@ pub struct RaiseLockEpoch {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for RaiseLockEpoch {
     fn commands(&self) -> Vec<Vec<String>> {
         match self.backend {
@@ -35,13 +36,11 @@ impl Operation for RaiseLockEpoch {
         members.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let write = async |endpoint: &str| self.write_epoch(endpoint, driver, consent).await;
-            let (endpoint, written) = try_endpoints(&self.endpoints, write).await?;
-            let done = serde_json::json!({ "endpoint": endpoint, "epoch": self.epoch, "written": written });
-            driver.write_record(&self.record, &done, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let write = async |endpoint: &str| self.write_epoch(endpoint, driver, consent).await;
+        let (endpoint, written) = try_endpoints(&self.endpoints, write).await?;
+        let done = serde_json::json!({ "endpoint": endpoint, "epoch": self.epoch, "written": written });
+        driver.write_record(&self.record, &done, consent).await
     }
 }
 

@@ -14,6 +14,7 @@ pub struct ReleaseService {
     pub service: ServiceSpec,
 }
 
+#[async_trait(?Send)]
 impl Operation for ReleaseService {
     fn commands(&self) -> Vec<Vec<String>> {
         match &self.service.manager {
@@ -36,13 +37,11 @@ impl Operation for ReleaseService {
         vec![Resource::Servers(&self.host)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let declared = self.service.to_declared();
-            let service = Service::new(driver.find_host(&self.host)?, &declared, None);
-            let deadline = Deadline::after(driver.limits.service);
-            service.enable(consent, &self.service.standing, deadline).await.map_err(add_advice)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let declared = self.service.to_declared();
+        let service = Service::new(driver.find_host(&self.host)?, &declared, None);
+        let deadline = Deadline::after(driver.limits.service);
+        service.enable(consent, &self.service.standing, deadline).await.map_err(add_advice)
     }
 
     #[cfg(test)]

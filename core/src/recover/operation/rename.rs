@@ -12,6 +12,7 @@ pub struct Rename {
     pub to: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for Rename {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![to_argv(["mv", "-nT", &path_text(&self.from), &path_text(&self.to)])]
@@ -25,12 +26,10 @@ impl Operation for Rename {
         vec![Resource::Path(&self.host, &self.from), Resource::Path(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            host.rename(consent, &self.from, &self.to, deadline).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        host.rename(consent, &self.from, &self.to, deadline).await.map_err(error_text)
     }
 
     #[cfg(test)]

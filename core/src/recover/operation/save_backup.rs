@@ -18,6 +18,7 @@ pub struct SaveBackup {
     pub to: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for SaveBackup {
     fn commands(&self) -> Vec<Vec<String>> {
         let to = path_text(&self.to);
@@ -32,32 +33,30 @@ impl Operation for SaveBackup {
         vec![Resource::Member(&self.endpoint), Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let dir = self.to.parent().unwrap_or(&self.to);
-            remove_abandoned_files(dir);
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let saved = match &self.files {
-                Some(files) => {
-                    let host = driver.find_host(&files.host)?;
-                    let at = ServerFiles { data_dir: files.dir.clone(), log_dir: files.wal_dir.clone() };
-                    copy_server_files(host, &at, dir, work, &mut |_, _| {}).await
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let dir = self.to.parent().unwrap_or(&self.to);
+        remove_abandoned_files(dir);
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let saved = match &self.files {
+            Some(files) => {
+                let host = driver.find_host(&files.host)?;
+                let at = ServerFiles { data_dir: files.dir.clone(), log_dir: files.wal_dir.clone() };
+                copy_server_files(host, &at, dir, work, &mut |_, _| {}).await
+            }
+            None => {
+                // Raft takes no snapshot while its last entry changes the members, as when autopilot has added a server again.
+                if self.complete {
+                    let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
+                    try_endpoints(std::slice::from_ref(&self.endpoint), write).await?;
                 }
-                None => {
-                    // Raft takes no snapshot while its last entry changes the members, as when autopilot has added a server again.
-                    if self.complete {
-                        let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
-                        try_endpoints(std::slice::from_ref(&self.endpoint), write).await?;
-                    }
-                    let api = driver.backend().snapshots().ok_or("it has no snapshots")?;
-                    let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
-                    let idle = driver.limits.idle;
-                    let stream = api.open_stream(&self.endpoint, source, work.limited_to(idle), idle).await;
-                    receive_archive(stream.map_err(error_text)?.as_mut(), dir, &mut |_, _| {}).await
-                }
-            };
-            saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)
-        })
+                let api = driver.backend().snapshots().ok_or("it has no snapshots")?;
+                let source = if self.complete { SnapshotSource::Cluster } else { SnapshotSource::Member };
+                let idle = driver.limits.idle;
+                let stream = api.open_stream(&self.endpoint, source, work.limited_to(idle), idle).await;
+                receive_archive(stream.map_err(error_text)?.as_mut(), dir, &mut |_, _| {}).await
+            }
+        };
+        saved.and_then(|saved| saved.save_at(&self.to)).map_err(error_text)
     }
 
     #[cfg(test)]

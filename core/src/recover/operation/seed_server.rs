@@ -52,6 +52,7 @@ impl SeededFiles {
     }
 }
 
+#[async_trait(?Send)]
 impl Operation for SeedServer {
     fn commands(&self) -> Vec<Vec<String>> {
         let from = path_text(&self.from);
@@ -72,24 +73,22 @@ impl Operation for SeedServer {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let names = driver.local_host()?.list_dir(&self.from, work).await.map_err(error_text)?;
-            make_parent(host, consent, &self.to, self.owner).await?;
-            let part = new_part_path(&self.to)?;
-            host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            self.copy_files(host, consent, &names, &part).await.map_err(error_text)?;
-            if self.files != SeededFiles::Logs {
-                let epoch = self.accepted_epoch.to_string();
-                let content = FileContent::Bytes(epoch.as_bytes());
-                host.write_new_file(consent, &part.join(ACCEPTED_EPOCH), content, 0o600, work)
-                    .await
-                    .map_err(error_text)?;
-            }
-            publish_dir(host, consent, &part, &self.to, self.owner).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let names = driver.local_host()?.list_dir(&self.from, work).await.map_err(error_text)?;
+        make_parent(host, consent, &self.to, self.owner).await?;
+        let part = new_part_path(&self.to)?;
+        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        self.copy_files(host, consent, &names, &part).await.map_err(error_text)?;
+        if self.files != SeededFiles::Logs {
+            let epoch = self.accepted_epoch.to_string();
+            let content = FileContent::Bytes(epoch.as_bytes());
+            host.write_new_file(consent, &part.join(ACCEPTED_EPOCH), content, 0o600, work)
+                .await
+                .map_err(error_text)?;
+        }
+        publish_dir(host, consent, &part, &self.to, self.owner).await
     }
 
     #[cfg(test)]

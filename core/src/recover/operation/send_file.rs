@@ -14,6 +14,7 @@ pub struct SendFile {
     pub mode: u32,
 }
 
+#[async_trait(?Send)]
 impl Operation for SendFile {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![to_argv([
@@ -34,12 +35,10 @@ impl Operation for SendFile {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let content = FileContent::File(&self.from);
-            let deadline = Deadline::after(TRANSFER_TIMEOUT);
-            host.write_new_file(consent, &self.to, content, self.mode, deadline).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let content = FileContent::File(&self.from);
+        let deadline = Deadline::after(TRANSFER_TIMEOUT);
+        host.write_new_file(consent, &self.to, content, self.mode, deadline).await.map_err(error_text)
     }
 }

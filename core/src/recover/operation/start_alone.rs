@@ -33,6 +33,7 @@ impl StartAlone {
     }
 }
 
+#[async_trait(?Send)]
 impl Operation for StartAlone {
     fn commands(&self) -> Vec<Vec<String>> {
         let (path, text) = self.peers_file();
@@ -44,22 +45,20 @@ impl Operation for StartAlone {
         vec![Resource::Path(&self.host, &self.raft_dir), Resource::Servers(&self.host)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let (host, (path, text)) = (driver.find_host(&self.host)?, self.peers_file());
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            // An attempt that was killed may have written it.
-            if host.stat(&path, deadline).await.map_err(error_text)?.is_none() {
-                let write =
-                    super::WriteFile { host: self.host.clone(), path, text, mode: 0o600, owner: self.owner };
-                write.apply(driver, consent).await?;
-            }
-            self.start().apply(driver, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let (host, (path, text)) = (driver.find_host(&self.host)?, self.peers_file());
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        // An attempt that was killed may have written it.
+        if host.stat(&path, deadline).await.map_err(error_text)?.is_none() {
+            let write =
+                super::WriteFile { host: self.host.clone(), path, text, mode: 0o600, owner: self.owner };
+            write.apply(driver, consent).await?;
+        }
+        self.start().apply(driver, consent).await
     }
 
-    fn is_idle<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move { self.start().is_idle(driver).await })
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        self.start().is_idle(driver).await
     }
 
     #[cfg(test)]

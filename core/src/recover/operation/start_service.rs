@@ -13,6 +13,7 @@ pub struct StartService {
     pub service: ServiceSpec,
 }
 
+#[async_trait(?Send)]
 impl Operation for StartService {
     fn commands(&self) -> Vec<Vec<String>> {
         self.service.start_commands()
@@ -26,23 +27,21 @@ impl Operation for StartService {
         vec![Resource::Servers(&self.host)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let declared = self.service.to_declared();
-            let processes = self.service.trace.to_matcher();
-            let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
-            let deadline = Deadline::after(driver.limits.service);
-            service.allow_start(consent, deadline).await.map_err(add_advice)?;
-            // A start command is the user's own: given twice, it may start a second server on the directory.
-            if service.managed_status(deadline).await.map_err(add_advice)? == RunStatus::Running {
-                return Ok(());
-            }
-            service.start(consent, deadline).await.map_err(add_advice)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let declared = self.service.to_declared();
+        let processes = self.service.trace.to_matcher();
+        let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
+        let deadline = Deadline::after(driver.limits.service);
+        service.allow_start(consent, deadline).await.map_err(add_advice)?;
+        // A start command is the user's own: given twice, it may start a second server on the directory.
+        if service.managed_status(deadline).await.map_err(add_advice)? == RunStatus::Running {
+            return Ok(());
+        }
+        service.start(consent, deadline).await.map_err(add_advice)
     }
 
-    fn is_idle<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(check_idle(driver, &self.host, &self.service))
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        check_idle(driver, &self.host, &self.service).await
     }
 
     #[cfg(test)]

@@ -16,6 +16,7 @@ pub struct StopService {
     pub record: Option<PathBuf>,
 }
 
+#[async_trait(?Send)]
 impl Operation for StopService {
     fn commands(&self) -> Vec<Vec<String>> {
         self.service.stop_commands()
@@ -38,25 +39,23 @@ impl Operation for StopService {
         record.chain([Resource::Servers(&self.host)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let limit = Deadline::after(driver.limits.service);
-            let declared = self.service.to_declared();
-            let processes = self.service.trace.to_matcher();
-            let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
-            let held = service.disable(consent, limit).await.map_err(add_advice)?;
-            let Some(record) = &self.record else { return Ok(()) };
-            let how = match held {
-                HoldResult::Firmly => "no service on its host starts it".to_owned(),
-                HoldResult::Loosely(why) => why,
-            };
-            let found = serde_json::json!({ "host": self.host, "stopped": true, "held": how });
-            driver.write_record(record, &found, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let limit = Deadline::after(driver.limits.service);
+        let declared = self.service.to_declared();
+        let processes = self.service.trace.to_matcher();
+        let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
+        let held = service.disable(consent, limit).await.map_err(add_advice)?;
+        let Some(record) = &self.record else { return Ok(()) };
+        let how = match held {
+            HoldResult::Firmly => "no service on its host starts it".to_owned(),
+            HoldResult::Loosely(why) => why,
+        };
+        let found = serde_json::json!({ "host": self.host, "stopped": true, "held": how });
+        driver.write_record(record, &found, consent).await
     }
 
-    fn is_idle<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(check_idle(driver, &self.host, &self.service))
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        check_idle(driver, &self.host, &self.service).await
     }
 
     #[cfg(test)]

@@ -31,27 +31,26 @@ pub struct UnpackBackup {
     pub lock_epoch: u64,
 }
 
+#[async_trait(?Send)]
 impl Operation for UnpackBackup {
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.local_host()?;
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let part = new_part_path(&self.to)?;
-            host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-            let files = self.write_state(&part.join(STATE_FILE));
-            for (name, bytes) in
-                files.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?
-            {
-                host.write_new_file(consent, &part.join(name), FileContent::Bytes(&bytes), 0o600, work)
-                    .await
-                    .map_err(error_text)?;
-            }
-            publish_dir(host, consent, &part, &self.to, None).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.local_host()?;
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let part = new_part_path(&self.to)?;
+        host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
+        let files = self.write_state(&part.join(STATE_FILE));
+        for (name, bytes) in
+            files.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?
+        {
+            host.write_new_file(consent, &part.join(name), FileContent::Bytes(&bytes), 0o600, work)
+                .await
+                .map_err(error_text)?;
+        }
+        publish_dir(host, consent, &part, &self.to, None).await
     }
 }
 

@@ -15,25 +15,24 @@ pub struct VerifyQuorum {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for VerifyQuorum {
     fn resources(&self) -> Vec<Resource<'_>> {
         let members = self.endpoints.iter().map(|endpoint| Resource::Member(endpoint));
         members.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
-            let written = try_endpoints(&self.endpoints, write).await;
-            let (endpoint, key) = written.map_err(|why| format!("no write succeeds: {why}"))?;
-            // An earlier attempt has written it if only the other effects of the step were missing.
-            let earlier = driver.local_host()?.stat(&self.record, Deadline::after(QUERY_TIMEOUT)).await;
-            if earlier.map_err(error_text)?.is_some() {
-                return Ok(());
-            }
-            let found = serde_json::json!({ "endpoint": endpoint, "key": key });
-            driver.write_record(&self.record, &found, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
+        let written = try_endpoints(&self.endpoints, write).await;
+        let (endpoint, key) = written.map_err(|why| format!("no write succeeds: {why}"))?;
+        // An earlier attempt has written it if only the other effects of the step were missing.
+        let earlier = driver.local_host()?.stat(&self.record, Deadline::after(QUERY_TIMEOUT)).await;
+        if earlier.map_err(error_text)?.is_some() {
+            return Ok(());
+        }
+        let found = serde_json::json!({ "endpoint": endpoint, "key": key });
+        driver.write_record(&self.record, &found, consent).await
     }
 
     #[cfg(test)]

@@ -19,6 +19,7 @@ pub struct WriteFile {
     pub owner: Option<Ownership>,
 }
 
+#[async_trait(?Send)]
 impl Operation for WriteFile {
     fn commands(&self) -> Vec<Vec<String>> {
         let path = path_text(&self.path);
@@ -39,20 +40,18 @@ impl Operation for WriteFile {
         vec![Resource::Path(&self.host, &self.path)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let content = FileContent::Bytes(self.text.as_bytes());
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let write = |path: PathBuf| async move {
-                host.write_new_file(consent, &path, content, self.mode, deadline).await.map_err(error_text)
-            };
-            make_parent(host, consent, &self.path, self.owner).await?;
-            let Some(owner) = self.owner else { return write(self.path.clone()).await };
-            let part = new_part_path(&self.path)?;
-            write(part.clone()).await?;
-            let owner = Ownership { mode: self.mode, ..owner };
-            publish_dir(host, consent, &part, &self.path, Some(owner)).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let content = FileContent::Bytes(self.text.as_bytes());
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let write = |path: PathBuf| async move {
+            host.write_new_file(consent, &path, content, self.mode, deadline).await.map_err(error_text)
+        };
+        make_parent(host, consent, &self.path, self.owner).await?;
+        let Some(owner) = self.owner else { return write(self.path.clone()).await };
+        let part = new_part_path(&self.path)?;
+        write(part.clone()).await?;
+        let owner = Ownership { mode: self.mode, ..owner };
+        publish_dir(host, consent, &part, &self.path, Some(owner)).await
     }
 }

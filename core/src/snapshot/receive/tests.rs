@@ -1,6 +1,6 @@
 use super::*;
-use crate::backend::LocalBoxFuture;
 use crate::facts::Trouble;
+use async_trait::async_trait;
 use std::io::Write;
 
 /// Announces some bytes, and sends others.
@@ -9,15 +9,16 @@ struct HostileStream {
     messages: usize,
 }
 
+#[async_trait(?Send)]
 impl SnapshotStream for HostileStream {
     fn announced_bytes(&self) -> Option<u64> {
         Some(self.announced)
     }
 
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>> {
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
         self.messages = self.messages.saturating_sub(1);
         into.extend_from_slice(&[7; 64 << 10]);
-        Box::pin(async { Ok(self.messages > 0) })
+        Ok(self.messages > 0)
     }
 }
 
@@ -47,14 +48,15 @@ fn a_stream_takes_no_more_disk_than_it_announced() {
 /// Sends some bytes, and ends as if they were all.
 struct CutStream(Vec<u8>);
 
+#[async_trait(?Send)]
 impl SnapshotStream for CutStream {
     fn announced_bytes(&self) -> Option<u64> {
         None
     }
 
-    fn next<'a>(&'a mut self, into: &'a mut Vec<u8>) -> LocalBoxFuture<'a, Result<bool, Trouble>> {
+    async fn next(&mut self, into: &mut Vec<u8>) -> Result<bool, Trouble> {
         into.append(&mut self.0);
-        Box::pin(async { Ok(false) })
+        Ok(false)
     }
 }
 

@@ -1,11 +1,12 @@
 //! Answers that real servers cannot be made to give at a chosen moment: none, with the change made or not.
 
 use super::*;
-use crate::backend::{Backend, LocalBoxFuture};
+use crate::backend::Backend;
 use crate::checks::testing::{TestFacts, etcd_cluster};
 use crate::cli::GlobalArgs;
 use crate::membership::plan_changes;
 use crate::target::{Target, TlsFiles};
+use async_trait::async_trait;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,6 +26,7 @@ impl ScriptedCluster {
     }
 }
 
+#[async_trait(?Send)]
 impl Backend for ScriptedCluster {
     fn kind(&self) -> BackendKind {
         BackendKind::Etcd
@@ -34,60 +36,49 @@ impl Backend for ScriptedCluster {
         true
     }
 
-    fn observe<'a>(&'a self, _: &'a crate::backend::ObserveOptions) -> LocalBoxFuture<'a, Facts> {
-        Box::pin(async { self.facts.clone() })
+    async fn observe(&self, _: &crate::backend::ObserveOptions) -> Facts {
+        self.facts.clone()
     }
 }
 
-type ChangeFuture<'a, T> = LocalBoxFuture<'a, Result<T, MemberChangeError>>;
-
+#[async_trait(?Send)]
 impl Membership for ScriptedCluster {
-    fn list_members<'a>(
-        &'a self,
-        _: &'a str,
-        _: Deadline,
-    ) -> LocalBoxFuture<'a, Result<ListedMembers, Trouble>> {
-        Box::pin(async { Ok(self.members.clone()) })
+    async fn list_members(&self, _: &str, _: Deadline) -> Result<ListedMembers, Trouble> {
+        Ok(self.members.clone())
     }
 
-    fn add_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: NewMember<'a>,
+    async fn add_member(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: NewMember<'_>,
         _: Deadline,
-    ) -> ChangeFuture<'a, String> {
-        Box::pin(async { self.next_answer().map(|()| String::new()) })
+    ) -> Result<String, MemberChangeError> {
+        self.next_answer().map(|()| String::new())
     }
 
-    fn remove_member<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: &'a str,
+    async fn remove_member(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: &str,
         _: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async { self.next_answer() })
+    ) -> Result<(), MemberChangeError> {
+        self.next_answer()
     }
 
-    fn promote_learner<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: &'a str,
+    async fn promote_learner(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: &str,
         _: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async { self.next_answer() })
+    ) -> Result<(), MemberChangeError> {
+        self.next_answer()
     }
 
-    fn move_leader<'a>(
-        &'a self,
-        _: &'a Consent,
-        _: &'a str,
-        _: &'a str,
-        _: Deadline,
-    ) -> ChangeFuture<'a, ()> {
-        Box::pin(async { self.next_answer() })
+    async fn move_leader(&self, _: &Consent, _: &str, _: &str, _: Deadline) -> Result<(), MemberChangeError> {
+        self.next_answer()
     }
 
     fn learner_progress(&self, _: &Facts, _: &str) -> Option<String> {

@@ -16,6 +16,7 @@ pub struct ClusterSilent {
     pub held: bool,
 }
 
+#[async_trait(?Send)]
 impl Condition for ClusterSilent {
     fn describe(&self) -> String {
         format!("no server of cluster {} answers at {}", self.cluster_id, self.urls.join(", "))
@@ -30,29 +31,26 @@ impl Condition for ClusterSilent {
         function_call("silent", &chain_words(&ids, &self.urls))
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let etcd = driver.etcd()?;
-            let asked =
-                self.urls.iter().map(|url| etcd.fetch_cluster_id(url, Deadline::after(PROBE_TIMEOUT)));
-            // A server that was started without a quorum answers only at its peer URL.
-            let mut unknown = None;
-            for (url, answer) in self.urls.iter().zip(join_all(asked).await) {
-                match answer {
-                    Ok(Some(found)) if found == self.cluster_id => {
-                        return Ok(CheckResult::No(format!("{url} answers as a member of this cluster")));
-                    }
-                    Ok(Some(_)) => {}
-                    // A proxy before a server whose host shows that it does not run.
-                    Ok(None) if self.held => {}
-                    Err(trouble) if self.held && is_unanswered(&trouble) => {}
-                    Ok(None) => unknown = unknown.or(Some(format!("{url} answers, but it is not etcd"))),
-                    Err(trouble) if is_unreachable(&trouble) => {}
-                    Err(trouble) => unknown = unknown.or(Some(format!("{url}: {trouble}"))),
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let etcd = driver.etcd()?;
+        let asked = self.urls.iter().map(|url| etcd.fetch_cluster_id(url, Deadline::after(PROBE_TIMEOUT)));
+        // A server that was started without a quorum answers only at its peer URL.
+        let mut unknown = None;
+        for (url, answer) in self.urls.iter().zip(join_all(asked).await) {
+            match answer {
+                Ok(Some(found)) if found == self.cluster_id => {
+                    return Ok(CheckResult::No(format!("{url} answers as a member of this cluster")));
                 }
+                Ok(Some(_)) => {}
+                // A proxy before a server whose host shows that it does not run.
+                Ok(None) if self.held => {}
+                Err(trouble) if self.held && is_unanswered(&trouble) => {}
+                Ok(None) => unknown = unknown.or(Some(format!("{url} answers, but it is not etcd"))),
+                Err(trouble) if is_unreachable(&trouble) => {}
+                Err(trouble) => unknown = unknown.or(Some(format!("{url}: {trouble}"))),
             }
-            Ok(unknown.map_or(CheckResult::Yes, CheckResult::Unknown))
-        })
+        }
+        Ok(unknown.map_or(CheckResult::Yes, CheckResult::Unknown))
     }
 
     #[cfg(test)]

@@ -25,6 +25,7 @@ pub struct ClusterStuck {
     pub new_cluster_id: Option<String>,
 }
 
+#[async_trait(?Send)]
 impl Condition for ClusterStuck {
     fn describe(&self) -> String {
         format!(
@@ -48,21 +49,19 @@ impl Condition for ClusterStuck {
     }
 
     /// That a survivor sees a leader passes, when the leader has lost its followers.
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let etcd = driver.etcd()?;
-            let limit = Deadline::after(STEP_DOWN_TIMEOUT);
-            loop {
-                let asked =
-                    self.endpoints.iter().map(|url| etcd.fetch_status(url, Deadline::after(PROBE_TIMEOUT)));
-                let answers: Vec<_> = self.endpoints.iter().zip(join_all(asked).await).collect();
-                match self.judge(&answers) {
-                    Ok(result) => return Ok(result),
-                    Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led)),
-                    Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
-                }
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let etcd = driver.etcd()?;
+        let limit = Deadline::after(STEP_DOWN_TIMEOUT);
+        loop {
+            let asked =
+                self.endpoints.iter().map(|url| etcd.fetch_status(url, Deadline::after(PROBE_TIMEOUT)));
+            let answers: Vec<_> = self.endpoints.iter().zip(join_all(asked).await).collect();
+            match self.judge(&answers) {
+                Ok(result) => return Ok(result),
+                Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led)),
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
-        })
+        }
     }
 
     #[cfg(test)]

@@ -14,6 +14,7 @@ pub struct ClusterWhole {
     pub voters: usize,
 }
 
+#[async_trait(?Send)]
 impl Condition for ClusterWhole {
     fn describe(&self) -> String {
         format!("all {} voters of cluster {} answer and have the same leader", self.voters, self.cluster_id)
@@ -29,28 +30,26 @@ impl Condition for ClusterWhole {
         function_call("whole", &chain_words(&[&cluster, &voters], &self.endpoints))
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let etcd = driver.etcd()?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let asked = self.endpoints.iter().map(|url| etcd.fetch_status(url, deadline));
-            let mut leaders = Vec::new();
-            for (url, answer) in self.endpoints.iter().zip(join_all(asked).await) {
-                match answer {
-                    Ok(status) if status.cluster_id == self.cluster_id && !status.learner => {
-                        leaders.push(status.leader)
-                    }
-                    Ok(_) => return Ok(CheckResult::No(format!("{url} is not one of its voters"))),
-                    Err(trouble) if is_unreachable(&trouble) => {
-                        return Ok(CheckResult::No(format!("{url}: {trouble}")));
-                    }
-                    Err(trouble) => return Ok(CheckResult::Unknown(format!("{url}: {trouble}"))),
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let etcd = driver.etcd()?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let asked = self.endpoints.iter().map(|url| etcd.fetch_status(url, deadline));
+        let mut leaders = Vec::new();
+        for (url, answer) in self.endpoints.iter().zip(join_all(asked).await) {
+            match answer {
+                Ok(status) if status.cluster_id == self.cluster_id && !status.learner => {
+                    leaders.push(status.leader)
                 }
+                Ok(_) => return Ok(CheckResult::No(format!("{url} is not one of its voters"))),
+                Err(trouble) if is_unreachable(&trouble) => {
+                    return Ok(CheckResult::No(format!("{url}: {trouble}")));
+                }
+                Err(trouble) => return Ok(CheckResult::Unknown(format!("{url}: {trouble}"))),
             }
-            leaders.dedup();
-            let agree = self.endpoints.len() == self.voters && matches!(leaders.as_slice(), [Some(_)]);
-            Ok(met_or(agree, || "the members report different leaders".into()))
-        })
+        }
+        leaders.dedup();
+        let agree = self.endpoints.len() == self.voters && matches!(leaders.as_slice(), [Some(_)]);
+        Ok(met_or(agree, || "the members report different leaders".into()))
     }
 
     #[cfg(test)]

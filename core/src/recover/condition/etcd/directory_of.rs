@@ -29,6 +29,7 @@ impl DirectoryOf {
     }
 }
 
+#[async_trait(?Send)]
 impl Condition for DirectoryOf {
     fn describe(&self) -> String {
         let at: Vec<String> = self.at.iter().map(|path| path_text(path)).collect();
@@ -55,30 +56,28 @@ impl Condition for DirectoryOf {
         self.at.iter().any(|dir| resource.covers(&self.host, dir))
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let mut found = String::from("the directory does not exist");
-            for dir in &self.at {
-                let deadline = Deadline::after(QUERY_TIMEOUT);
-                if host.stat(dir, deadline).await.map_err(error_text)?.is_none() {
-                    continue;
-                }
-                for log in self.find_logs(dir) {
-                    let Some(own) = read_log_identity(host, &log).await? else {
-                        found = format!("{} has no log", dir.display());
-                        continue;
-                    };
-                    let cluster = format!("{:x}", own.cluster);
-                    let member = format!("{:x}", own.member);
-                    if cluster == self.cluster_id && self.member_id.as_ref().is_none_or(|id| *id == member) {
-                        return Ok(CheckResult::Yes);
-                    }
-                    found = format!("{} is member {member} of cluster {cluster}", dir.display());
-                }
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let host = driver.find_host(&self.host)?;
+        let mut found = String::from("the directory does not exist");
+        for dir in &self.at {
+            let deadline = Deadline::after(QUERY_TIMEOUT);
+            if host.stat(dir, deadline).await.map_err(error_text)?.is_none() {
+                continue;
             }
-            Ok(CheckResult::No(found))
-        })
+            for log in self.find_logs(dir) {
+                let Some(own) = read_log_identity(host, &log).await? else {
+                    found = format!("{} has no log", dir.display());
+                    continue;
+                };
+                let cluster = format!("{:x}", own.cluster);
+                let member = format!("{:x}", own.member);
+                if cluster == self.cluster_id && self.member_id.as_ref().is_none_or(|id| *id == member) {
+                    return Ok(CheckResult::Yes);
+                }
+                found = format!("{} is member {member} of cluster {cluster}", dir.display());
+            }
+        }
+        Ok(CheckResult::No(found))
     }
 
     #[cfg(test)]

@@ -12,6 +12,7 @@ pub struct KeyAbsent {
     pub key: String,
 }
 
+#[async_trait(?Send)]
 impl Condition for KeyAbsent {
     fn describe(&self) -> String {
         format!("the key {} does not exist", self.key)
@@ -21,12 +22,10 @@ impl Condition for KeyAbsent {
         function_call("key_absent", &[&self.endpoint, &decimal_id(&self.cluster_id), &self.key])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let version = driver.etcd()?.fetch_key_version(&self.endpoint, &self.key, deadline).await;
-            Ok(met_or(version.map_err(error_text)? == 0, || "it exists".into()))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let version = driver.etcd()?.fetch_key_version(&self.endpoint, &self.key, deadline).await;
+        Ok(met_or(version.map_err(error_text)? == 0, || "it exists".into()))
     }
 
     #[cfg(test)]

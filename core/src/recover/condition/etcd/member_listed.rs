@@ -14,6 +14,7 @@ pub struct MemberListed {
     pub voter: bool,
 }
 
+#[async_trait(?Send)]
 impl Condition for MemberListed {
     fn describe(&self) -> String {
         let role = if self.voter { "a voter" } else { "a member" };
@@ -29,18 +30,16 @@ impl Condition for MemberListed {
         function_call("listed", &[&self.through, &decimal_id(&self.cluster_id), &self.peer_url, role])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let (cluster, members) =
-                driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
-            if cluster != self.cluster_id {
-                return Ok(CheckResult::No(format!("{} belongs to cluster {cluster}", self.through)));
-            }
-            Ok(match members.iter().find(|member| member.peer_urls.contains(&self.peer_url)) {
-                None => CheckResult::No("it is not in the list".into()),
-                Some(member) => met_or(!self.voter || !member.learner, || "it has no vote yet".into()),
-            })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let (cluster, members) =
+            driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        if cluster != self.cluster_id {
+            return Ok(CheckResult::No(format!("{} belongs to cluster {cluster}", self.through)));
+        }
+        Ok(match members.iter().find(|member| member.peer_urls.contains(&self.peer_url)) {
+            None => CheckResult::No("it is not in the list".into()),
+            Some(member) => met_or(!self.voter || !member.learner, || "it has no vote yet".into()),
         })
     }
 

@@ -10,6 +10,7 @@ pub struct NoLeftoverAlarm {
     pub cluster_id: String,
 }
 
+#[async_trait(?Send)]
 impl Condition for NoLeftoverAlarm {
     fn describe(&self) -> String {
         "no alarm is set for a member that no longer exists".into()
@@ -19,11 +20,9 @@ impl Condition for NoLeftoverAlarm {
         function_call("no_leftover_alarm", &[&self.endpoint, &decimal_id(&self.cluster_id)])
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let leftover = find_leftover_alarms(driver, &self.endpoint).await?;
-            Ok(met_or(leftover.is_empty(), || format!("alarms are set for {}", leftover.join(", "))))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let leftover = find_leftover_alarms(driver, &self.endpoint).await?;
+        Ok(met_or(leftover.is_empty(), || format!("alarms are set for {}", leftover.join(", "))))
     }
 
     #[cfg(test)]

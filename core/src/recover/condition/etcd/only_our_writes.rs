@@ -56,6 +56,7 @@ pub struct OnlyOurWrites {
     pub compared_voters: Option<usize>,
 }
 
+#[async_trait(?Send)]
 impl Condition for OnlyOurWrites {
     fn describe(&self) -> String {
         format!("no client has written to cluster {} since the restore", self.cluster_id)
@@ -75,40 +76,38 @@ impl Condition for OnlyOurWrites {
         function_call("only_our_writes", &words.map(String::as_str))
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let patience = Deadline::after(ANSWER_TIMEOUT);
-            loop {
-                let trouble =
-                    match driver.etcd()?.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
-                        Ok(status) if status.cluster_id != self.cluster_id => {
-                            return self.judge_other_server(driver, &status).await;
-                        }
-                        Ok(status) => return self.check_revision_growth(driver, status.revision).await,
-                        Err(trouble) => trouble,
-                    };
-                let Some(at) = &self.at else { return Err(error_text(trouble)) };
-                let host = driver.find_host(&at.host)?;
-                let database = at.dir.join("member/snap/db");
-                // Who holds it may acknowledge a write at any moment: nothing that is read then counts.
-                let runs = match host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await {
-                    Ok(runs) => runs,
-                    Err(HostError::NotFound(_)) => false,
-                    Err(error) => return Err(error_text(error)),
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let patience = Deadline::after(ANSWER_TIMEOUT);
+        loop {
+            let trouble =
+                match driver.etcd()?.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
+                    Ok(status) if status.cluster_id != self.cluster_id => {
+                        return self.judge_other_server(driver, &status).await;
+                    }
+                    Ok(status) => return self.check_revision_growth(driver, status.revision).await,
+                    Err(trouble) => trouble,
                 };
-                if !runs {
-                    return self.check_log_for_writes(driver).await;
-                }
-                if patience.remaining().is_zero() {
-                    return Ok(CheckResult::Unknown(format!(
-                        "a server uses {} and does not answer ({trouble}), so it may accept writes of clients: stop \
-                         it, then its log shows whether it did",
-                        at.dir.display()
-                    )));
-                }
-                tokio::time::sleep(POLL_INTERVAL).await;
+            let Some(at) = &self.at else { return Err(error_text(trouble)) };
+            let host = driver.find_host(&at.host)?;
+            let database = at.dir.join("member/snap/db");
+            // Who holds it may acknowledge a write at any moment: nothing that is read then counts.
+            let runs = match host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await {
+                Ok(runs) => runs,
+                Err(HostError::NotFound(_)) => false,
+                Err(error) => return Err(error_text(error)),
+            };
+            if !runs {
+                return self.check_log_for_writes(driver).await;
             }
-        })
+            if patience.remaining().is_zero() {
+                return Ok(CheckResult::Unknown(format!(
+                    "a server uses {} and does not answer ({trouble}), so it may accept writes of clients: stop \
+                     it, then its log shows whether it did",
+                    at.dir.display()
+                )));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 
     #[cfg(test)]

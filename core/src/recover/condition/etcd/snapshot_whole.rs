@@ -11,6 +11,7 @@ pub struct SnapshotWhole {
     pub min_revision: u64,
 }
 
+#[async_trait(?Send)]
 impl Condition for SnapshotWhole {
     fn describe(&self) -> String {
         format!("{} is an undamaged snapshot at revision {} or later", self.path.display(), self.min_revision)
@@ -24,15 +25,13 @@ impl Condition for SnapshotWhole {
         Scope::Path(LOCAL_HOST, &self.path)
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            if !self.path.exists() {
-                return Ok(CheckResult::No(format!("{} does not exist", self.path.display())));
-            }
-            let found = driver.read_snapshot(&self.path).await;
-            let whole = found.and_then(|found| check_revision(found.revision, self.min_revision));
-            Ok(whole.map_or_else(CheckResult::No, |()| CheckResult::Yes))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        if !self.path.exists() {
+            return Ok(CheckResult::No(format!("{} does not exist", self.path.display())));
+        }
+        let found = driver.read_snapshot(&self.path).await;
+        let whole = found.and_then(|found| check_revision(found.revision, self.min_revision));
+        Ok(whole.map_or_else(CheckResult::No, |()| CheckResult::Yes))
     }
 
     #[cfg(test)]

@@ -12,6 +12,7 @@ pub struct StillAtSnapshot {
     pub snapshot: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Condition for StillAtSnapshot {
     fn describe(&self) -> String {
         format!("{} is still at the revision of {}", self.endpoint, self.snapshot.display())
@@ -27,18 +28,16 @@ impl Condition for StillAtSnapshot {
         matches!(resource, Resource::Servers(_)) || resource.covers(LOCAL_HOST, &self.snapshot)
     }
 
-    fn check<'a>(&'a self, driver: &'a LiveDriver) -> CheckFuture<'a> {
-        Box::pin(async move {
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
-            let saved = driver.read_snapshot(&self.snapshot).await?.revision;
-            let same = status.cluster_id == self.cluster_id && status.revision as i64 == saved;
-            Ok(met_or(same, || {
-                let cluster = status.cluster_id;
-                let revision = status.revision;
-                format!("cluster {cluster} is at revision {revision}, but the snapshot is at {saved}")
-            }))
-        })
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
+        let saved = driver.read_snapshot(&self.snapshot).await?.revision;
+        let same = status.cluster_id == self.cluster_id && status.revision as i64 == saved;
+        Ok(met_or(same, || {
+            let cluster = status.cluster_id;
+            let revision = status.revision;
+            format!("cluster {cluster} is at revision {revision}, but the snapshot is at {saved}")
+        }))
     }
 
     #[cfg(test)]

@@ -16,6 +16,7 @@ pub struct AddLearner {
     pub peer_url: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for AddLearner {
     fn commands(&self) -> Vec<Vec<String>> {
         let peer_urls = format!("--peer-urls={}", self.peer_url);
@@ -31,18 +32,16 @@ impl Operation for AddLearner {
         vec![Resource::Member(&self.through)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let etcd = driver.etcd()?;
-            driver.check_cluster_id(&self.through, &self.cluster_id).await?;
-            let urls = [self.peer_url.clone()];
-            let member = NewMember { peer_urls: &urls, learner: true };
-            retry_until_ready(|| async {
-                let deadline = Deadline::after(QUERY_TIMEOUT);
-                etcd.add_member(consent, &self.through, member, deadline).await.map(drop)
-            })
-            .await
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let etcd = driver.etcd()?;
+        driver.check_cluster_id(&self.through, &self.cluster_id).await?;
+        let urls = [self.peer_url.clone()];
+        let member = NewMember { peer_urls: &urls, learner: true };
+        retry_until_ready(|| async {
+            let deadline = Deadline::after(QUERY_TIMEOUT);
+            etcd.add_member(consent, &self.through, member, deadline).await.map(drop)
         })
+        .await
     }
 
     #[cfg(test)]

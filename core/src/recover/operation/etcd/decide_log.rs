@@ -30,25 +30,24 @@ pub struct DecideLog {
     pub applied: u64,
 }
 
+#[async_trait(?Send)]
 impl Operation for DecideLog {
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(&self.host, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let files = read_log(host, &self.from).await?;
-            let segments = to_segments(&files);
-            let scan = scan_member_log(&segments, &self.from, &self.member_id, &self.cluster_id)?;
-            self.check_planned_entries(&segments, &scan)
-                .map_err(|why| format!("{}: {why}: roll back, and make a new plan", self.from.display()))?;
-            let alone = u64::from_str_radix(&self.alone_id, 16).map_err(error_text)?;
-            let decided = rewrite_as_committed(&segments, &scan, alone, self.applied)
-                .ok_or("the log has no entry to commit")?;
-            let part = write_log(host, consent, &self.to, decided).await?;
-            publish_dir(host, consent, &part, &self.to, None).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let files = read_log(host, &self.from).await?;
+        let segments = to_segments(&files);
+        let scan = scan_member_log(&segments, &self.from, &self.member_id, &self.cluster_id)?;
+        self.check_planned_entries(&segments, &scan)
+            .map_err(|why| format!("{}: {why}: roll back, and make a new plan", self.from.display()))?;
+        let alone = u64::from_str_radix(&self.alone_id, 16).map_err(error_text)?;
+        let decided = rewrite_as_committed(&segments, &scan, alone, self.applied)
+            .ok_or("the log has no entry to commit")?;
+        let part = write_log(host, consent, &self.to, decided).await?;
+        publish_dir(host, consent, &part, &self.to, None).await
     }
 
     #[cfg(test)]

@@ -13,6 +13,7 @@ pub struct DeleteKey {
     pub key: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for DeleteKey {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![etcdctl(&self.endpoint, &["del", &self.key])]
@@ -27,12 +28,10 @@ impl Operation for DeleteKey {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            driver.etcd()?.delete_key(consent, &self.endpoint, &self.key, deadline).await.map_err(error_text)
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        driver.etcd()?.delete_key(consent, &self.endpoint, &self.key, deadline).await.map_err(error_text)
     }
 
     #[cfg(test)]

@@ -12,6 +12,7 @@ pub struct DisarmLeftovers {
     pub cluster_id: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for DisarmLeftovers {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![etcdctl(&self.endpoint, &["alarm", "disarm"])]
@@ -25,18 +26,16 @@ impl Operation for DisarmLeftovers {
         vec![Resource::Member(&self.endpoint)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            for member in find_leftover_alarms(driver, &self.endpoint).await? {
-                driver
-                    .etcd()?
-                    .disarm_alarms(consent, &self.endpoint, &member, deadline)
-                    .await
-                    .map_err(error_text)?;
-            }
-            Ok(())
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        for member in find_leftover_alarms(driver, &self.endpoint).await? {
+            driver
+                .etcd()?
+                .disarm_alarms(consent, &self.endpoint, &member, deadline)
+                .await
+                .map_err(error_text)?;
+        }
+        Ok(())
     }
 }

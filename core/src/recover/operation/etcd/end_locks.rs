@@ -18,6 +18,7 @@ pub struct EndLocks {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for EndLocks {
     fn commands(&self) -> Vec<Vec<String>> {
         let mut commands = vec![
@@ -42,14 +43,12 @@ impl Operation for EndLocks {
         vec![Resource::Member(&self.endpoint), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            let etcd = driver.etcd()?;
-            let work = Deadline::after(SERVER_TIMEOUT);
-            let ended = etcd.end_older_locks(consent, &self.endpoint, &self.key, self.epoch, work).await;
-            let found = serde_json::json!({ "writes": ended.map_err(error_text)? });
-            driver.write_record(&self.record, &found, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
+        let etcd = driver.etcd()?;
+        let work = Deadline::after(SERVER_TIMEOUT);
+        let ended = etcd.end_older_locks(consent, &self.endpoint, &self.key, self.epoch, work).await;
+        let found = serde_json::json!({ "writes": ended.map_err(error_text)? });
+        driver.write_record(&self.record, &found, consent).await
     }
 }

@@ -14,6 +14,7 @@ pub struct Promote {
     pub peer_url: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for Promote {
     fn commands(&self) -> Vec<Vec<String>> {
         let list = etcdctl(&self.through, &["member", "list"]);
@@ -29,21 +30,19 @@ impl Operation for Promote {
         vec![Resource::Member(&self.through)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let etcd = driver.etcd()?;
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let etcd = driver.etcd()?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let (cluster, members) = etcd.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
+        let Some(member) = member.filter(|_| cluster == self.cluster_id) else {
+            return Err(format!("{} is not a member of {}", self.peer_url, self.cluster_id));
+        };
+        retry_until_ready(|| async {
             let deadline = Deadline::after(QUERY_TIMEOUT);
-            let (cluster, members) = etcd.fetch_members(&self.through, deadline).await.map_err(error_text)?;
-            let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
-            let Some(member) = member.filter(|_| cluster == self.cluster_id) else {
-                return Err(format!("{} is not a member of {}", self.peer_url, self.cluster_id));
-            };
-            retry_until_ready(|| async {
-                let deadline = Deadline::after(QUERY_TIMEOUT);
-                etcd.promote_learner(consent, &self.through, &member.id, deadline).await
-            })
-            .await
+            etcd.promote_learner(consent, &self.through, &member.id, deadline).await
         })
+        .await
     }
 
     #[cfg(test)]

@@ -16,19 +16,18 @@ pub struct RaiseRevision {
     pub bump: u64,
 }
 
+#[async_trait(?Send)]
 impl Operation for RaiseRevision {
     fn resources(&self) -> Vec<Resource<'_>> {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            // The copy gets a new digest, which would hide damage of the original.
-            let revision = driver.read_snapshot(&self.from).await?.revision;
-            let source = FileSource::open(&self.from).map_err(error_text)?;
-            let raised = raise_revision(&Database::open(&source).map_err(error_text)?, self.bump)
-                .map_err(error_text)?;
-            seal_database(raised.open_reader(), &self.from, &self.to, revision.unsigned_abs() + 1)
-        })
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        // The copy gets a new digest, which would hide damage of the original.
+        let revision = driver.read_snapshot(&self.from).await?.revision;
+        let source = FileSource::open(&self.from).map_err(error_text)?;
+        let raised =
+            raise_revision(&Database::open(&source).map_err(error_text)?, self.bump).map_err(error_text)?;
+        seal_database(raised.open_reader(), &self.from, &self.to, revision.unsigned_abs() + 1)
     }
 }

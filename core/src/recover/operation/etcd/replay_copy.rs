@@ -45,6 +45,7 @@ pub struct ReplayCopy {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for ReplayCopy {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![self.command(0)]
@@ -56,30 +57,28 @@ impl Operation for ReplayCopy {
 
     /// Starts the server on the copy, waits until everything is applied and on disk, and ends it. A server that never had
     /// a quorum knows no clean end: it dies of the first signal.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            if !driver.is_local(&self.host) {
-                return Err("a copy can only be replayed on this machine".into());
-            }
-            let host = driver.find_host(&self.host)?;
-            self.stop_servers(host, consent).await?;
-            let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
-            let port = find_free_port().map_err(error_text)?;
-            let mut argv: Vec<OsString> = ["sh", "-c", GUARDED_RUN, "sh"].map(OsString::from).to_vec();
-            argv.push(self.dir.clone().into_os_string());
-            argv.extend(self.command(port).into_iter().map(OsString::from));
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let mut server = std::pin::pin!(host.run(consent, &argv, None, work));
-            let applied = tokio::select! {
-                ended = &mut server => return Err(describe_early_exit(ended)),
-                applied = self.wait_until_applied(port, last_index, work) => applied,
-            };
-            let (stopped, ended) = tokio::join!(self.stop_servers(host, consent), server);
-            applied?;
-            stopped?;
-            ended.map_err(error_text)?;
-            driver.write_record(&self.record, &self.read_result(last_index)?, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        if !driver.is_local(&self.host) {
+            return Err("a copy can only be replayed on this machine".into());
+        }
+        let host = driver.find_host(&self.host)?;
+        self.stop_servers(host, consent).await?;
+        let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
+        let port = find_free_port().map_err(error_text)?;
+        let mut argv: Vec<OsString> = ["sh", "-c", GUARDED_RUN, "sh"].map(OsString::from).to_vec();
+        argv.push(self.dir.clone().into_os_string());
+        argv.extend(self.command(port).into_iter().map(OsString::from));
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let mut server = std::pin::pin!(host.run(consent, &argv, None, work));
+        let applied = tokio::select! {
+            ended = &mut server => return Err(describe_early_exit(ended)),
+            applied = self.wait_until_applied(port, last_index, work) => applied,
+        };
+        let (stopped, ended) = tokio::join!(self.stop_servers(host, consent), server);
+        applied?;
+        stopped?;
+        ended.map_err(error_text)?;
+        driver.write_record(&self.record, &self.read_result(last_index)?, consent).await
     }
 }
 

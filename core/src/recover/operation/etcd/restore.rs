@@ -38,6 +38,7 @@ pub struct Restore {
     pub member_id: String,
 }
 
+#[async_trait(?Send)]
 impl Operation for Restore {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![self.command(&self.dir, self.wal_dir.as_deref())]
@@ -61,36 +62,34 @@ impl Operation for Restore {
         dirs.into_iter().flatten().map(|dir| Resource::BuiltPath(&self.host, dir)).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let host = driver.find_host(&self.host)?;
-            let part = new_part_path(&self.dir)?;
-            let wal_part = self.wal_dir.as_deref().map(new_part_path).transpose()?;
-            let mut argv = self.command(&part, wal_part.as_deref());
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            if driver.is_local(&self.host) {
-                // The tool would read the whole file once more for its digest, and checks nothing else. Here that is done
-                // at the same time; and every row of what it makes is compared afterwards, which the tool never does.
-                argv.push("--skip-hash-check".into());
-                let run = run_to_success(host, consent, &argv, work);
-                let (ran, intact) = tokio::join!(run, check_digest(&self.snapshot));
-                intact.and(ran)?;
-            } else {
-                run_to_success(host, consent, &argv, work).await?;
-            }
-            self.check_identity(host, wal_part.as_deref().unwrap_or(&part.join("member/wal"))).await?;
-            if let (Some(part), Some(wal)) = (&wal_part, &self.wal_dir) {
-                move_earlier_log(host, consent, wal, &self.cluster_id).await?;
-                publish_dir(host, consent, part, wal, self.owner).await?;
-            }
-            publish_dir(host, consent, &join_part(&part, &self.part), &self.dir, self.owner).await?;
-            // What the tool made around the part is empty now.
-            for above in self.part.ancestors().skip(1) {
-                let removed = host.remove_empty_dir(consent, &join_part(&part, above), work).await;
-                removed.map_err(error_text)?;
-            }
-            Ok(())
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        let part = new_part_path(&self.dir)?;
+        let wal_part = self.wal_dir.as_deref().map(new_part_path).transpose()?;
+        let mut argv = self.command(&part, wal_part.as_deref());
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        if driver.is_local(&self.host) {
+            // The tool would read the whole file once more for its digest, and checks nothing else. Here that is done
+            // at the same time; and every row of what it makes is compared afterwards, which the tool never does.
+            argv.push("--skip-hash-check".into());
+            let run = run_to_success(host, consent, &argv, work);
+            let (ran, intact) = tokio::join!(run, check_digest(&self.snapshot));
+            intact.and(ran)?;
+        } else {
+            run_to_success(host, consent, &argv, work).await?;
+        }
+        self.check_identity(host, wal_part.as_deref().unwrap_or(&part.join("member/wal"))).await?;
+        if let (Some(part), Some(wal)) = (&wal_part, &self.wal_dir) {
+            move_earlier_log(host, consent, wal, &self.cluster_id).await?;
+            publish_dir(host, consent, part, wal, self.owner).await?;
+        }
+        publish_dir(host, consent, &join_part(&part, &self.part), &self.dir, self.owner).await?;
+        // What the tool made around the part is empty now.
+        for above in self.part.ancestors().skip(1) {
+            let removed = host.remove_empty_dir(consent, &join_part(&part, above), work).await;
+            removed.map_err(error_text)?;
+        }
+        Ok(())
     }
 
     #[cfg(test)]

@@ -17,6 +17,7 @@ pub struct SaveSnapshot {
     pub min_revision: u64,
 }
 
+#[async_trait(?Send)]
 impl Operation for SaveSnapshot {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![etcdctl(&self.endpoint, &["snapshot", "save", &path_text(&self.to)])]
@@ -34,25 +35,23 @@ impl Operation for SaveSnapshot {
     }
 
     /// Under another name until it is verified. What a killed attempt left is swept: it never had a name.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            let dir = self.to.parent().unwrap_or(&self.to);
-            remove_abandoned_files(dir);
-            set_unusable_aside(&self.to)?;
-            let work = Deadline::after(TRANSFER_TIMEOUT);
-            let receiving = async {
-                let idle = driver.limits.idle;
-                let stream = driver.etcd()?.open_snapshot(&self.endpoint, work.limited_to(idle), idle).await;
-                let mut stream = stream.map_err(error_text)?;
-                receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await.map_err(error_text)
-            };
-            let received = work.run(receiving).await.ok_or("the snapshot took too long")??;
-            check_revision(received.database.revision, self.min_revision)?;
-            let facts = received.save_at(&self.to).map_err(error_text)?;
-            let recorded = driver.snapshots.record_verified(&self.to, SnapshotSummary::from_database(&facts));
-            recorded.map_err(|error| format!("{}: {error}", self.to.display()))
-        })
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
+        let dir = self.to.parent().unwrap_or(&self.to);
+        remove_abandoned_files(dir);
+        set_unusable_aside(&self.to)?;
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let receiving = async {
+            let idle = driver.limits.idle;
+            let stream = driver.etcd()?.open_snapshot(&self.endpoint, work.limited_to(idle), idle).await;
+            let mut stream = stream.map_err(error_text)?;
+            receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await.map_err(error_text)
+        };
+        let received = work.run(receiving).await.ok_or("the snapshot took too long")??;
+        check_revision(received.database.revision, self.min_revision)?;
+        let facts = received.save_at(&self.to).map_err(error_text)?;
+        let recorded = driver.snapshots.record_verified(&self.to, SnapshotSummary::from_database(&facts));
+        recorded.map_err(|error| format!("{}: {error}", self.to.display()))
     }
 
     #[cfg(test)]

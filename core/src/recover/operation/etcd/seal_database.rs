@@ -21,6 +21,7 @@ pub struct SealDatabase {
     pub min_revision: u64,
 }
 
+#[async_trait(?Send)]
 impl Operation for SealDatabase {
     fn commands(&self) -> Vec<Vec<String>> {
         let script = "{ cat \"$1\"; sha256sum \"$1\" | cut -c-64 | xxd -r -p; } > \"$2\"";
@@ -31,15 +32,13 @@ impl Operation for SealDatabase {
         vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, _: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            if !driver.is_local(&self.host) {
-                return Err("a database can only be read on this machine".into());
-            }
-            let database = trust::open_regular(&self.from)
-                .map_err(|error| format!("{}: {error}", self.from.display()))?;
-            seal_database(database, &self.from, &self.to, self.min_revision)
-        })
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        if !driver.is_local(&self.host) {
+            return Err("a database can only be read on this machine".into());
+        }
+        let database =
+            trust::open_regular(&self.from).map_err(|error| format!("{}: {error}", self.from.display()))?;
+        seal_database(database, &self.from, &self.to, self.min_revision)
     }
 }
 

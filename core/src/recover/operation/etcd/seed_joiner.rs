@@ -37,6 +37,7 @@ pub struct SeedJoiner {
     pub owner: Option<Ownership>,
 }
 
+#[async_trait(?Send)]
 impl Operation for SeedJoiner {
     /// How the server joins when it is started by hand: its other arguments come in place of the dots.
     fn commands(&self) -> Vec<Vec<String>> {
@@ -66,41 +67,39 @@ impl Operation for SeedJoiner {
         dirs.chain([Resource::Member(&self.through)]).collect()
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let deadline = Deadline::after(QUERY_TIMEOUT);
-            let (cluster, members) =
-                driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
-            if cluster != self.cluster_id {
-                return Err(format!("{} belongs to cluster {cluster}", self.through));
-            }
-            let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
-            let member = member.ok_or_else(|| format!("{} is not a member", self.peer_url))?;
-            let identity = LogIdentity { member: parse_id(&member.id)?, cluster: parse_id(&cluster)? };
-            let log = build_first_segment(identity);
-            let database = build_member_database(&to_records(&members)?).map_err(error_text)?;
-            let host = driver.find_host(&self.host)?;
-            if let Some(wal) = &self.new_log {
-                move_earlier_log(host, consent, wal, &cluster).await?;
-                let part = new_part_path(wal)?;
-                make_dir(host, consent, &part).await?;
-                write_file(host, consent, &part.join(FIRST_SEGMENT_NAME), &log).await?;
-                publish_dir(host, consent, &part, wal, self.owner).await?;
-            }
-            let part = new_part_path(&self.dir)?;
-            let place = |file: &str| path_in_part(&part, &self.part, file);
-            for dir in
-                ["", "member", "member/snap"].into_iter().filter(|dir| Path::new(dir).starts_with(&self.part))
-            {
-                make_dir(host, consent, &place(dir)).await?;
-            }
-            write_file(host, consent, &place("member/snap/db"), &database).await?;
-            if self.new_log.is_none() {
-                make_dir(host, consent, &place("member/wal")).await?;
-                write_file(host, consent, &place("member/wal").join(FIRST_SEGMENT_NAME), &log).await?;
-            }
-            publish_dir(host, consent, &part, &self.dir, self.owner).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let (cluster, members) =
+            driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
+        if cluster != self.cluster_id {
+            return Err(format!("{} belongs to cluster {cluster}", self.through));
+        }
+        let member = members.iter().find(|member| member.peer_urls.contains(&self.peer_url));
+        let member = member.ok_or_else(|| format!("{} is not a member", self.peer_url))?;
+        let identity = LogIdentity { member: parse_id(&member.id)?, cluster: parse_id(&cluster)? };
+        let log = build_first_segment(identity);
+        let database = build_member_database(&to_records(&members)?).map_err(error_text)?;
+        let host = driver.find_host(&self.host)?;
+        if let Some(wal) = &self.new_log {
+            move_earlier_log(host, consent, wal, &cluster).await?;
+            let part = new_part_path(wal)?;
+            make_dir(host, consent, &part).await?;
+            write_file(host, consent, &part.join(FIRST_SEGMENT_NAME), &log).await?;
+            publish_dir(host, consent, &part, wal, self.owner).await?;
+        }
+        let part = new_part_path(&self.dir)?;
+        let place = |file: &str| path_in_part(&part, &self.part, file);
+        for dir in
+            ["", "member", "member/snap"].into_iter().filter(|dir| Path::new(dir).starts_with(&self.part))
+        {
+            make_dir(host, consent, &place(dir)).await?;
+        }
+        write_file(host, consent, &place("member/snap/db"), &database).await?;
+        if self.new_log.is_none() {
+            make_dir(host, consent, &place("member/wal")).await?;
+            write_file(host, consent, &place("member/wal").join(FIRST_SEGMENT_NAME), &log).await?;
+        }
+        publish_dir(host, consent, &part, &self.dir, self.owner).await
     }
 
     #[cfg(test)]

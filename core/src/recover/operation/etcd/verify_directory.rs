@@ -26,6 +26,7 @@ pub struct VerifyDirectory {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for VerifyDirectory {
     fn shell(&self, _: &str) -> Option<Vec<String>> {
         let arguments = [path_text(&self.database()), path_text(&self.snapshot), path_text(&self.record)];
@@ -37,20 +38,17 @@ impl Operation for VerifyDirectory {
     }
 
     /// On another host only whose log it is can be read.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            let wal =
-                self.wal_dir.clone().unwrap_or_else(|| path_in_part(&self.dir, &self.part, "member/wal"));
-            let found = if driver.is_local(&self.host) {
-                self.compare_with_snapshot(driver, wal).await?
-            } else {
-                let identity = read_log_identity(driver.find_host(&self.host)?, &wal).await?;
-                let own = identity.ok_or("it has no log")?;
-                serde_json::json!({ "identity": { "member": format!("{:x}", own.member),
-                    "cluster": format!("{:x}", own.cluster) } })
-            };
-            driver.write_record(&self.record, &found, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let wal = self.wal_dir.clone().unwrap_or_else(|| path_in_part(&self.dir, &self.part, "member/wal"));
+        let found = if driver.is_local(&self.host) {
+            self.compare_with_snapshot(driver, wal).await?
+        } else {
+            let identity = read_log_identity(driver.find_host(&self.host)?, &wal).await?;
+            let own = identity.ok_or("it has no log")?;
+            serde_json::json!({ "identity": { "member": format!("{:x}", own.member),
+                "cluster": format!("{:x}", own.cluster) } })
+        };
+        driver.write_record(&self.record, &found, consent).await
     }
 }
 

@@ -18,6 +18,7 @@ pub struct VerifyWhole {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for VerifyWhole {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![etcdctl(&self.endpoints.join(","), &["endpoint", "hashkv"])]
@@ -36,30 +37,28 @@ impl Operation for VerifyWhole {
     }
 
     /// Hashes of all members at the lowest revision that all have, once all of them serve.
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            self.wait_until_all_serve(driver).await?;
-            let mut last = String::new();
-            for _ in 0..HASH_ATTEMPTS {
-                match self.fetch_hashes(driver).await {
-                    Ok((revision, hashes)) if hashes.windows(2).all(|pair| pair[0] == pair[1]) => {
-                        let found = serde_json::json!({ "revision": revision, "members": self.endpoints,
-                            "hash": hashes.first().map(|hash| hash.hash) });
-                        return driver.write_record(&self.record, &found, consent).await;
-                    }
-                    Ok((revision, hashes)) => {
-                        last = format!("the members have different data at revision {revision}");
-                        // Where they differ only in what they have compacted, the next revision may be alike.
-                        if hashes.windows(2).all(|pair| pair[0].compacted == pair[1].compacted) {
-                            return Err(last);
-                        }
-                    }
-                    Err(why) => last = why,
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        self.wait_until_all_serve(driver).await?;
+        let mut last = String::new();
+        for _ in 0..HASH_ATTEMPTS {
+            match self.fetch_hashes(driver).await {
+                Ok((revision, hashes)) if hashes.windows(2).all(|pair| pair[0] == pair[1]) => {
+                    let found = serde_json::json!({ "revision": revision, "members": self.endpoints,
+                        "hash": hashes.first().map(|hash| hash.hash) });
+                    return driver.write_record(&self.record, &found, consent).await;
                 }
-                tokio::time::sleep(POLL_INTERVAL * 5).await;
+                Ok((revision, hashes)) => {
+                    last = format!("the members have different data at revision {revision}");
+                    // Where they differ only in what they have compacted, the next revision may be alike.
+                    if hashes.windows(2).all(|pair| pair[0].compacted == pair[1].compacted) {
+                        return Err(last);
+                    }
+                }
+                Err(why) => last = why,
             }
-            Err(last)
-        })
+            tokio::time::sleep(POLL_INTERVAL * 5).await;
+        }
+        Err(last)
     }
 }
 

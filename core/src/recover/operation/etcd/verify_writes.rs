@@ -16,6 +16,7 @@ pub struct VerifyWrites {
     pub record: PathBuf,
 }
 
+#[async_trait(?Send)]
 impl Operation for VerifyWrites {
     fn commands(&self) -> Vec<Vec<String>> {
         vec![etcdctl(&self.endpoint, &["put", &self.key, "1"])]
@@ -31,19 +32,16 @@ impl Operation for VerifyWrites {
         vec![Resource::Member(&self.endpoint), Resource::Path(LOCAL_HOST, &self.record)]
     }
 
-    fn apply<'a>(&'a self, driver: &'a LiveDriver, consent: &'a Consent) -> ApplyFuture<'a> {
-        Box::pin(async move {
-            driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
-            // A login alone may take seconds on a busy machine.
-            let deadline = Deadline::after(SERVER_TIMEOUT);
-            let written =
-                driver.etcd()?.verify_write(consent, &self.endpoint, &self.key, "1", deadline).await;
-            let version = written.map_err(|trouble| add_advice(&trouble))?;
-            let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
-            let found = serde_json::json!({ "cluster_id": status.cluster_id, "member_id": status.member_id,
-                "version": status.version, "revision": status.revision, "scratch_writes": version });
-            driver.write_record(&self.record, &found, consent).await
-        })
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        driver.check_cluster_id(&self.endpoint, &self.cluster_id).await?;
+        // A login alone may take seconds on a busy machine.
+        let deadline = Deadline::after(SERVER_TIMEOUT);
+        let written = driver.etcd()?.verify_write(consent, &self.endpoint, &self.key, "1", deadline).await;
+        let version = written.map_err(|trouble| add_advice(&trouble))?;
+        let status = driver.etcd()?.fetch_status(&self.endpoint, deadline).await.map_err(error_text)?;
+        let found = serde_json::json!({ "cluster_id": status.cluster_id, "member_id": status.member_id,
+            "version": status.version, "revision": status.revision, "scratch_writes": version });
+        driver.write_record(&self.record, &found, consent).await
     }
 
     #[cfg(test)]
