@@ -85,7 +85,16 @@ fn etcd_behind_a_balancer_has_no_copy_until_one_runs(version: &str) {
         &url(),
     ]);
     command.args(["--listen-client-urls", &client, "--advertise-client-urls", cluster.endpoints()[2]]);
+    // While it replays its log, the copy connects to the old members, and a heartbeat with a later index makes it panic.
+    cluster.lab("pause", &["n1", "n2", "n3"]);
     let _copy = crate::etcd_trouble::Process::start(&mut command);
+    wait("the copy serves alone", || {
+        let alone = Command::new(std::path::Path::new(cluster.program()).with_file_name("etcdctl"))
+            .args(["--endpoints", &client, "get", "k"])
+            .output();
+        alone.expect("etcdctl runs").status.success()
+    });
+    cluster.lab("resume", &["n1", "n2", "n3"]);
     let target = format!("etcd://{balancer},{}", authority(&client));
     wait("the copy is found", || !failing(&check(&target), "duplicate-identity").is_empty());
 }
