@@ -1,6 +1,8 @@
 //! A cluster with the credentials for it. `cli::settings` builds it from flags, environment and config file.
 
 use crate::facts::BackendKind;
+use crate::host::HostSpec;
+use crate::service::ServiceManager;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -88,24 +90,6 @@ pub struct DeclaredMember {
     pub wal_dir: Option<PathBuf>,
     /// Program of the server. Used if the server is not running.
     pub program: Option<PathBuf>,
-    pub host: Option<DeclaredHost>,
-    pub service: Option<DeclaredService>,
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub enum DeclaredHost {
-    Local,
-    Ssh(String),
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub enum DeclaredService {
-    Systemd(String),
-    StaticPod(PathBuf),
-    Commands {
-        start: String,
-        stop: String,
-        /// Exits 0 if the server is running.
-        status: String,
-    },
+    pub host: Option<HostSpec>,
+    pub service: Option<ServiceManager>,
 }

@@ -17,7 +17,7 @@ use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
 use crate::facts::{Facts, FileFacts, FilesVerdict, Member};
 use crate::finding::Finding;
-use crate::host;
+use crate::inventory;
 use crate::quote;
 use crate::render;
 use crate::report::waivers::note_expired_waivers;
@@ -220,7 +220,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
             (Err(failure), None) => return Err(failure),
         }
     }
-    let mut environments = host::environment::LocalEnvironments::start_listing(&targets)?;
+    let mut environments = inventory::environment::LocalEnvironments::start_listing(&targets)?;
     let options = ObserveOptions {
         timeout: gate::DEFAULT_TIMEOUT,
         deep: args.deep,
@@ -232,7 +232,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     observe_each_cluster(backends, &options, |index, mut facts| {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
-        host::data_dir::observe_data_dirs(target, &mut facts);
+        inventory::data_dir::observe_data_dirs(target, &mut facts);
         let cluster = crate::offline::ClusterOrigin::from_facts(&facts, &context.host_name());
         facts.common.backups = snapshot::backups::observe_backups(target, &cluster, run.began);
         facts.common.drills = super::drill::observe_drills(facts.common.backend, context);

@@ -12,13 +12,15 @@ use crate::checks;
 use crate::facts::BackendKind;
 use crate::finding::Waiver;
 use crate::format::kubernetes;
+use crate::host::HostSpec;
 use crate::policy::Policy;
 use crate::quote::shell_join;
+use crate::service::ServiceManager;
 use crate::stored::StoredFormat;
-use crate::target::{DeclaredHost, DeclaredMember, DeclaredService, TlsFiles};
+use crate::target::{DeclaredMember, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
 pub use gate::{ClusterGate, parse_bytes};
-use raw::{RawCluster, RawConfig, RawMember, RawWaiver};
+use raw::{RawCluster, RawConfig, RawMember, RawService, RawWaiver};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -267,8 +269,8 @@ impl ConfigSource<'_> {
         let host = match raw.host {
             None => None,
             Some(host) => Some(match (host.get_ref().local, host.get_ref().ssh.clone()) {
-                (true, None) => DeclaredHost::Local,
-                (false, Some(ssh)) => DeclaredHost::Ssh(ssh),
+                (true, None) => HostSpec::Local,
+                (false, Some(ssh)) => HostSpec::Ssh(ssh),
                 _ => {
                     let message =
                         format!("clusters.{cluster}.members.{name}.host: one of `local` and `ssh` is needed");
@@ -278,29 +280,7 @@ impl ConfigSource<'_> {
                 }
             }),
         };
-        let service = match raw.service {
-            None => None,
-            Some(service) => {
-                let span = service.span();
-                let service = service.into_inner();
-                Some(
-                    match (service.systemd, service.static_pod, service.start, service.stop, service.status) {
-                        (Some(unit), None, None, None, None) => DeclaredService::Systemd(unit),
-                        (None, Some(manifest), None, None, None) => DeclaredService::StaticPod(manifest),
-                        (None, None, Some(start), Some(stop), Some(status)) => {
-                            DeclaredService::Commands { start, stop, status }
-                        }
-                        _ => {
-                            let message =
-                                format!("clusters.{cluster}.members.{name}.service: incomplete or ambiguous");
-                            return Err(self.failure_at(span, message).hint(
-                            "write { systemd = \"etcd\" }, { static_pod = \"/path/etcd.yaml\" }, or all of start, stop and status",
-                        ));
-                        }
-                    },
-                )
-            }
-        };
+        let service = raw.service.map(|service| self.parse_service(cluster, name, &service)).transpose()?;
         // Metrics pages are HTTP on every backend.
         let endpoint = self.parse_member_url((cluster, name, "endpoint"), backend, raw.endpoint)?;
         let metrics = self.parse_member_url((cluster, name, "metrics"), BackendKind::Etcd, raw.metrics)?;
@@ -321,6 +301,33 @@ impl ConfigSource<'_> {
             program: raw.program,
             host,
             service,
+        })
+    }
+
+    fn parse_service(
+        &self,
+        cluster: &str,
+        name: &str,
+        raw: &Spanned<RawService>,
+    ) -> Result<ServiceManager, Failure> {
+        let shapes = "write { systemd = \"etcd\" }, { static_pod = \"/path/etcd.yaml\" }, or all of start, stop and status";
+        let known = || ServiceManager::all_keys().into_iter().map(|(key, _)| key);
+        let given = &raw.get_ref().0;
+        if let Some(key) = given.keys().find(|key| known().all(|known| known != key.get_ref())) {
+            let failure = self.failure_at(
+                key.span(),
+                format!("clusters.{cluster}.members.{name}.service: unknown key `{}`", key.get_ref()),
+            );
+            return Err(failure.hint(
+                closest_match(key.get_ref(), known())
+                    .map_or_else(|| shapes.to_owned(), |key| format!("write `{key}` instead")),
+            ));
+        }
+        let given: Vec<(&str, &str)> =
+            given.iter().map(|(key, value)| (key.get_ref().as_str(), value.as_str())).collect();
+        ServiceManager::from_keys(&given).ok_or_else(|| {
+            let message = format!("clusters.{cluster}.members.{name}.service: incomplete or ambiguous");
+            self.failure_at(raw.span(), message).hint(shapes)
         })
     }
 

@@ -3,14 +3,13 @@
 use super::Page;
 use super::markdown::escape_markdown;
 use super::text::escape;
+use crate::host::HostSpec;
 use crate::quote::shell_join;
 use crate::recover::executor::StepEvent;
 use crate::recover::journal::{
     JournalLine, JournalRecord, Leftover, StepProgress, is_rolled_back, recorded_plan, step_progress,
 };
-use crate::recover::plan::{
-    AnyCondition, AnyOperation, EtcdOperation, HostSpec, MemberOutcome, Phase, Plan, Undo,
-};
+use crate::recover::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
 use crate::recover::rehearse::{RehearsalResult, StepRehearsal};
 use crate::value::format_count;
 use std::collections::BTreeSet;

@@ -2,7 +2,7 @@
 //! without root.
 
 use super::{Host, HostError};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use std::path::Path;
 
 /// Bytes of the file: a line for each of a dozen hierarchies.

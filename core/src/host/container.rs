@@ -2,7 +2,7 @@
 //! change those, and they are still there when the container is stopped.
 
 use super::{FileKind, Host, HostError, Process, mounts};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 

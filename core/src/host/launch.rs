@@ -30,6 +30,11 @@ impl LaunchCommand {
         file_name(self.argv.first().map_or("", String::as_str))
     }
 
+    /// Whether its program runs a server in a container, which is then in no control group of its unit.
+    pub fn starts_container(&self) -> bool {
+        ["docker", "podman", "nerdctl", "ctr"].contains(&self.program())
+    }
+
     /// The last value of a flag, as Go's programs read it: `--flag=value`, `--flag value`, or with one hyphen.
     pub fn flag(&self, flag: &str) -> Option<&str> {
         self.flags(flag).pop()

@@ -6,7 +6,8 @@ mod files;
 mod proc;
 mod tree;
 
-pub(super) use proc::{list_stats, read_process, send_signal};
+pub(super) use proc::send_signal;
+pub(crate) use proc::{list_stats, read_process};
 
 use super::child::{self, ChildInput};
 use super::error::PathError;
@@ -14,7 +15,7 @@ use super::{
     CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, Owner, Process, ProcessId,
     Signal,
 };
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use crate::trust;
 use async_trait::async_trait;
 use std::ffi::OsString;

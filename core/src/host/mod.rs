@@ -1,4 +1,4 @@
-//! Hosts: files, commands and services on this machine and on others. Two types implement the same operations:
+//! Hosts: files and commands on this machine and on others. Two types implement the same operations:
 //! [`local::LocalHost`] with system calls, [`ssh::SshHost`] with the system's `ssh`.
 //!
 //! **Paths** must be absolute and can contain every byte except NUL. **Deadlines** limit every call. After
@@ -11,24 +11,24 @@ mod child;
 pub mod container;
 pub mod descendants;
 pub mod launch;
-pub mod data_dir;
-pub mod environment;
+
 mod error;
 pub mod local;
 mod locks;
 mod mounts;
 pub mod path_map;
 pub mod process;
-pub mod service;
+mod pool;
 pub mod ssh;
 pub mod trusted;
 
 pub use error::{HostError, HostOperation};
+pub use pool::{HOST_TIMEOUT, Hosts};
 pub use process::{Process, ProcessId, ProcessStat, Signal};
 
 use crate::consent::Consent;
-use crate::target::DeclaredHost;
-use crate::transport::Deadline;
+
+use crate::deadline::Deadline;
 use async_trait::async_trait;
 use std::ffi::OsString;
 use std::fs::File;
@@ -175,13 +175,21 @@ pub trait Host: Send + Sync {
     ) -> Result<(), HostError>;
 }
 
+/// How a machine is reached.
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum HostSpec {
+    /// This machine.
+    Local,
+    /// Through the system's ssh.
+    Ssh(String),
+}
+
 /// Connects to nothing.
-pub fn open_host(declared: &DeclaredHost) -> Result<Box<dyn Host>, HostError> {
+pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
     Ok(match declared {
-        DeclaredHost::Local => Box::new(local::LocalHost),
-        DeclaredHost::Ssh(destination) => {
-            Box::new(ssh::SshHost::new(destination, ssh::SshOptions::default())?)
-        }
+        HostSpec::Local => Box::new(local::LocalHost),
+        HostSpec::Ssh(destination) => Box::new(ssh::SshHost::new(destination, ssh::SshOptions::default())?),
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::Host;
 use super::mounts::{Mount, read_mounts};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use std::path::{Path, PathBuf};
 
 /// Bytes of a table of mounts: it has some hundred lines.

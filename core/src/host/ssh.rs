@@ -18,7 +18,7 @@ use super::{
 };
 use async_trait::async_trait;
 
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use crate::trust;
 use connection::SharedConnection;
 use std::ffi::{OsStr, OsString};

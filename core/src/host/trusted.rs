@@ -2,8 +2,8 @@
 //! quorate runs. The rules are the same on this machine and over SSH.
 
 use super::{FileKind, FileStat, Host, HostError, Process};
+use crate::deadline::Deadline;
 use crate::quote::shell_join;
-use crate::transport::Deadline;
 use crate::trust::{ForeignWriter, PathEntry, SETTINGS_LIMIT, SystemAccounts, TrustedUsers};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -11,7 +11,8 @@ use crate::facts::BackendKind;
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
-use crate::target::{DeclaredMember, DeclaredService, TlsFiles};
+use crate::service::{ServiceManager, Unit};
+use crate::target::{DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,7 +39,7 @@ fn is_k3s(command: &LaunchCommand) -> bool {
 async fn find_k3s_settings(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> PathBuf {
     let mut command = server.command.clone();
     // Its process does not show the other arguments, but its unit does.
-    if let (Some(_), Some(DeclaredService::Systemd(unit))) = (server.pid, &server.service)
+    if let (Some(_), Some(ServiceManager::Systemd(Unit(unit)))) = (server.pid, &server.service)
         && let Ok(unit) = read_unit_command(host, unit, deadline).await
         && let Some((_, unit)) = find_server_command(&unit)
     {

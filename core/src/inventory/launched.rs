@@ -7,7 +7,7 @@ use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
 use crate::host::{Host, Process};
-use crate::target::DeclaredService;
+use crate::service::ServiceManager;
 use crate::transport::Deadline;
 use std::path::{Path, PathBuf};
 
@@ -21,7 +21,7 @@ pub(super) struct LaunchedServer {
     /// Where the host has the files that the server names.
     pub(super) paths: PathMap,
     /// `None` if nothing is known that can stop it and start it again.
-    pub(super) service: Option<DeclaredService>,
+    pub(super) service: Option<ServiceManager>,
     pub(super) pid: Option<u32>,
     /// Who runs it, if it runs.
     pub(super) user: Option<u32>,
@@ -38,7 +38,7 @@ impl LaunchedServer {
     ) -> LaunchedServer {
         let paths = PathMap::of_process(host, process.id.pid, deadline).await;
         let service = match origin {
-            ProcessOrigin::Unit(unit) => Some(DeclaredService::Systemd(unit_name(&unit).to_owned())),
+            ProcessOrigin::Unit(unit) => Some(ServiceManager::systemd(unit_name(&unit))),
             _ => None,
         };
         LaunchedServer {
@@ -65,12 +65,9 @@ impl LaunchedServer {
 
     pub(super) fn found_as(&self) -> String {
         match (&self.service, self.pid) {
-            (Some(DeclaredService::Systemd(unit)), _) => format!("the unit {unit}"),
-            (Some(DeclaredService::StaticPod(manifest)), _) => {
-                format!("the static pod {}", manifest.display())
-            }
-            (_, Some(pid)) => format!("process {pid}"),
-            (Some(DeclaredService::Commands { .. }) | None, None) => "a server".to_owned(),
+            (Some(service), _) => service.kind().describe(),
+            (None, Some(pid)) => format!("process {pid}"),
+            (None, None) => "a server".to_owned(),
         }
     }
 

@@ -6,6 +6,8 @@
 
 mod certificates;
 mod consul;
+pub mod environment;
+pub mod data_dir;
 mod etcd;
 mod kubelet;
 mod launched;
@@ -21,8 +23,8 @@ pub use consul::ConsulSetup;
 use crate::facts::BackendKind;
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
-use crate::host::{Host, HostError};
-use crate::target::{DeclaredHost, DeclaredMember, TlsFiles};
+use crate::host::{Host, HostError, HostSpec};
+use crate::target::{DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
 use launched::LaunchedServer;
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,7 +69,7 @@ const VARIABLES: [&str; 3] = ["ETCD_", "CONSUL_", "ZOO"];
 /// for every system.
 pub async fn find_servers(
     host: &dyn Host,
-    at: &DeclaredHost,
+    at: &HostSpec,
     all: bool,
     deadline: Deadline,
 ) -> Result<Inventory, HostError> {
@@ -78,7 +80,7 @@ pub async fn find_servers(
 pub async fn find_servers_of(
     systems: &[BackendKind],
     host: &dyn Host,
-    at: &DeclaredHost,
+    at: &HostSpec,
     all: bool,
     deadline: Deadline,
 ) -> Result<Inventory, HostError> {

@@ -4,8 +4,7 @@ use super::find_server_command;
 use super::launched::LaunchedServer;
 use crate::host::Host;
 use crate::host::launch::manifest::parse_manifest;
-use crate::host::service::moved_manifest_path;
-use crate::target::DeclaredService;
+use crate::service::{ServiceManager, moved_manifest_path};
 use crate::transport::Deadline;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -45,7 +44,7 @@ fn sort_manifests(mut names: Vec<OsString>) -> Vec<OsString> {
 fn find_pod_server(text: &str, path: &Path) -> Option<LaunchedServer> {
     parse_manifest(text).ok()?.into_iter().find_map(|container| {
         let (backend, command) = find_server_command(&container.command)?;
-        let service = Some(DeclaredService::StaticPod(path.to_owned()));
+        let service = Some(ServiceManager::static_pod(path));
         Some(LaunchedServer { backend, command, paths: container.paths, service, pid: None, user: None })
     })
 }
@@ -64,7 +63,7 @@ mod tests {
         assert_eq!(server.command.flag("name"), Some("cp1"));
         assert_eq!(server.on_host("/data"), Ok("/var/lib/etcd".into()));
         assert!(server.on_host("/usr/bin/etcd").is_err(), "only the container has it");
-        assert_eq!(server.service, Some(DeclaredService::StaticPod("/m/etcd.yaml".into())));
+        assert_eq!(server.service, Some(ServiceManager::static_pod("/m/etcd.yaml")));
         let other = text.replace("- etcd\n", "- kube-apiserver\n");
         assert!(find_pod_server(&other, Path::new("/m/a.yaml")).is_none());
         assert!(find_pod_server("not: [yaml", Path::new("/m/a.yaml")).is_none());

@@ -6,7 +6,7 @@ use crate::facts::BackendKind;
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError};
-use crate::target::DeclaredService;
+use crate::service::ServiceManager;
 use crate::transport::Deadline;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -47,7 +47,7 @@ pub(super) async fn find_unit_servers(
     for (unit, command) in units {
         let Some((backend, command)) = find_server_command(&command) else { continue };
         if systems.contains(&backend) {
-            let service = Some(DeclaredService::Systemd(unit_name(&unit).to_owned()));
+            let service = Some(ServiceManager::systemd(unit_name(&unit)));
             found.push(LaunchedServer {
                 backend,
                 command,

@@ -6,7 +6,6 @@ use super::situation::{ServiceMismatch, Site, Situation};
 use crate::facts::{BackendKind, CommonFacts, Member, Observed};
 use crate::host::cgroup::ProcessOrigin;
 use crate::offline::EtcdFiles;
-use crate::recover::plan::ServiceManager;
 use std::path::Path;
 
 /// Refuses what is declared wrongly, with the line to write.
@@ -98,16 +97,13 @@ fn check_service(member: &Member, site: &Site) -> Result<(), Refusal> {
         }
     };
     let line = match manager {
-        Some(ServiceManager::Systemd(unit)) => format!("service = {{ systemd = {unit:?} }}"),
-        Some(ServiceManager::StaticPod(manifest)) => {
-            format!("service = {{ static_pod = {:?} }}", manifest.display().to_string())
+        Some(manager) => {
+            let keys: Vec<String> =
+                manager.to_keys().iter().map(|(key, value)| format!("{key} = {value:?}")).collect();
+            format!("service = {{ {} }}", keys.join(", "))
         }
-        Some(ServiceManager::Commands { .. }) | None if *origin == ProcessOrigin::Pod => {
-            "service = { static_pod = \"MANIFEST\" }".to_owned()
-        }
-        Some(ServiceManager::Commands { .. }) | None => {
-            "service = { start = \"…\", stop = \"…\", status = \"…\" }".to_owned()
-        }
+        None if *origin == ProcessOrigin::Pod => "service = { static_pod = \"MANIFEST\" }".to_owned(),
+        None => "service = { start = \"…\", stop = \"…\", status = \"…\" }".to_owned(),
     };
     Err(refuse(
         format!(
@@ -191,6 +187,7 @@ mod tests {
     use super::*;
     use crate::recover::etcd::plan_recovery;
     use crate::recover::testing::sample_situation;
+    use crate::service::ServiceManager;
 
     fn refused(name: &str, change: impl Fn(&mut Site)) -> Refusal {
         let mut situation = sample_situation();
@@ -202,12 +199,12 @@ mod tests {
     fn a_service_that_did_not_start_the_server_is_refused_with_the_right_one() {
         let mismatch = |origin, manager| Some(ServiceMismatch::StartedBy { pid: 42, origin, manager });
         let unit = refused("n1", |site| {
-            let manager = ServiceManager::Systemd("etcd".into());
+            let manager = ServiceManager::systemd("etcd");
             site.service_mismatch = mismatch(ProcessOrigin::Unit("etcd.service".into()), Some(manager));
         });
         assert!(unit.instead.contains("service = { systemd = \"etcd\" }"), "{}", unit.instead);
         let pod = refused("n1", |site| {
-            let manager = ServiceManager::StaticPod("/etc/kubernetes/manifests/etcd.yaml".into());
+            let manager = ServiceManager::static_pod("/etc/kubernetes/manifests/etcd.yaml");
             site.service_mismatch = mismatch(ProcessOrigin::Pod, Some(manager));
         });
         assert!(

@@ -1,8 +1,7 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
 use super::executor::{CheckResult, Driver};
-use super::hosts::{HOST_TIMEOUT, Hosts};
-use super::plan::{AnyCondition, AnyOperation, HostSpec, LOCAL_HOST, Plan};
+use super::plan::{AnyCondition, AnyOperation, LOCAL_HOST, Plan};
 use super::verified_snapshots::VerifiedSnapshots;
 use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
@@ -10,7 +9,7 @@ use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
 use crate::facts::{BackendKind, Facts};
-use crate::host::{FileContent, FileKind, Host, HostError};
+use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
 use crate::target::Target;
 use crate::transport::Deadline;

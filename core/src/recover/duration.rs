@@ -1,8 +1,9 @@
 //! How long a plan takes if nothing goes wrong. It is for the person who waits: no limit depends on it.
 
-use super::plan::{AnyCondition, AnyOperation, HostSpec, ServiceManager, Step};
+use super::plan::{AnyCondition, AnyOperation, Step};
 use super::situation::Situation;
 use crate::facts::BackendKind;
+use crate::host::HostSpec;
 
 /// Reading, verifying and writing a copy, on a disk or a network that is not fast.
 const BYTES_PER_SECOND: u64 = 50 << 20;
@@ -10,8 +11,6 @@ const BYTES_PER_SECOND: u64 = 50 << 20;
 const SNAPSHOTS: u64 = 2;
 /// The commands of one step on another machine.
 const REMOTE_STEP_MS: u64 = 300;
-/// The kubelet reads its manifests every 20 s.
-const KUBELET_S: u64 = 20;
 
 impl Situation {
     pub(super) fn estimate_seconds(&self, steps: &[Step]) -> u64 {
@@ -25,12 +24,8 @@ impl Situation {
             AnyOperation::StartAlone(start) => Some(&start.service),
             _ => None,
         });
-        let starts: Vec<u64> = services
-            .map(|service| match service.manager {
-                ServiceManager::StaticPod(_) => start_s + KUBELET_S,
-                _ => start_s,
-            })
-            .collect();
+        let starts: Vec<u64> =
+            services.map(|service| start_s + service.manager.kind().start_delay().0.as_secs()).collect();
         let is_remote = |step: &&Step| {
             self.sites.values().any(|site| site.host == step.host && site.spec != HostSpec::Local)
         };

@@ -1,13 +1,12 @@
 //! What recoveries leave beside the data directories of members, so that another machine, or this one after it has lost
 //! its journals, can see them. Everything of a run is called `<directory>.quorate-<run>`, with a suffix or without one.
 
-use super::hosts::Hosts;
 use super::part::join_part;
 use super::plan::{AnyCondition, NoOtherRun};
 use super::planned_rename::LOG_IN_MOUNT;
 use super::refusal::{Refusal, RefusalRule};
 use super::situation::Site;
-use crate::host::{Host, HostError};
+use crate::host::{Host, HostError, Hosts};
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::transport::Deadline;
 use futures_util::future::try_join_all;

@@ -17,17 +17,16 @@ pub use server::find_data_dirs;
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::driver::free_space_near;
-use super::hosts::Hosts;
 use super::operation::fetch_files;
-use super::plan::{HostSpec, LOCAL_HOST, Ownership, ProcessSpec, ServiceManager, ServiceSpec};
+use super::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
 use super::situation::{MemberDisk, Site};
 use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
 use crate::host::local::LocalHost;
-use crate::host::service::{RunStatus, Service, ServiceError, ServiceState};
-use crate::host::{Host, HostError, Process, trusted};
+use crate::host::{Host, HostError, HostSpec, Hosts, Process, trusted};
 use crate::offline::{self, EtcdFiles};
-use crate::target::{DeclaredHost, DeclaredMember, DeclaredService};
+use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceState};
+use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
@@ -127,26 +126,17 @@ async fn inspect_site(
     hosts: &Hosts,
     backend: BackendKind,
     member: &DeclaredMember,
-    at: &DeclaredHost,
-    by: &DeclaredService,
+    at: &HostSpec,
+    by: &ServiceManager,
     data_dir: &Path,
     scratch: Option<&Path>,
 ) -> Site {
-    let spec = match at {
-        DeclaredHost::Local => HostSpec::Local,
-        DeclaredHost::Ssh(destination) => HostSpec::Ssh(destination.clone()),
-    };
+    let spec = at.clone();
     let host_name = match at {
-        DeclaredHost::Local => LOCAL_HOST.to_owned(),
-        DeclaredHost::Ssh(destination) => destination.clone(),
+        HostSpec::Local => LOCAL_HOST.to_owned(),
+        HostSpec::Ssh(destination) => destination.clone(),
     };
-    let manager = match by {
-        DeclaredService::Systemd(unit) => ServiceManager::Systemd(unit.clone()),
-        DeclaredService::StaticPod(manifest) => ServiceManager::StaticPod(manifest.clone()),
-        DeclaredService::Commands { start, stop, status } => {
-            ServiceManager::Commands { start: start.clone(), stop: stop.clone(), status: status.clone() }
-        }
-    };
+    let manager = by.clone();
     let program = if backend == BackendKind::Zookeeper { "java" } else { backend.name() };
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let mut site = Site {
@@ -195,9 +185,8 @@ async fn inspect_site(
 
 /// Whether its host could be asked.
 async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline) -> bool {
-    let service = site.service.to_declared();
     let trace = site.service.trace.to_matcher();
-    let server = Service::new(host, &service, Some(&trace));
+    let server = Service::new(host, &site.service.manager, Some(&trace));
     let read = async { Ok((server.read_state(deadline).await?, server.status(deadline).await?)) };
     let read: Result<_, ServiceError> = read.await;
     match read {
@@ -294,8 +283,8 @@ async fn find_programs(
         let found = [&site.program, &site.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
         site.image_programs = found.filter(|program| files.contains(program)).cloned().collect();
     }
-    if let (None, ServiceManager::StaticPod(manifest)) = (site.tool.known(), &site.service.manager) {
-        site.image = launch::read_manifest_image(manifest, host, deadline).await;
+    if site.tool.known().is_none() {
+        site.image = launch::read_image(&site.service.manager, host, deadline).await;
     }
 }
 
@@ -316,8 +305,8 @@ async fn find_program(
         Some(program) => files.locate(host, &program, deadline).await,
         None => None,
     };
-    if let (None, ServiceManager::Systemd(unit)) = (&candidate, &site.service.manager) {
-        candidate = find_unit_program(host, unit, deadline).await;
+    if candidate.is_none() {
+        candidate = site.service.manager.kind().find_program(host, deadline).await;
     }
     if candidate.is_none() {
         candidate = find_on_path(host, "etcd", deadline).await;
@@ -326,16 +315,6 @@ async fn find_program(
         Some(program) => read_trusted_version(host, &program, "--version", deadline).await,
         None => Observed::unknown("etcd is not on the PATH of that host"),
     }
-}
-
-/// `{ path=/usr/bin/etcd ; argv[]=… }`
-async fn find_unit_program(host: &dyn Host, unit: &str, deadline: Deadline) -> Option<PathBuf> {
-    let argv: Vec<OsString> =
-        ["systemctl", "show", "--property=ExecStart", "--value", unit].map(Into::into).into();
-    let output = host.run_read_only(&argv, deadline).await.ok()?;
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let path = text.split_once("path=")?.1.split_whitespace().next()?;
-    Some(PathBuf::from(path))
 }
 
 /// What a program of etcd says of its version.

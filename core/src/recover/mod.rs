@@ -11,7 +11,7 @@ mod duration;
 pub mod etcd;
 pub mod executor;
 pub mod gather;
-pub mod hosts;
+
 pub mod identity;
 pub mod journal;
 pub mod journal_version;

@@ -7,7 +7,9 @@ pub use super::condition::*;
 pub use super::operation::*;
 pub use copies::{Position, RecoveryStart, SeenCopy};
 
-use crate::host::service::ServiceState;
+use crate::host::HostSpec;
+use crate::service::ServiceManager;
+use crate::service::ServiceState;
 use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use jiff::Timestamp;
@@ -191,16 +193,6 @@ pub enum MemberOutcome {
     Unchanged,
 }
 
-/// How a machine is reached.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum HostSpec {
-    /// This machine.
-    Local,
-    /// Through the system's ssh.
-    Ssh(String),
-}
-
 /// A server on its host: how it is started and stopped, and how it is recognised.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -224,25 +216,6 @@ pub struct ProcessSpec {
     /// Its data directory on the host, where that has another name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_dir: Option<PathBuf>,
-}
-
-/// What starts and stops a server.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum ServiceManager {
-    /// A systemd unit.
-    Systemd(String),
-    /// A static pod's manifest, moved out and in.
-    StaticPod(PathBuf),
-    /// Command lines for `sh -c`.
-    Commands {
-        /// Starts it.
-        start: String,
-        /// Stops it.
-        stop: String,
-        /// Exits 0 when it runs.
-        status: String,
-    },
 }
 
 /// A data directory on a host.

@@ -2,12 +2,12 @@
 
 use super::plan::{
     AnyCondition, CopyTree, FreeSpace, InUse, LOCAL_HOST, MakeDir, MemberDirs, Ownership, PathAbsent,
-    PathExists, ReleaseService, Rename, ServiceManager, ServiceReleased, ServiceRunning, ServiceStopped,
-    StartService, StopService, Undo, Unlocked,
+    PathExists, ReleaseService, Rename, ServiceReleased, ServiceRunning, ServiceStopped, StartService,
+    StopService, Undo, Unlocked,
 };
 use super::situation::Site;
 use crate::facts::BackendKind;
-use crate::host::service::ServiceState;
+use crate::service::{ServiceManager, ServiceState};
 use std::path::{Path, PathBuf};
 
 impl Site {
@@ -15,10 +15,9 @@ impl Site {
         StartService { host: self.host.clone(), service: self.service.clone() }
     }
 
-    /// Seconds that the effect of a start may take. Before the kubelet starts a container that has ended several times, it
-    /// waits up to 5 min (`CrashLoopBackOff`).
+    /// Seconds that the effect of a start may take.
     pub(super) fn start_limit(&self, usual: u32) -> u32 {
-        if self.is_static_pod() { usual + 300 } else { usual }
+        usual + self.service.manager.kind().start_delay().1.as_secs() as u32
     }
 
     pub(super) fn is_static_pod(&self) -> bool {

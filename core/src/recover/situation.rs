@@ -3,14 +3,14 @@
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use crate::facts::{BackendKind, Facts, FileFacts, Member, Observed, ZookeeperFiles};
+use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::Probe;
 use crate::inventory::ConsulSetup;
 use crate::offline::EtcdFiles;
 use crate::recover::earlier_runs::EarlierRuns;
-use crate::recover::plan::{
-    DataLoss, HostSpec, Ownership, PLAN_SCHEMA, Plan, SeenCopy, ServiceManager, ServiceSpec, Step,
-};
+use crate::recover::plan::{DataLoss, Ownership, PLAN_SCHEMA, Plan, SeenCopy, ServiceSpec, Step};
+use crate::service::ServiceManager;
 use crate::target::Secret;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};

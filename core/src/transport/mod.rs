@@ -4,7 +4,7 @@
 /// Pure modules need addresses too.
 pub use crate::address;
 pub mod credentials;
-pub mod deadline;
+
 pub mod diagnose;
 pub mod exchange;
 pub mod four_letter;
@@ -15,5 +15,5 @@ mod probe_random;
 pub mod tls;
 pub mod trouble;
 
+pub use crate::deadline::Deadline;
 pub use credentials::Credentials;
-pub use deadline::Deadline;

@@ -1,5 +1,6 @@
 //! The config file as it is written. Values that are checked later keep their place in the text.
 
+use crate::service::ServiceManager;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -146,19 +147,23 @@ pub(super) struct RawHost {
     pub(super) ssh: Option<String>,
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct RawService {
-    /// Name of its systemd unit
-    pub(super) systemd: Option<String>,
-    /// Manifest of its static pod
-    pub(super) static_pod: Option<PathBuf>,
-    /// Shell command that starts it, on its machine; needs `stop` and `status`
-    pub(super) start: Option<String>,
-    /// Shell command that stops it
-    pub(super) stop: Option<String>,
-    /// Shell command that exits with 0 while it runs
-    pub(super) status: Option<String>,
+/// Each kind of service has its own keys.
+#[derive(Deserialize)]
+#[serde(transparent)]
+pub(super) struct RawService(pub(super) BTreeMap<Spanned<String>, String>);
+
+impl JsonSchema for RawService {
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        "RawService".into()
+    }
+
+    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        let keys = ServiceManager::all_keys().into_iter().map(|(key, meaning)| {
+            (key.to_owned(), serde_json::json!({ "description": meaning, "type": ["string", "null"] }))
+        });
+        let properties: serde_json::Map<_, _> = keys.collect();
+        schemars::json_schema!({ "type": "object", "properties": properties, "additionalProperties": false })
+    }
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -9,13 +9,13 @@ use crate::cli::Context;
 use crate::cli::failure::Failure;
 use crate::facts::{BackendKind, Facts, Observed};
 use crate::host::local::LocalHost;
+use crate::host::{HostSpec, Hosts};
 use crate::quorum::{self, QuorumState};
 use crate::recover::driver::free_space_near;
 use crate::recover::earlier_runs::find_earlier_runs;
-use crate::recover::hosts::Hosts;
 use crate::recover::situation::Situation;
 use crate::recover::{gather, zookeeper_consul};
-use crate::target::{DeclaredHost, Target};
+use crate::target::Target;
 use crate::transport::Deadline;
 
 use crate::value::format_hex;
@@ -133,7 +133,7 @@ pub(super) async fn observe_situation(
 }
 
 fn has_remote_hosts(target: &Target) -> bool {
-    target.members.values().any(|member| matches!(member.host, Some(DeclaredHost::Ssh(_))))
+    target.members.values().any(|member| matches!(member.host, Some(HostSpec::Ssh(_))))
 }
 
 /// Whether there may be something to recover: then what is on other hosts is worth being copied to be read.

@@ -10,17 +10,16 @@ use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
 use crate::host::local::LocalHost;
+use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::inventory::{self, InstalledServer};
-use crate::offline;
-use crate::quote;
-use crate::recover;
 use crate::recover::driver::{LiveDriver, Timeouts};
-use crate::recover::hosts::{HOST_TIMEOUT, Hosts};
 use crate::recover::plan::{Plan, Resource};
 use crate::recover::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::{Replacement, Situation};
+use crate::{offline, quote, recover};
 
-use crate::target::{DeclaredHost, DeclaredMember, Target};
+use crate::host::HostSpec;
+use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use std::path::Path;
@@ -55,8 +54,7 @@ fn add_local_members(target: &mut Target) -> Result<(), Failure> {
     if target.found_here || !target.members.is_empty() && target.members.values().all(is_complete) {
         return Ok(());
     }
-    let search =
-        inventory::find_servers(&LocalHost, &DeclaredHost::Local, false, Deadline::after(QUERY_TIMEOUT));
+    let search = inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
     // A machine that cannot be searched has no more to say than the config file.
     let found = block_on(search)?.unwrap_or_default();
     let backend = target.backend;

@@ -2,10 +2,10 @@
 
 use crate::cli::failure::Failure;
 use crate::facts::Member;
-use crate::host::open_host;
+use crate::host::{HostSpec, open_host};
 use crate::inventory;
 use crate::recover::situation;
-use crate::target::{DeclaredHost, DeclaredMember, Target};
+use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use std::time::Duration;
@@ -66,16 +66,16 @@ impl Replacement {
         Ok(())
     }
 
-    fn host(&self) -> DeclaredHost {
+    fn host(&self) -> HostSpec {
         let host = Address::parse(&self.peer_url, false, 1).map(|address| address.host).unwrap_or_default();
         match &self.ssh {
-            Some(destination) => DeclaredHost::Ssh(destination.clone()),
-            None if matches!(host.as_str(), "127.0.0.1" | "::1" | "localhost") => DeclaredHost::Local,
-            None => DeclaredHost::Ssh(host),
+            Some(destination) => HostSpec::Ssh(destination.clone()),
+            None if matches!(host.as_str(), "127.0.0.1" | "::1" | "localhost") => HostSpec::Local,
+            None => HostSpec::Ssh(host),
         }
     }
 
-    async fn find_server(&self, at: &DeclaredHost) -> Result<DeclaredMember, Failure> {
+    async fn find_server(&self, at: &HostSpec) -> Result<DeclaredMember, Failure> {
         let refused = |why: String| {
             Failure::refused(format!("the machine of the new member {} is not ready: {why}", self.name)).hint(
                 "install etcd there with a unit that starts it as this member, or declare host, data_dir and service \
@@ -119,9 +119,9 @@ mod tests {
     fn a_new_machine_is_given_by_name_and_address() {
         let parsed = parse_replacement("n2=n4,https://10.0.0.7:2380,ssh=root@n4").expect("right");
         assert_eq!((parsed.old.as_str(), parsed.name.as_str()), ("n2", "n4"));
-        assert_eq!(parsed.host(), DeclaredHost::Ssh("root@n4".into()));
+        assert_eq!(parsed.host(), HostSpec::Ssh("root@n4".into()));
         let parsed = parse_replacement("n2=n4,https://10.0.0.7:2380").expect("right");
-        assert_eq!(parsed.host(), DeclaredHost::Ssh("10.0.0.7".into()));
+        assert_eq!(parsed.host(), HostSpec::Ssh("10.0.0.7".into()));
         for wrong in [
             "n2",
             "n2=n4",

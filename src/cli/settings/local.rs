@@ -4,9 +4,10 @@ use super::{TargetArgs, ad_hoc_name, credentials, no_target_hint};
 use crate::cli::failure::Failure;
 use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, block_on};
+use crate::host::HostSpec;
 use crate::host::local::LocalHost;
 use crate::inventory::{self, InstalledServer};
-use crate::target::{DeclaredHost, Target, TlsFiles};
+use crate::target::{Target, TlsFiles};
 use crate::transport::Deadline;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// Finds the server that runs, or is to run, on this machine. Of several clusters, none is chosen.
 pub(super) fn find_local_target(args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
     let search =
-        inventory::find_servers(&LocalHost, &DeclaredHost::Local, false, Deadline::after(SEARCH_TIMEOUT));
+        inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
     let found = block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?;
     let mut targets: Vec<(Target, Vec<InstalledServer>)> = Vec::new();
     for servers in group_by_cluster(found.servers) {

@@ -2,8 +2,9 @@
 
 use super::choose::SnapshotCandidate;
 use crate::facts::{Facts, Trouble, TroubleKind};
+use crate::host::HostSpec;
 use crate::snapshot::ServerFiles;
-use crate::target::{DeclaredHost, Target};
+use crate::target::Target;
 use std::path::PathBuf;
 
 /// Before it, the command may save transactions that were never committed (ZOOKEEPER-4872).
@@ -14,7 +15,7 @@ pub(super) fn find_server_files(
     target: &Target,
     facts: &Facts,
     member: &SnapshotCandidate,
-) -> Option<(DeclaredHost, ServerFiles)> {
+) -> Option<(HostSpec, ServerFiles)> {
     let by_endpoint = |url: &str| url.rsplit('/').next() == member.endpoint.rsplit('/').next();
     let declared = target.members.get(&member.label).or_else(|| {
         target.members.values().find(|declared| declared.endpoint.as_deref().is_some_and(by_endpoint))

@@ -7,13 +7,13 @@
 mod closing;
 
 use super::escape;
-use crate::host::service::HOLD_LIBRARY;
 use crate::quote::shell_join;
 use crate::recover::plan::{
     AnyCondition, AnyOperation, EtcdCondition, EtcdOperation, LOCAL_HOST, MemberOutcome, Phase, Plan, Scope,
     ScriptContext, Step, Undo,
 };
 use crate::recover::shell::{decimal_id, function_call, quote_word};
+use crate::service::HOLD_LIBRARY;
 use crate::target::{Auth, Target};
 use std::fmt::Write as _;
 use std::path::PathBuf;

@@ -3,27 +3,28 @@
 use super::trusted::Locker;
 use super::{Hosts, Sshd, consent, soon};
 use quorate::host::local::LocalHost;
-use quorate::host::service::{HoldResult, ProcessMatcher, RunStatus, Service, ServiceError, ServiceState};
 use quorate::host::trusted::ServerData;
 use quorate::host::{Host, HostError, ProcessId, Signal};
-use quorate::target::DeclaredService;
+use quorate::service::{
+    CommandLines, HoldResult, ProcessMatcher, RunStatus, Service, ServiceError, ServiceManager, ServiceState,
+};
 use quorate::transport::Deadline;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// A server of three lines: it writes its pid down and, on demand, does not listen to SIGTERM.
-fn declared(dir: &Path, deaf: bool) -> DeclaredService {
+fn declared(dir: &Path, deaf: bool) -> ServiceManager {
     let (pid, server) = (dir.join("pid"), dir.join("server"));
     let trap = if deaf { "trap '' TERM; " } else { "" };
     let script = format!("{trap}echo $$ >'{}'; while :; do echo works; sleep 0.05; done\n", pid.display());
     fs::write(&server, script).expect("written");
-    DeclaredService::Commands {
+    ServiceManager::Commands(CommandLines {
         // It keeps the output of the command that started it, as careless start scripts do.
         start: format!("setsid sh '{s}' & sleep 0.3", s = server.display()),
         stop: format!("kill \"$(cat '{}')\"", pid.display()),
         status: format!("grep -qs '^State:[[:space:]][^ZX]' \"/proc/$(cat '{}')/status\"", pid.display()),
-    }
+    })
 }
 
 fn trace(dir: &Path) -> ProcessMatcher {
@@ -82,10 +83,11 @@ async fn what_does_not_stop_is_named() {
 #[tokio::test]
 async fn a_living_process_outweighs_what_a_command_says() {
     for (host, dir) in Hosts::start().each() {
-        let DeclaredService::Commands { start, .. } = declared(dir.path(), false) else {
+        let ServiceManager::Commands(CommandLines { start, .. }) = declared(dir.path(), false) else {
             unreachable!("commands")
         };
-        let lying = DeclaredService::Commands { start, stop: "true".into(), status: "false".into() };
+        let lying =
+            ServiceManager::Commands(CommandLines { start, stop: "true".into(), status: "false".into() });
         let trace = trace(dir.path());
         let service = Service::new(host, &lying, Some(&trace));
         service.start(&consent(), soon()).await.expect("started");
@@ -94,10 +96,12 @@ async fn a_living_process_outweighs_what_a_command_says() {
         assert!(matches!(error, Err(ServiceError::StillRunning { .. })), "{error:?}");
         kill(host, &service).await;
 
-        let commands = |status: &str| DeclaredService::Commands {
-            start: "echo no luck >&2; exit 9".into(),
-            stop: "echo cannot >&2; exit 8".into(),
-            status: status.into(),
+        let commands = |status: &str| {
+            ServiceManager::Commands(CommandLines {
+                start: "echo no luck >&2; exit 9".into(),
+                stop: "echo cannot >&2; exit 8".into(),
+                status: status.into(),
+            })
         };
         for status in ["exit 4", "no-such-command-here", "kill -9 $$"] {
             let declared = commands(status);
@@ -130,7 +134,7 @@ async fn a_manifest_is_moved_out_and_in_and_never_lost() {
         let manifest = watched.join("a pod.yaml");
         let text = etcd_manifest(dir.path());
         fs::write(&manifest, &text).expect("written");
-        let declared = DeclaredService::StaticPod(manifest.clone());
+        let declared = ServiceManager::static_pod(manifest.clone());
         let none = ProcessMatcher {
             prefixes: Vec::new(),
             belongs: Box::new(|_| false),
@@ -167,7 +171,7 @@ async fn a_manifest_is_moved_out_and_in_and_never_lost() {
             assert!(matches!(error, ServiceError::OtherServer { .. }), "{error}");
             assert!(error.to_string().contains("does not contain"), "{error}");
         }
-        let nowhere = DeclaredService::StaticPod(watched.join("nothing.yaml"));
+        let nowhere = ServiceManager::static_pod(watched.join("nothing.yaml"));
         let error = Service::new(host, &nowhere, None).status(soon()).await.expect_err("nowhere");
         assert!(matches!(error, ServiceError::Missing { .. }), "{error}");
     }
@@ -194,7 +198,7 @@ async fn a_start_of_etcd_ends_the_api_server_that_waits_for_it() {
         belongs: Box::new(|_| false),
         data: ServerData::for_etcd(dir.path()),
     };
-    let declared = DeclaredService::StaticPod(manifest);
+    let declared = ServiceManager::static_pod(manifest);
     Service::new(&LocalHost, &declared, Some(&none)).start(&consent(), soon()).await.expect("started");
     crate::cluster::wait("it is ended", || waits.try_wait().expect("waits").is_some());
     assert!(serves.try_wait().expect("waits").is_none());
@@ -220,7 +224,7 @@ async fn a_pod_that_no_kubelet_stops_is_ended_once_no_kubelet_starts_it_again_as
             belongs: Box::new(move |process| process.argv.iter().any(|word| *word == path)),
             data,
         };
-        let declared = DeclaredService::StaticPod(manifest.clone());
+        let declared = ServiceManager::static_pod(manifest.clone());
         let service = Service::new(host, &declared, Some(&matcher));
         let began = Deadline::after(Duration::from_secs(60));
         service.stop(&consent(), began).await.expect("stopped");
@@ -306,7 +310,7 @@ const RESTS: &str =
 async fn a_unit_is_driven_through_systemctl_as_root() {
     let fake = FakeSystemd::start();
     let host = fake.server.host();
-    let declared = DeclaredService::Systemd("x.service".into());
+    let declared = ServiceManager::systemd("x.service");
     let service = Service::new(&host, &declared, None);
     assert_eq!(service.status(soon()).await.expect("asked"), RunStatus::Stopped);
     service.start(&consent(), soon()).await.expect("started");
@@ -331,7 +335,7 @@ async fn a_unit_is_driven_through_systemctl_as_root() {
     let error = service.stop(&consent(), Deadline::after(Duration::from_secs(2))).await;
     assert!(matches!(error, Err(ServiceError::StillRunning { .. })), "{error:?}");
 
-    let unknown = DeclaredService::Systemd("y.service".into());
+    let unknown = ServiceManager::systemd("y.service");
     let error = Service::new(&host, &unknown, None).status(soon()).await.expect_err("no such unit");
     assert!(matches!(error, ServiceError::Missing { .. }), "{error}");
     assert!(matches!(
@@ -344,7 +348,7 @@ async fn a_unit_is_driven_through_systemctl_as_root() {
 async fn a_unit_is_held_by_a_file_and_what_enables_it_is_left_alone_as_root() {
     let fake = FakeSystemd::start();
     let host = fake.server.host();
-    let declared = DeclaredService::Systemd("x.service".into());
+    let declared = ServiceManager::systemd("x.service");
     let service = Service::new(&host, &declared, None);
     let hold = fake.path("etc/x.service.d/zz-quorate-hold.conf");
     for state in [

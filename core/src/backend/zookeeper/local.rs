@@ -10,13 +10,12 @@ use crate::facts::{
     ZookeeperLocalFacts, ZookeeperSnapshot,
 };
 use crate::host::local::LocalHost;
-use crate::host::{Host, Process};
+use crate::host::{Host, HostSpec, Process};
 use crate::listener::certificate;
-use crate::offline;
-use crate::target::{DeclaredHost, DeclaredMember};
+use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::trust;
+use crate::{offline, trust};
 use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -68,7 +67,7 @@ pub(super) async fn read_local_facts(
     options: &ObserveOptions,
     deadline: Deadline,
 ) -> LocalFacts {
-    let Some(declared) = declared.filter(|member| member.host == Some(DeclaredHost::Local)) else {
+    let Some(declared) = declared.filter(|member| member.host == Some(HostSpec::Local)) else {
         return LocalFacts::default();
     };
     let processes = match LocalHost.list_processes(&[], deadline).await {

@@ -2,7 +2,7 @@
 
 use super::super::error::PathError;
 use super::files::{check_deadline, open_regular};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use crate::value::format_hex;
 use std::io::{self, Read};
 use std::path::Path;

@@ -2,7 +2,7 @@
 
 use super::super::error::PathError;
 use super::super::{FileKind, FileStat, locks, mounts, parent_dir};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use crate::trust;
 use rustix::fs::{CWD, Mode, OFlags, RenameFlags, fchmod, mkdir, open, renameat_with};
 use std::ffi::OsString;

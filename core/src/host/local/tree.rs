@@ -4,7 +4,7 @@
 use super::super::error::PathError;
 use super::super::{FileKind, Owner, parent_dir};
 use super::files::{check_deadline, copy_stream, sync_dir};
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
 use crate::trust;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{

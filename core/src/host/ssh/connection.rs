@@ -2,8 +2,8 @@
 //! in a private directory; where that does not work, ssh logs in for each of them.
 
 use super::shell::{RemoteShell, ShellError};
+use crate::deadline::Deadline;
 use crate::host::CommandOutput;
-use crate::transport::Deadline;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 use std::sync::OnceLock;

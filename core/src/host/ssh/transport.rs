@@ -3,11 +3,11 @@
 use super::connection::Login;
 use super::shell::ShellError;
 use super::{SshHost, script};
+use crate::deadline::Deadline;
 use crate::host::child::{self, ChildInput, OutputSink};
 use crate::host::local::TimeLimit;
 use crate::host::{CommandOutput, HostError, HostOperation};
 use crate::quote;
-use crate::transport::Deadline;
 use crate::trust;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;

@@ -1,6 +1,6 @@
-use crate::host::service::Service;
-use crate::recover::plan::{ServiceManager, ServiceSpec};
+use crate::recover::plan::ServiceSpec;
 use crate::recover::prelude::*;
+use crate::service::{Service, ServiceVerb};
 
 /// The service is enabled, or its manifest in place, as it was when the plan was made.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -23,16 +23,14 @@ impl Condition for ServiceReleased {
     }
 
     fn shell(&self, _: &ScriptContext<'_>) -> String {
-        match &self.service.manager {
-            ServiceManager::Systemd(unit) => function_call("released", &["systemd", unit]),
-            ServiceManager::StaticPod(manifest) => function_call("released", &["pod", &path_text(manifest)]),
-            ServiceManager::Commands { .. } => ":".to_owned(),
+        match self.service.manager.kind().script_arguments(ServiceVerb::Release) {
+            Some([kind, service, _]) => function_call("released", &[&kind, &service]),
+            None => ":".to_owned(),
         }
     }
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
-        let declared = self.service.to_declared();
-        let service = Service::new(driver.find_host(&self.host)?, &declared, None);
+        let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
         let now = service.read_state(Deadline::after(driver.limits.host)).await.map_err(error_text)?;
         let as_before = now.is_held() == self.service.standing.is_held();
         Ok(met_or(as_before, || "its start is disabled".into()))

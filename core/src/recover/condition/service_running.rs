@@ -1,7 +1,7 @@
-use crate::host::service::RunStatus;
 use crate::recover::plan::ServiceSpec;
 use crate::recover::prelude::*;
 use crate::recover::service::read_status;
+use crate::service::RunStatus;
 
 /// The service runs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

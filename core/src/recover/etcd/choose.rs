@@ -5,15 +5,14 @@ use super::startable::{check_mount_owners, check_startable};
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{GivenSnapshot, MemberSite, RecoveryChoice, Refusal, RefusalRule, Site, Situation, preflight};
 use crate::facts::{CommonFacts, EtcdFacts, Member};
-use crate::quorum;
-use crate::quote;
+use crate::host::HostSpec;
 use crate::recover::identity;
 use crate::recover::jump::WRITES_PER_SECOND;
 use crate::recover::lost_members::{
     check_no_unmanaged_server, check_quorum_state, check_startable_members, refuse_silent_server,
     refuse_starting_server, refuse_undecided, refuse_unproven_members, resolve_assumed_dead,
 };
-use crate::recover::plan::HostSpec;
+use crate::{quorum, quote};
 use std::cmp::Reverse;
 
 pub(super) fn choose_recovery<'a>(

@@ -2,9 +2,11 @@
 //! directory. Nothing is planned before that is settled.
 
 use super::{Refusal, RefusalRule, Site, Situation};
+use crate::host::HostSpec;
 use crate::quote::shell_join;
 use crate::recover::earlier_runs::{BEGUN, FINISHED, MOVING, RESTORED, ROLLED_BACK, UnfinishedRun, run_path};
-use crate::recover::plan::{HostSpec, move_files_command};
+use crate::recover::plan::move_files_command;
+use crate::service::ServiceVerb;
 use std::path::Path;
 
 /// Refuses while another run is unfinished.
@@ -42,7 +44,7 @@ fn leftover_paths(one: &UnfinishedRun, situation: &Situation) -> Vec<String> {
 fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> String {
     let sites = || found.iter().filter_map(|one| Some((*one, situation.sites.get(&one.member)?)));
     if let Some((one, site)) = sites().find(|(one, site)| has_new_data(one, site)) {
-        let start = site.service.start_commands();
+        let start = site.service.commands(ServiceVerb::Start);
         let over = touch_command(&run_path(&one.left.data_name, &one.run, FINISHED));
         return format!(
             "{} contains the recovered data, which is newer than all other data. Start its server: `{}`. Add the \

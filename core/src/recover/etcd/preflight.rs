@@ -4,9 +4,9 @@ use super::choose::can_bump_revision;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{MARGIN_BYTES, Refusal, RefusalRule, Site, Situation};
 use crate::facts::{EtcdFacts, Member};
+use crate::host::HostSpec;
 use crate::quote::shell_join;
 use crate::recover::lost_members::refuse_undecided;
-use crate::recover::plan::HostSpec;
 use crate::value::format_bytes;
 use std::path::{Path, PathBuf};
 

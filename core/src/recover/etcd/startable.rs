@@ -2,9 +2,8 @@
 
 use super::{Refusal, RefusalRule, Site};
 use crate::facts::Member;
-use crate::host::service::ServiceState;
 use crate::quote::shell_join;
-use crate::recover::plan::ServiceManager;
+use crate::service::{ServiceManager, ServiceState};
 
 /// Refuses when a server could not make files in a mount point: a new disk belongs to root. `seed` is whose data is used.
 pub(super) fn check_mount_owners<'a>(
@@ -50,7 +49,7 @@ pub(super) fn check_startable<'a>(
         let Some(why) = service.standing.prevents_start() else { continue };
         let instead = match (&service.manager, &service.standing) {
             (ServiceManager::Systemd(unit), ServiceState::Unit(word)) if word.starts_with("masked") => {
-                let unmask = shell_join(&["systemctl".into(), "unmask".into(), unit.clone()]);
+                let unmask = shell_join(&["systemctl".into(), "unmask".into(), unit.0.clone()]);
                 format!("Run `{unmask}` on {}. It does not start the service; the recovery starts it.", site.host)
             }
             (_, ServiceState::WithoutKubelet) if site.about_to_start_s.is_some() => {

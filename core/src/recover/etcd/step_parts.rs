@@ -2,11 +2,12 @@
 
 use super::{MemberSite, RecoveryChoice, Site};
 use crate::facts::Member;
+use crate::host::HostSpec;
 use crate::recover::earlier_runs::{no_other_run_condition, run_path};
 use crate::recover::part::{is_whole, path_in_part};
 use crate::recover::plan::{
-    AnyCondition, ClusterSilent, ClusterStuck, DirectoryOf, HostSpec, LOCAL_HOST, MemberServes,
-    OnlyOurWrites, ProcessGone, StillAtSnapshot, moving_path,
+    AnyCondition, ClusterSilent, ClusterStuck, DirectoryOf, LOCAL_HOST, MemberServes, OnlyOurWrites,
+    ProcessGone, StillAtSnapshot, moving_path,
 };
 use std::path::PathBuf;
 

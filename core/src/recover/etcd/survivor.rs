@@ -8,8 +8,8 @@
 use super::preflight::program_source;
 use super::{Refusal, RefusalRule, Site};
 use crate::facts::{EtcdStatus, Member, Observed};
+use crate::host::HostSpec;
 use crate::offline::{EntryMark, EtcdFiles, FileDamage, LogEntry, LogPosition};
-use crate::recover::plan::HostSpec;
 use std::path::PathBuf;
 
 /// What is left of a voter.

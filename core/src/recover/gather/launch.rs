@@ -4,18 +4,16 @@
 
 use crate::facts::Observed;
 use crate::format::yaml::describe_yaml_error;
-use crate::host::launch::manifest::{PodContainer, parse_manifest};
-use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
+use crate::host::launch::LaunchCommand;
+use crate::host::launch::manifest::PodContainer;
 use crate::host::path_map::PathMap;
-use crate::host::service::moved_manifest_path;
-use crate::host::{Host, HostError, Process};
-use crate::recover::plan::ServiceManager;
+use crate::host::{Host, Process};
+use crate::service::{Launch, ServiceManager};
 use crate::transport::Deadline;
 use serde_json::Value;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-/// Bytes of a settings file or a manifest: they have a few thousand.
+/// Bytes of a settings file: it has a few thousand.
 const SETTINGS_LIMIT: u64 = 1 << 20;
 
 /// `Known(None)`: the log is in the data directory.
@@ -111,22 +109,25 @@ pub(super) async fn dirs_of_service(
     host: &dyn Host,
     deadline: Deadline,
 ) -> ServerDirs {
-    match manager {
-        ServiceManager::Systemd(unit) => dirs_of_unit(unit, host, deadline).await,
-        ServiceManager::StaticPod(manifest) => dirs_of_pod(manifest, host, deadline).await,
-        ServiceManager::Commands { .. } => ServerDirs::unknown("its start command does not contain it"),
+    match manager.kind().read_launch(host, deadline).await {
+        Ok(Launch::Command(launch)) => {
+            dirs_of_command(manager, find_etcd(&launch).unwrap_or(launch), host, deadline).await
+        }
+        Ok(Launch::Containers(_, containers)) => dirs_of_containers(&containers, host, deadline).await,
+        Err(why) => ServerDirs::unknown(why),
     }
 }
 
-async fn dirs_of_unit(unit: &str, host: &dyn Host, deadline: Deadline) -> ServerDirs {
-    let launch = match read_unit_command(unit, host, deadline).await {
-        Ok(launch) => launch,
-        Err(why) => return ServerDirs::unknown(why),
-    };
+async fn dirs_of_command(
+    manager: &ServiceManager,
+    launch: LaunchCommand,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> ServerDirs {
     let mut dirs = find_dirs(&launch, &PathMap::default(), host, deadline).await;
     if launch.program() != "etcd" {
         // A path that it is given may be one in a container.
-        let why = || format!("{unit} does not start etcd itself");
+        let why = || format!("{} does not start etcd itself", manager.kind().describe());
         dirs.data_dir = Observed::unknown(why());
         if launch.etcd_setting("wal-dir").is_none() {
             dirs.wal_dir = Observed::unknown(why());
@@ -135,39 +136,11 @@ async fn dirs_of_unit(unit: &str, host: &dyn Host, deadline: Deadline) -> Server
     dirs
 }
 
-/// The command of a unit: that of etcd, if the unit starts it behind a shell or the like.
-pub(super) async fn read_unit_command(
-    unit: &str,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Result<LaunchCommand, String> {
-    let argv: Vec<OsString> = ["systemctl", "show", UNIT_PROPERTIES, "--", unit].map(Into::into).into();
-    let output = host.run_read_only(&argv, deadline).await.map_err(|error| error.to_string())?;
-    if output.code != 0 {
-        return Err(format!("systemd does not report the start command of {unit}"));
-    }
-    let started = UnitLaunch::parse(&String::from_utf8_lossy(&output.stdout));
-    let mut variables = Vec::new();
-    for file in &started.variable_files {
-        match host.read_file(file, SETTINGS_LIMIT, deadline).await {
-            Ok(text) => variables.push(String::from_utf8_lossy(&text).into_owned()),
-            Err(HostError::NotFound(_)) => {}
-            Err(error) => return Err(error.to_string()),
-        }
-    }
-    let launch = started.with_variables(variables.iter().map(String::as_str));
-    Ok(find_etcd(&launch).unwrap_or(launch))
-}
-
-fn find_etcd(launch: &LaunchCommand) -> Option<LaunchCommand> {
+pub(super) fn find_etcd(launch: &LaunchCommand) -> Option<LaunchCommand> {
     launch.started_commands().into_iter().find(|command| command.program() == "etcd")
 }
 
-async fn dirs_of_pod(manifest: &Path, host: &dyn Host, deadline: Deadline) -> ServerDirs {
-    let containers = match read_manifest(manifest, host, deadline).await {
-        Ok((_, containers)) => containers,
-        Err(why) => return ServerDirs::unknown(why),
-    };
+async fn dirs_of_containers(containers: &[PodContainer], host: &dyn Host, deadline: Deadline) -> ServerDirs {
     let etcd = containers.iter().find_map(|container| Some((find_etcd(&container.command)?, container)));
     match etcd {
         Some((launch, container)) => find_dirs(&launch, &container.paths, host, deadline).await,
@@ -175,30 +148,15 @@ async fn dirs_of_pod(manifest: &Path, host: &dyn Host, deadline: Deadline) -> Se
     }
 }
 
-/// Of a static pod, also while it is moved away. Returns where it is now.
-pub(super) async fn read_manifest(
-    manifest: &Path,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Result<(PathBuf, Vec<PodContainer>), String> {
-    let mut path = manifest.to_owned();
-    let mut read = host.read_file(manifest, SETTINGS_LIMIT, deadline).await;
-    if let (Err(HostError::NotFound(_)), Some(aside)) = (&read, moved_manifest_path(manifest)) {
-        read = host.read_file(&aside, SETTINGS_LIMIT, deadline).await;
-        path = aside;
-    }
-    let text = read.map_err(|error| error.to_string())?;
-    let parsed = parse_manifest(&String::from_utf8_lossy(&text));
-    Ok((path, parsed.map_err(|why| format!("{}: {why}", manifest.display()))?))
-}
-
 /// The image of the container that starts etcd, else of the first one.
-pub(super) async fn read_manifest_image(
-    manifest: &Path,
+pub(super) async fn read_image(
+    manager: &ServiceManager,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<String> {
-    let (_, containers) = read_manifest(manifest, host, deadline).await.ok()?;
+    let Ok(Launch::Containers(_, containers)) = manager.kind().read_launch(host, deadline).await else {
+        return None;
+    };
     let etcd = containers.iter().find(|container| find_etcd(&container.command).is_some());
     etcd.or(containers.first()).map(|container| container.image.clone()).filter(|image| !image.is_empty())
 }
@@ -246,7 +204,7 @@ mod tests {
             data.display()
         );
         std::fs::write(&manifest, text).expect("written");
-        let manager = ServiceManager::StaticPod(manifest);
+        let manager = ServiceManager::static_pod(manifest);
         let deadline = Deadline::after(std::time::Duration::from_secs(10));
         let found = dirs_of_service(&manager, &LocalHost, deadline).await;
         // Its own directory is another one in each test.

@@ -6,8 +6,7 @@ use super::{
     read_copy,
 };
 use crate::facts::Member;
-use crate::host::Host;
-use crate::recover::plan::HostSpec;
+use crate::host::{Host, HostSpec};
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

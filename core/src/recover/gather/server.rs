@@ -6,20 +6,16 @@ use super::{HOST_TIMEOUT, Hosts};
 use crate::facts::{BackendKind, Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
-use crate::host::service::Service;
 use crate::host::trusted::ServerProcesses;
-use crate::host::{Host, HostError, Process};
+use crate::host::{Host, HostError, HostSpec, Process};
 use crate::inventory;
-use crate::recover::plan::{Ownership, ServiceManager};
+use crate::recover::plan::Ownership;
 use crate::recover::situation::{ServiceMismatch, Site};
-use crate::target::{DeclaredHost, DeclaredService};
+use crate::service::{Launch, Service, ServiceManager};
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-
-/// Programs that run a server in a container, which is then in no control group of their unit.
-const CONTAINER_CLIENTS: [&str; 4] = ["docker", "podman", "nerdctl", "ctr"];
 
 const SHELLS: [&str; 3] = ["sh", "bash", "dash"];
 
@@ -50,9 +46,8 @@ pub(super) async fn find_server(
 }
 
 async fn find_processes(site: &Site, host: &dyn Host, deadline: Deadline) -> ServerProcesses {
-    let service = site.service.to_declared();
     let trace = site.service.trace.to_matcher();
-    let server = Service::new(host, &service, Some(&trace));
+    let server = Service::new(host, &site.service.manager, Some(&trace));
     server.find_processes(deadline).await.ok().flatten().unwrap_or_default()
 }
 
@@ -172,80 +167,48 @@ async fn find_service_mismatch(
     deadline: Deadline,
 ) -> Option<ServiceMismatch> {
     let origin = find_process_origin(host, pid, deadline).await.ok()?;
-    let belongs = match (&site.service.manager, &origin) {
-        (ServiceManager::Commands { .. }, _) | (ServiceManager::StaticPod(_), ProcessOrigin::Pod) => true,
-        (ServiceManager::StaticPod(_), _) => false,
-        (ServiceManager::Systemd(unit), ProcessOrigin::Unit(own)) => {
-            *own == read_property(host, unit, "Id", deadline).await?
-        }
-        (ServiceManager::Systemd(unit), ProcessOrigin::Container) => {
-            let starts = launch::read_unit_command(unit, host, deadline).await.ok()?.started_commands();
-            starts.iter().any(|command| CONTAINER_CLIENTS.contains(&command.program()))
-        }
-        (ServiceManager::Systemd(_), _) => false,
-    };
-    if belongs {
+    if site.service.manager.kind().has_started(&origin, host, deadline).await? {
         return None;
     }
     let manager = match &origin {
-        ProcessOrigin::Unit(unit) => {
-            Some(ServiceManager::Systemd(unit.trim_end_matches(".service").to_owned()))
-        }
-        ProcessOrigin::Pod => find_manifest(host, deadline).await.map(ServiceManager::StaticPod),
+        ProcessOrigin::Unit(unit) => Some(ServiceManager::systemd(unit.trim_end_matches(".service"))),
+        ProcessOrigin::Pod => find_manifest(host, deadline).await,
         ProcessOrigin::Container | ProcessOrigin::Session(_) | ProcessOrigin::Other => None,
     };
     Some(ServiceMismatch::StartedBy { pid, origin, manager })
 }
 
 /// The manifest of the static pod that starts etcd on this host.
-async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
-    let found = inventory::find_servers(host, &DeclaredHost::Local, false, deadline).await.ok()?;
+async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<ServiceManager> {
+    let found = inventory::find_servers(host, &HostSpec::Local, false, deadline).await.ok()?;
     let mut of_etcd = found.servers.into_iter().filter(|server| server.backend == BackendKind::Etcd);
-    of_etcd.find_map(|server| match server.member.service {
-        Some(DeclaredService::StaticPod(manifest)) => Some(manifest),
-        _ => None,
+    of_etcd.find_map(|server| {
+        server.member.service.filter(|service| matches!(service, ServiceManager::StaticPod(_)))
     })
 }
 
 /// Of a server that does not run: the program that its unit starts, if that is certainly no etcd. A script or a container
 /// may start one.
 async fn find_other_program(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<ServiceMismatch> {
-    let ServiceManager::Systemd(unit) = &site.service.manager else { return None };
-    let starts = launch::read_unit_command(unit, host, deadline).await.ok()?;
+    let manager = site.service.manager.kind();
+    let Launch::Command(starts) = manager.read_launch(host, deadline).await.ok()? else { return None };
+    let starts = launch::find_etcd(&starts).unwrap_or(starts);
     let program = PathBuf::from(starts.argv.first()?);
     let name = starts.program();
     let may_start_etcd = SHELLS.contains(&name)
-        || CONTAINER_CLIENTS.contains(&name)
+        || starts.starts_container()
         || starts.argv.iter().any(|word| word.contains("etcd"));
-    let runs = read_property(host, unit, "SubState", deadline).await? == "running";
+    let runs = manager.has_process(host, deadline).await?;
     // Where the unit runs, and no server does, what it runs is something else.
     let is_other = !may_start_etcd || runs && !site.service.trace.is_program(&program);
     is_other.then_some(ServiceMismatch::StartsOther(program))
 }
-
-/// Prints the user's and the group's number of a unit's processes.
-const UNIT_USER: &str = r#"
-user=$(systemctl show --value --property=User -- "$1") && group=$(systemctl show --value --property=Group -- "$1") || exit 1
-id -u -- "${user:-0}" && if [ -n "$group" ]; then getent group "$group" | cut -d: -f3; else id -g -- "${user:-0}"; fi
-"#;
 
 pub(super) async fn find_server_user(
     manager: &ServiceManager,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<Ownership> {
-    let ServiceManager::Systemd(unit) = manager else { return None };
-    let argv: Vec<OsString> = ["sh", "-c", UNIT_USER, "sh", unit].map(Into::into).into();
-    let output = host.run_read_only(&argv, deadline).await.ok().filter(|output| output.code == 0)?;
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let mut numbers = text.lines().map_while(|line| line.parse().ok());
-    Some(Ownership { uid: numbers.next()?, gid: numbers.next()?, mode: 0o700 })
-}
-
-/// A property of a unit, as `systemctl show` prints it.
-async fn read_property(host: &dyn Host, unit: &str, name: &str, deadline: Deadline) -> Option<String> {
-    let argv: Vec<OsString> =
-        ["systemctl", "show", "--value", "--property", name, "--", unit].map(Into::into).into();
-    let output = host.run_read_only(&argv, deadline).await.ok().filter(|output| output.code == 0)?;
-    Some(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+    let user = manager.kind().find_user(host, deadline).await?;
+    Some(Ownership { uid: user.uid, gid: user.gid, mode: 0o700 })
 }

@@ -1,16 +1,18 @@
 //! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
 
-use super::{HOST_TIMEOUT, boot, launch, read_service_state, server};
+use super::{HOST_TIMEOUT, boot, read_service_state, server};
 use crate::facts::{BackendKind, Observed};
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
 use crate::inventory::{self, InstalledServer};
+use crate::service::Launch;
 
 use crate::recover::driver::free_space_near;
-use crate::recover::plan::{HostSpec, Ownership, ServiceManager};
+use crate::recover::plan::Ownership;
 use crate::recover::situation::{MemberDisk, NEXT_DYNAMIC_SUFFIX, ServerConfig, ServiceMismatch, Site};
-use crate::target::{DeclaredHost, DeclaredMember, DeclaredService};
+use crate::service::ServiceManager;
+use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -83,8 +85,8 @@ async fn read_server_container(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<(PathBuf, PodContainer)> {
-    let ServiceManager::StaticPod(manifest) = &site.service.manager else { return None };
-    let (path, mut containers) = launch::read_manifest(manifest, host, deadline).await.ok()?;
+    let launch = site.service.manager.kind().read_launch(host, deadline).await;
+    let Ok(Launch::Containers(path, mut containers)) = launch else { return None };
     // By a link, the directory may have another name in the manifest.
     containers
         .sort_by_key(|container| !container.paths.host_paths().any(|dir| site.data_dir.starts_with(dir)));
@@ -156,11 +158,10 @@ async fn read_identity(site: &Site, host: &dyn Host, deadline: Deadline) -> Obse
 
 /// The servers of this system on that host, as their processes or units show them.
 async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<InstalledServer> {
-    let at = match &site.spec {
-        HostSpec::Local => DeclaredHost::Local,
-        HostSpec::Ssh(destination) => DeclaredHost::Ssh(destination.clone()),
-    };
-    inventory::find_servers_of(&[site.backend], host, &at, true, deadline).await.unwrap_or_default().servers
+    inventory::find_servers_of(&[site.backend], host, &site.spec, true, deadline)
+        .await
+        .unwrap_or_default()
+        .servers
 }
 
 /// The server that has the declared data directory, possibly by a link.
@@ -181,13 +182,12 @@ async fn find_server_of_data(
 
 /// The unit that starts the server, if the config file has another one.
 fn find_other_unit(site: &Site, found: &InstalledServer) -> Option<ServiceMismatch> {
-    let (Some(DeclaredService::Systemd(own)), ServiceManager::Systemd(declared)) =
+    let (Some(ServiceManager::Systemd(own)), ServiceManager::Systemd(declared)) =
         (&found.member.service, &site.service.manager)
     else {
         return None;
     };
-    let is_same = own.trim_end_matches(".service") == declared.trim_end_matches(".service");
-    (!is_same).then(|| ServiceMismatch::OtherUnit(own.clone()))
+    (own.short_name() != declared.short_name()).then(|| ServiceMismatch::OtherUnit(own.0.clone()))
 }
 
 /// The directory of the server that the declared service or address belongs to, where no server has the declared one.

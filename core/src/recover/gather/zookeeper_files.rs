@@ -2,8 +2,9 @@
 
 use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
 use crate::facts::{Member, Observed, ZookeeperFiles};
+use crate::host::HostSpec;
 use crate::offline::zookeeper::read_zookeeper_files;
-use crate::recover::plan::{HostSpec, SeenCopy};
+use crate::recover::plan::SeenCopy;
 use crate::recover::position::{find_first_transaction, find_transaction};
 use crate::recover::situation::Site;
 use crate::transport::Deadline;

@@ -5,6 +5,7 @@ use crate::recover::client_writes::WriteSearch;
 use crate::recover::plan::{MemberDirs, RecoveryStart, ServiceSpec};
 use crate::recover::prelude::*;
 use crate::recover::server_logs::is_present;
+use crate::service::ServiceVerb;
 
 /// Restarts a server with the files that `keep-files` has kept, if it has had a leader since. With its newer epoch or term, it
 /// would win against lost servers that return with more data. A server that has had a quorum with those is left as it is.
@@ -32,7 +33,12 @@ impl Operation for PutFilesBack {
     fn commands(&self) -> Vec<Vec<String>> {
         let renames = self.dirs.iter().flat_map(|one| [(&one.dir, &one.given_up), (&one.kept, &one.dir)]);
         let renames = renames.map(|(from, to)| to_argv(["mv", "-nT", &path_text(from), &path_text(to)]));
-        [self.service.stop_commands(), renames.collect(), self.service.start_commands()].concat()
+        [
+            self.service.commands(ServiceVerb::Stop),
+            renames.collect(),
+            self.service.commands(ServiceVerb::Start),
+        ]
+        .concat()
     }
 
     fn resources(&self) -> Vec<Resource<'_>> {

@@ -1,7 +1,7 @@
-use crate::host::service::Service;
-use crate::recover::plan::{ServiceManager, ServiceSpec};
+use crate::recover::plan::ServiceSpec;
 use crate::recover::prelude::*;
-use crate::recover::service::{ServiceCommand, add_advice, remove_hold_commands};
+use crate::recover::service::add_advice;
+use crate::service::{Service, ServiceVerb};
 
 /// Lets a service start again as it could when the plan was made, and does not start it: a static pod whose manifest
 /// is back is started by the kubelet.
@@ -17,20 +17,15 @@ pub struct ReleaseService {
 #[async_trait(?Send)]
 impl Operation for ReleaseService {
     fn commands(&self) -> Vec<Vec<String>> {
-        match &self.service.manager {
-            ServiceManager::Systemd(unit) => remove_hold_commands(unit),
-            ServiceManager::StaticPod(_) => self.service.start_commands(),
-            ServiceManager::Commands { .. } => Vec::new(),
-        }
+        self.service.commands(ServiceVerb::Release)
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        Some(match &self.service.manager {
-            ServiceManager::Commands { .. } => vec![":".to_owned()],
-            ServiceManager::Systemd(_) | ServiceManager::StaticPod(_) => {
-                vec![self.service.shell_call("release_service", ServiceCommand::Start)]
-            }
-        })
+        Some(vec![
+            self.service
+                .shell_call("release_service", ServiceVerb::Release)
+                .unwrap_or_else(|| ":".to_owned()),
+        ])
     }
 
     fn resources(&self) -> Vec<Resource<'_>> {
@@ -38,8 +33,7 @@ impl Operation for ReleaseService {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        let declared = self.service.to_declared();
-        let service = Service::new(driver.find_host(&self.host)?, &declared, None);
+        let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, None);
         let deadline = Deadline::after(driver.limits.service);
         service.enable(consent, &self.service.standing, deadline).await.map_err(add_advice)
     }

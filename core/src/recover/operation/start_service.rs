@@ -1,7 +1,7 @@
-use crate::host::service::{RunStatus, Service};
 use crate::recover::plan::ServiceSpec;
 use crate::recover::prelude::*;
-use crate::recover::service::{ServiceCommand, add_advice, check_idle};
+use crate::recover::service::{add_advice, check_idle};
+use crate::service::{RunStatus, Service, ServiceVerb};
 
 /// Starts a service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -16,11 +16,11 @@ pub struct StartService {
 #[async_trait(?Send)]
 impl Operation for StartService {
     fn commands(&self) -> Vec<Vec<String>> {
-        self.service.start_commands()
+        self.service.commands(ServiceVerb::Start)
     }
 
     fn shell(&self, _: &str) -> Option<Vec<String>> {
-        Some(vec![self.service.shell_call("start_service", ServiceCommand::Start)])
+        Some(vec![self.service.shell_call("start_service", ServiceVerb::Start)?])
     }
 
     fn resources(&self) -> Vec<Resource<'_>> {
@@ -28,9 +28,8 @@ impl Operation for StartService {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        let declared = self.service.to_declared();
         let processes = self.service.trace.to_matcher();
-        let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
+        let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
         let deadline = Deadline::after(driver.limits.service);
         service.allow_start(consent, deadline).await.map_err(add_advice)?;
         // A start command is the user's own: given twice, it may start a second server on the directory.

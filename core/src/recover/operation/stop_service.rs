@@ -1,8 +1,8 @@
-use crate::host::service::{HoldResult, Service};
 use crate::recover::plan::ServiceSpec;
 use crate::recover::prelude::*;
-use crate::recover::service::{ServiceCommand, add_advice, check_idle};
+use crate::recover::service::{add_advice, check_idle};
 use crate::recover::shell::quote_word;
+use crate::service::{HoldResult, Service, ServiceVerb};
 
 /// Stops a service and keeps it from coming back by itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -19,11 +19,11 @@ pub struct StopService {
 #[async_trait(?Send)]
 impl Operation for StopService {
     fn commands(&self) -> Vec<Vec<String>> {
-        self.service.stop_commands()
+        self.service.commands(ServiceVerb::Stop)
     }
 
     fn shell(&self, host: &str) -> Option<Vec<String>> {
-        let stop = self.service.shell_call("stop_service", ServiceCommand::Stop);
+        let stop = self.service.shell_call("stop_service", ServiceVerb::Stop)?;
         let mut lines = vec![stop, self.service.shell_check("until_stopped")];
         if let Some(record) = &self.record {
             let found = serde_json::json!({ "host": host, "stopped": true, "by": "script" }).to_string();
@@ -41,9 +41,8 @@ impl Operation for StopService {
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let limit = Deadline::after(driver.limits.service);
-        let declared = self.service.to_declared();
         let processes = self.service.trace.to_matcher();
-        let service = Service::new(driver.find_host(&self.host)?, &declared, Some(&processes));
+        let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
         let held = service.disable(consent, limit).await.map_err(add_advice)?;
         let Some(record) = &self.record else { return Ok(()) };
         let how = match held {

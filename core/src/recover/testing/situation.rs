@@ -5,11 +5,12 @@ use crate::facts::{
     BackendKind, CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT, Facts, Member,
     MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule,
 };
-use crate::host::service::ServiceState;
+use crate::host::HostSpec;
 use crate::offline::{EtcdFiles, FileDamage};
 use crate::recover::earlier_runs::EarlierRuns;
-use crate::recover::plan::{HostSpec, LOCAL_HOST, Ownership, ProcessSpec, ServiceManager, ServiceSpec};
+use crate::recover::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
 use crate::recover::situation::{MemberDisk, Site, Situation};
+use crate::service::{ServiceManager, ServiceState};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -135,7 +136,7 @@ fn sample_site(name: &str) -> Site {
         host: LOCAL_HOST.into(),
         spec: HostSpec::Local,
         service: ServiceSpec {
-            manager: ServiceManager::Systemd(format!("etcd-{name}")),
+            manager: ServiceManager::systemd(format!("etcd-{name}")),
             standing: ServiceState::Unit("enabled".into()),
             trace: ProcessSpec { program: "etcd".into(), path: path.clone(), data_dir: None },
         },

@@ -6,8 +6,10 @@ use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, find_config_file, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
 use crate::facts::{Facts, Member, Role};
+use crate::host::HostSpec;
 use crate::render::escape;
-use crate::target::{DeclaredHost, DeclaredMember, DeclaredService, Target};
+use crate::service::ServiceManager;
+use crate::target::{DeclaredMember, Target};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -112,7 +114,7 @@ fn compare_cluster(
     context: &Context,
 ) -> Result<Vec<ComparedSetting>, Failure> {
     let facts = observe_cluster(settings.open_backend(target)?.as_ref(), context)?;
-    let hosts: BTreeMap<String, DeclaredHost> = target
+    let hosts: BTreeMap<String, HostSpec> = target
         .members
         .iter()
         .filter_map(|(name, member)| Some((name.clone(), member.host.clone()?)))
@@ -180,7 +182,7 @@ fn compare_machine(key: &str, declared: &DeclaredMember, found: &MachineAnswer) 
         }
     };
     let path = |path: &Option<PathBuf>| path.as_ref().map(|path| path.display().to_string());
-    let service = |service: &Option<DeclaredService>| service.as_ref().map(normalize_service);
+    let service = |service: &Option<ServiceManager>| service.as_ref().map(normalize_service);
     let pairs = [
         ("data_dir", path(&declared.data_dir), path(&server.data_dir)),
         ("wal_dir", path(&declared.wal_dir), path(&server.wal_dir)),
@@ -198,11 +200,9 @@ fn compare_machine(key: &str, declared: &DeclaredMember, found: &MachineAnswer) 
 }
 
 /// `etcd` and `etcd.service` are one unit.
-fn normalize_service(service: &DeclaredService) -> String {
+fn normalize_service(service: &ServiceManager) -> String {
     match service {
-        DeclaredService::Systemd(unit) => {
-            draw_service(&DeclaredService::Systemd(unit.trim_end_matches(".service").to_owned()))
-        }
+        ServiceManager::Systemd(unit) => draw_service(&ServiceManager::systemd(unit.short_name())),
         other => draw_service(other),
     }
 }

@@ -11,8 +11,10 @@ use crate::cli::files::check_destination;
 use crate::cli::settings::{hide_argument, load_settings, parse_endpoint};
 use crate::cli::{Context, TargetArgs};
 use crate::facts::{Facts, Member};
+use crate::host::HostSpec;
 use crate::render::escape;
-use crate::target::{Auth, DeclaredHost, DeclaredMember, DeclaredService, Target};
+use crate::service::ServiceManager;
+use crate::target::{Auth, DeclaredMember, Target};
 use crate::value::format_count;
 use clap::Args;
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,13 +119,12 @@ fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, Machi
 }
 
 /// Where each member runs: on this machine if its server was found here, else behind SSH.
-fn choose_hosts(target: &Target, facts: &Facts, ssh: Option<&str>) -> BTreeMap<String, DeclaredHost> {
+fn choose_hosts(target: &Target, facts: &Facts, ssh: Option<&str>) -> BTreeMap<String, HostSpec> {
     let local = |member: &Member| {
         let declared = target.members.get(&member.name)?;
         declared.host.clone()
     };
-    let remote =
-        |member: &Member| Some(DeclaredHost::Ssh(format!("{}@{}", ssh?, find_machine_name(member)?)));
+    let remote = |member: &Member| Some(HostSpec::Ssh(format!("{}@{}", ssh?, find_machine_name(member)?)));
     let members = facts.common.members.iter();
     members.filter_map(|member| Some((member.label(), local(member).or_else(|| remote(member))?))).collect()
 }
@@ -132,7 +133,7 @@ fn draw_config(
     name: &str,
     target: &Target,
     facts: &Facts,
-    hosts: &BTreeMap<String, DeclaredHost>,
+    hosts: &BTreeMap<String, HostSpec>,
     machines: &BTreeMap<String, MachineAnswer>,
     today: &str,
 ) -> String {
@@ -204,22 +205,22 @@ fn draw_credentials(target: &Target) -> String {
 }
 
 /// What a recovery needs: found, or as an example to be completed.
-fn draw_machine(member: &Member, host: Option<&DeclaredHost>, found: Option<&MachineAnswer>) -> String {
+fn draw_machine(member: &Member, host: Option<&HostSpec>, found: Option<&MachineAnswer>) -> String {
     let machine = find_machine_name(member);
     let why = match (host, found) {
         (Some(host), Some(Ok(server))) => return draw_server(host, &server.member, machine.as_deref()),
         (_, Some(Err(why))) => why.lines().next().unwrap_or_default(),
         _ => "its machine was not searched: use --ssh USER",
     };
-    let example = DeclaredHost::Ssh(format!("root@{}", machine.as_deref().unwrap_or("HOST")));
+    let example = HostSpec::Ssh(format!("root@{}", machine.as_deref().unwrap_or("HOST")));
     let example = draw_host(&example);
     format!("# {}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n", escape(why))
 }
 
-fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&str>) -> String {
+fn draw_server(host: &HostSpec, server: &DeclaredMember, machine: Option<&str>) -> String {
     let elsewhere = match (host, machine) {
-        (DeclaredHost::Local, Some(machine)) => {
-            let remote = DeclaredHost::Ssh(format!("root@{machine}"));
+        (HostSpec::Local, Some(machine)) => {
+            let remote = HostSpec::Ssh(format!("root@{machine}"));
             format!("   # in a copy for another machine: {}", draw_host(&remote))
         }
         _ => String::new(),
@@ -232,7 +233,7 @@ fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&st
     }
     // The loopback address of another machine cannot be reached from here.
     let is_near =
-        |url: &&String| *host == DeclaredHost::Local || !url.contains("://127.") && !url.contains("://[::1]");
+        |url: &&String| *host == HostSpec::Local || !url.contains("://127.") && !url.contains("://[::1]");
     if let Some(url) = server.metrics.as_ref().filter(is_near) {
         let _ = writeln!(text, "metrics = {}", quote_string(url));
     }
@@ -246,24 +247,17 @@ fn draw_server(host: &DeclaredHost, server: &DeclaredMember, machine: Option<&st
     text
 }
 
-fn draw_host(host: &DeclaredHost) -> String {
+fn draw_host(host: &HostSpec) -> String {
     match host {
-        DeclaredHost::Local => "{ local = true }".to_owned(),
-        DeclaredHost::Ssh(destination) => format!("{{ ssh = {} }}", quote_string(destination)),
+        HostSpec::Local => "{ local = true }".to_owned(),
+        HostSpec::Ssh(destination) => format!("{{ ssh = {} }}", quote_string(destination)),
     }
 }
 
-pub(super) fn draw_service(service: &DeclaredService) -> String {
-    match service {
-        DeclaredService::Systemd(unit) => format!("{{ systemd = {} }}", quote_string(unit)),
-        DeclaredService::StaticPod(manifest) => format!("{{ static_pod = {} }}", quote_path(manifest)),
-        DeclaredService::Commands { start, stop, status } => format!(
-            "{{ start = {}, stop = {}, status = {} }}",
-            quote_string(start),
-            quote_string(stop),
-            quote_string(status)
-        ),
-    }
+pub(super) fn draw_service(service: &ServiceManager) -> String {
+    let keys: Vec<String> =
+        service.to_keys().iter().map(|(key, value)| format!("{key} = {}", quote_string(value))).collect();
+    format!("{{ {} }}", keys.join(", "))
 }
 
 #[cfg(test)]

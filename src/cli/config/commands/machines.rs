@@ -1,12 +1,13 @@
 //! The members of a cluster with what is found on their machines.
 
 use crate::backend::{Backend, ObserveOptions};
-use crate::cli::{Context, block_on, failure::Failure};
+use crate::cli::failure::Failure;
+use crate::cli::{Context, block_on};
 use crate::facts::{BackendKind, Facts, Member};
-use crate::host::service::{RunStatus, Service};
-use crate::host::{Host, open_host};
+use crate::host::{Host, HostSpec, open_host};
 use crate::inventory::{self, InstalledServer, Inventory};
-use crate::target::{DeclaredHost, DeclaredMember, DeclaredService, Target};
+use crate::service::{RunStatus, Service, ServiceManager};
+use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::connect_tcp;
@@ -39,9 +40,9 @@ pub(super) fn observe_cluster(backend: &dyn Backend, context: &Context) -> Resul
 /// Looks for the server of each member on its machine, all at the same time.
 pub(super) fn inspect_machines(
     target: &Target,
-    hosts: &BTreeMap<String, DeclaredHost>,
+    hosts: &BTreeMap<String, HostSpec>,
 ) -> Result<BTreeMap<String, MachineAnswer>, Failure> {
-    let mut machines: Vec<&DeclaredHost> = Vec::new();
+    let mut machines: Vec<&HostSpec> = Vec::new();
     for host in hosts.values() {
         if !machines.contains(&host) {
             machines.push(host);
@@ -63,14 +64,14 @@ pub(super) fn inspect_machines(
 }
 
 /// Nothing shows which commands of the user's own start a server, but one of them tells whether it runs.
-async fn confirm_commands(at: &DeclaredHost, declared: &DeclaredMember) -> Option<DeclaredService> {
-    let service = declared.service.as_ref().filter(|s| matches!(s, DeclaredService::Commands { .. }))?;
+async fn confirm_commands(at: &HostSpec, declared: &DeclaredMember) -> Option<ServiceManager> {
+    let service = declared.service.as_ref().filter(|s| matches!(s, ServiceManager::Commands(_)))?;
     let host = open_host(at).ok()?;
     let status = Service::new(host.as_ref(), service, None).status(Deadline::after(MACHINE_TIMEOUT)).await;
     matches!(status, Ok(RunStatus::Running)).then(|| service.clone())
 }
 
-async fn inspect_machine(at: &DeclaredHost) -> Result<Inventory, String> {
+async fn inspect_machine(at: &HostSpec) -> Result<Inventory, String> {
     let host: Box<dyn Host> = open_host(at).map_err(|error| error.to_string())?;
     let deadline = Deadline::after(MACHINE_TIMEOUT);
     inventory::find_servers(host.as_ref(), at, true, deadline).await.map_err(|error| error.to_string())
@@ -81,7 +82,7 @@ fn pick_server(
     found: Result<&Inventory, &String>,
     name: &str,
     backend: BackendKind,
-    members: &BTreeMap<String, DeclaredHost>,
+    members: &BTreeMap<String, HostSpec>,
 ) -> MachineAnswer {
     let found = found.map_err(Clone::clone)?;
     let of_system: Vec<&InstalledServer> =
@@ -155,7 +156,7 @@ mod tests {
         };
         let found = Inventory { servers: vec![server], unused: Vec::new() };
         let pick = |names: &[&str]| {
-            let members = names.iter().map(|name| ((*name).to_owned(), DeclaredHost::Local)).collect();
+            let members = names.iter().map(|name| ((*name).to_owned(), HostSpec::Local)).collect();
             pick_server(Ok(&found), "n2", BackendKind::Etcd, &members).map(|server| server.name)
         };
         assert_eq!(pick(&["n1", "n2"]), Err("only the server of n1 was found there".to_owned()));

@@ -10,10 +10,10 @@ use crate::backend::ObserveOptions;
 use crate::facts::{
     ConfiguredKey, ConsulConfigFiles, ConsulLocalFacts, ConsulWalDir, KeyringFile, Observed, RaftStats,
 };
-use crate::host::Host;
 use crate::host::local::LocalHost;
+use crate::host::{Host, HostSpec};
 use crate::offline::consul::{read_node_id, read_peers_file, report_missing_data};
-use crate::target::{DeclaredHost, DeclaredMember};
+use crate::target::DeclaredMember;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::trust;
@@ -93,7 +93,7 @@ pub(super) async fn read_local_facts(
 fn find_local_member<'a>(consul: &'a Consul, address: &Address) -> Option<&'a DeclaredMember> {
     consul.connection.target.members.values().find(|member| {
         let endpoint = member.endpoint.as_deref().and_then(|url| parse_address(url).ok());
-        member.host == Some(DeclaredHost::Local) && endpoint.as_ref() == Some(address)
+        member.host == Some(HostSpec::Local) && endpoint.as_ref() == Some(address)
     })
 }
 

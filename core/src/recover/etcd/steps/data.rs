@@ -4,10 +4,11 @@ use super::super::step_parts::WorkingFiles;
 use super::super::survivor::SnapshotMethod;
 use super::super::{GivenSnapshot, MemberSite, preflight};
 use super::RecoverySteps;
+use crate::host::HostSpec;
 use crate::recover::part::join_part;
 use crate::recover::plan::{
-    AnyOperation, CopyTree, DecideLog, DirectoryOf, FetchTree, FileHash, HostSpec, LOCAL_HOST, Phase,
-    ReplayCopy, SaveSnapshot, SealDatabase, SnapshotWhole,
+    AnyOperation, CopyTree, DecideLog, DirectoryOf, FetchTree, FileHash, LOCAL_HOST, Phase, ReplayCopy,
+    SaveSnapshot, SealDatabase, SnapshotWhole,
 };
 use crate::recover::site::{free_space, parent_dir, path_absent, path_exists};
 use std::path::PathBuf;

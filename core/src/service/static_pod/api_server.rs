@@ -1,18 +1,16 @@
 //! The API server on the machine of a static pod. The kubelet asks it about a pod before it starts the pod. An API server
 //! without etcd answers each request only after 34 s, so a pod of etcd would start minutes after its manifest is back.
 
-use super::{POLL, Service, ServiceError};
+use super::MANIFEST_LIMIT;
 use crate::consent::Consent;
+use crate::deadline::Deadline;
 use crate::host::{Process, Signal};
-use crate::transport::Deadline;
+use crate::service::{POLL, Service, ServiceError};
 use std::path::Path;
 use std::time::Duration;
 
 /// In this time, a kubelet that does not wait has started the pod.
 const START_TIME: Duration = Duration::from_secs(3);
-
-/// Bytes of a manifest: it has a few thousand.
-const MANIFEST_LIMIT: u64 = 1 << 20;
 
 /// Ends the API server if the kubelet waits for it. Then its requests fail at once, and it starts both pods. `manifest` is
 /// that of etcd.

@@ -1,23 +1,21 @@
-//! Services of a host: start them, stop them, and prevent them from starting. Each change is verified.
+//! Where a member lives: what starts its server, stops it, and keeps it from starting. Each change is verified.
 //!
-//! The config file declares one of three kinds. A **systemd** unit. A **static pod**: its manifest is moved out of the
-//! directory that the kubelet watches, and back. `/etc/kubernetes/manifests/x.yaml` becomes
-//! `/etc/kubernetes/quorate-moved/x.yaml`, because the kubelet would still use a renamed manifest in the same directory.
-//! **Commands**: each is a line for `sh -c`.
+//! A kind of service is a file that implements [`Manager`] and [`Declared`], and a line of [`ServiceManager`].
 
 mod commands;
-mod api_server;
-mod pod;
+mod manager;
+mod static_pod;
 mod systemd;
 
-pub use pod::moved_manifest_path;
-pub use systemd::{HOLD_FILE, HOLD_LIBRARY};
+pub use commands::CommandLines;
+pub use manager::{Declared, Launch, Manager, ServiceVerb};
+pub use static_pod::{Manifest, moved_manifest_path};
+pub use systemd::{HOLD_LIBRARY, Unit};
 
-use super::trusted::{self, ServerData, ServerProcesses};
-use super::{Host, HostError, Process, ProcessId};
 use crate::consent::Consent;
-use crate::target::DeclaredService;
-use crate::transport::Deadline;
+use crate::deadline::Deadline;
+use crate::host::trusted::{self, ServerData, ServerProcesses};
+use crate::host::{Host, HostError, Process, ProcessId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;
@@ -25,11 +23,30 @@ use std::time::Duration;
 /// Time between two checks while waiting.
 const POLL: Duration = Duration::from_millis(200);
 
+manager::service_kinds! {
+    /// A systemd unit.
+    Systemd(Unit),
+    /// A static pod's manifest, moved out and in.
+    StaticPod(Manifest),
+    /// Command lines for `sh -c`.
+    Commands(CommandLines),
+}
+
+impl ServiceManager {
+    pub fn systemd(unit: impl Into<String>) -> ServiceManager {
+        ServiceManager::Systemd(Unit(unit.into()))
+    }
+
+    pub fn static_pod(manifest: impl Into<std::path::PathBuf>) -> ServiceManager {
+        ServiceManager::StaticPod(Manifest(manifest.into()))
+    }
+}
+
 /// A service on its host.
 #[derive(Clone, Copy)]
 pub struct Service<'a> {
     host: &'a dyn Host,
-    declared: &'a DeclaredService,
+    manager: &'a dyn Manager,
     processes: Option<&'a ProcessMatcher>,
 }
 
@@ -122,10 +139,10 @@ impl<'a> Service<'a> {
     /// Without a process matcher, only the service manager is asked, and a stop of a static pod cannot be verified.
     pub fn new(
         host: &'a dyn Host,
-        declared: &'a DeclaredService,
+        declared: &'a ServiceManager,
         processes: Option<&'a ProcessMatcher>,
     ) -> Service<'a> {
-        Service { host, declared, processes }
+        Service { host, manager: declared.kind(), processes }
     }
 
     /// A running process counts more than the state in the service manager.
@@ -135,15 +152,7 @@ impl<'a> Service<'a> {
             return Ok(RunStatus::Running);
         }
         let no_process = found.is_some();
-        let status = match self.declared {
-            DeclaredService::Systemd(unit) => systemd::unit_status(self, unit, deadline).await?,
-            DeclaredService::StaticPod(manifest) => {
-                pod::pod_status(self, manifest, no_process, deadline).await?
-            }
-            DeclaredService::Commands { status, .. } => {
-                commands::run_status_command(self, status, deadline).await?
-            }
-        };
+        let status = self.manager.status(self, no_process, deadline).await?;
         Ok(match found.and_then(|found| found.doubtful) {
             Some(why) if status != RunStatus::Running => RunStatus::Unknown(why),
             _ => status,
@@ -152,10 +161,7 @@ impl<'a> Service<'a> {
 
     /// Whether its service manager runs it. A server that something else has started does not count for a unit.
     pub async fn managed_status(&self, deadline: Deadline) -> Result<RunStatus, ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::unit_status(self, unit, deadline).await,
-            DeclaredService::StaticPod(_) | DeclaredService::Commands { .. } => self.status(deadline).await,
-        }
+        self.manager.managed_status(self, deadline).await
     }
 
     /// Its running processes; `None` without a process matcher.
@@ -176,55 +182,24 @@ impl<'a> Service<'a> {
     /// Starts it and waits until the service manager reports that it is starting or running, but not until it is ready: with
     /// `Type=notify` that can last until the cluster has a quorum.
     pub async fn start(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::start_unit(self, consent, unit, deadline).await,
-            DeclaredService::StaticPod(manifest) => pod::start_pod(self, consent, manifest, deadline).await,
-            DeclaredService::Commands { start, .. } => {
-                commands::run_start_command(self, consent, start, deadline).await
-            }
-        }
+        self.manager.start(self, consent, deadline).await
     }
 
     /// Stops it and waits until it has stopped: by its service manager and, with a process matcher, by its processes.
     pub async fn stop(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::stop_unit(self, consent, unit, deadline).await?,
-            DeclaredService::StaticPod(manifest) => {
-                pod::move_manifest_out(self, consent, manifest, deadline).await?;
-                if self.processes.is_none() {
-                    return Err(ServiceError::Unproven {
-                        service: self.to_string(),
-                        reason: "the processes of the pod are unknown".into(),
-                    });
-                }
-                pod::end_left_processes(self, consent, deadline).await?;
-            }
-            DeclaredService::Commands { stop, .. } => {
-                commands::run_stop_command(self, consent, stop, deadline).await?
-            }
-        }
+        self.manager.stop(self, consent, deadline).await?;
         self.wait_until_stopped(deadline).await
     }
 
     /// The state that [`Service::enable`] restores. Read and store it before [`Service::disable`].
     pub async fn read_state(&self, deadline: Deadline) -> Result<ServiceState, ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::unit_state(self, unit, deadline).await,
-            DeclaredService::StaticPod(manifest) => pod::pod_state(self, manifest, deadline).await,
-            DeclaredService::Commands { .. } => Ok(ServiceState::Commands),
-        }
+        self.manager.read_state(self, deadline).await
     }
 
     /// Stops it and prevents it from starting: a unit gets a drop-in with a condition that fails, a manifest is moved away.
     /// Can be repeated.
     pub async fn disable(&self, consent: &Consent, deadline: Deadline) -> Result<HoldResult, ServiceError> {
-        let held = match self.declared {
-            DeclaredService::Systemd(unit) => systemd::hold_unit(self, consent, unit, deadline).await?,
-            DeclaredService::StaticPod(_) => HoldResult::Firmly,
-            DeclaredService::Commands { .. } => {
-                HoldResult::Loosely("it was stopped by a command, and something else may start it".into())
-            }
-        };
+        let held = self.manager.hold(self, consent, deadline).await?;
         self.stop(consent, deadline).await?;
         Ok(held)
     }
@@ -245,25 +220,12 @@ impl<'a> Service<'a> {
 
     /// Undoes [`Service::disable`] of any run of quorate.
     pub async fn allow_start(&self, consent: &Consent, deadline: Deadline) -> Result<(), ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::release_unit(self, consent, unit, deadline).await,
-            DeclaredService::StaticPod(manifest) => {
-                pod::put_manifest_back(self, consent, manifest, deadline).await
-            }
-            DeclaredService::Commands { .. } => Ok(()),
-        }
+        self.manager.release(self, consent, deadline).await
     }
 
     /// A start or stop that is still in progress, as a phrase. It continues when the process that requested it has exited.
     pub async fn pending_command(&self, deadline: Deadline) -> Result<Option<String>, ServiceError> {
-        match self.declared {
-            DeclaredService::Systemd(unit) => systemd::pending_job(self, unit, deadline).await,
-            // Moving a manifest takes no time.
-            DeclaredService::StaticPod(_) => Ok(None),
-            DeclaredService::Commands { start, stop, .. } => {
-                commands::find_running_command(self, &[start.as_str(), stop.as_str()], deadline).await
-            }
-        }
+        self.manager.pending_command(self, deadline).await
     }
 
     async fn wait_until_stopped(&self, deadline: Deadline) -> Result<(), ServiceError> {
@@ -295,16 +257,7 @@ impl<'a> Service<'a> {
 
 impl fmt::Display for Service<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let host = self.host.name();
-        match self.declared {
-            DeclaredService::Systemd(unit) => write!(f, "the unit {unit} on {host}"),
-            DeclaredService::StaticPod(manifest) => {
-                write!(f, "the static pod {} on {host}", manifest.display())
-            }
-            DeclaredService::Commands { start, .. } => {
-                write!(f, "the service started by `{start}` on {host}")
-            }
-        }
+        write!(f, "{} on {}", self.manager.describe(), self.host.name())
     }
 }
 
@@ -321,4 +274,8 @@ impl fmt::Display for RunStatus {
 
 fn to_argv(words: &[&str]) -> Vec<std::ffi::OsString> {
     words.iter().map(Into::into).collect()
+}
+
+fn to_words(words: &[&str]) -> Vec<String> {
+    words.iter().map(|word| (*word).to_owned()).collect()
 }

@@ -1,9 +1,9 @@
 //! Environment variables of etcd members on this machine. A member publishes its arguments, but not its environment, which
 //! can set everything too.
 
-use super::local::{list_stats, read_process};
-use super::{Process, ProcessStat};
 use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed};
+use crate::host::local::{list_stats, read_process};
+use crate::host::{Process, ProcessStat};
 use crate::target::Target;
 use crate::trust::{self, redact_arguments};
 use std::collections::BTreeMap;

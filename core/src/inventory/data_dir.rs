@@ -1,7 +1,8 @@
 //! Free space and permissions of the data directories of members that run on this machine according to the config file.
 
 use crate::facts::{DataDir, Facts, NativeFacts, Observed};
-use crate::target::{DeclaredHost, Target};
+use crate::host::HostSpec;
+use crate::target::Target;
 use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -18,7 +19,7 @@ const OTHERS_EXECUTE: u32 = 0o001;
 const STICKY: u32 = 0o1000;
 
 pub fn observe_data_dirs(target: &Target, facts: &mut Facts) {
-    let local = target.members.iter().filter(|(_, member)| member.host == Some(DeclaredHost::Local));
+    let local = target.members.iter().filter(|(_, member)| member.host == Some(HostSpec::Local));
     for (name, member) in local {
         let Some(dir) = member.data_dir.clone().or_else(|| configured_data_dir(facts, name)) else {
             continue;

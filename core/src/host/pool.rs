@@ -1,6 +1,6 @@
-//! The machines that a recovery works on. Each is opened once, so that it logs in once.
+//! The machines that a plan works on. Each is opened once, so that it logs in once.
 
-use super::plan::HostSpec;
+use super::HostSpec;
 use crate::host::local::LocalHost;
 use crate::host::ssh::{SshHost, SshOptions};
 use crate::host::{Host, HostError};
@@ -25,7 +25,7 @@ impl Hosts {
     }
 
     /// Connects to nothing.
-    pub(super) fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
+    pub(crate) fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
         let HostSpec::Ssh(destination) = spec else { return Ok(Rc::new(LocalHost)) };
         let mut remote = self.remote.borrow_mut();
         if let Some(host) = remote.get(destination) {

@@ -1,16 +1,14 @@
 //! Whether a manifest starts the server of a data directory, and is the only one that does.
 
+use super::{MANIFEST_LIMIT, parent_dir};
+use crate::deadline::Deadline;
 use crate::host::launch::LaunchCommand;
 use crate::host::launch::manifest::{PodContainer, parse_manifest};
-use crate::host::service::{Service, ServiceError};
-use crate::host::{Host, HostError, parent_dir};
+use crate::host::{Host, HostError};
 use crate::quote::shell_join;
-use crate::transport::Deadline;
+use crate::service::{Service, ServiceError};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-
-/// Bytes of a manifest: it has a few thousand.
-const MANIFEST_LIMIT: u64 = 1 << 20;
 
 /// Refuses the manifest of another program, because the server would go on without it, and a manifest that has a copy,
 /// because the kubelet would start the server again.
@@ -130,9 +128,8 @@ async fn resolve_links(host: &dyn Host, path: &Path, deadline: Deadline) -> Resu
 mod tests {
     use super::*;
     use crate::host::local::LocalHost;
-    use crate::host::service::ProcessMatcher;
     use crate::host::trusted::ServerData;
-    use crate::target::DeclaredService;
+    use crate::service::{ProcessMatcher, ServiceManager};
     use std::fs;
     use std::time::Duration;
 
@@ -165,7 +162,7 @@ mod tests {
         /// The manifest is that of the server with this directory.
         async fn check(&self, data_dir: &str) -> Result<(), String> {
             let manifest = self.path("manifests/etcd.yaml");
-            let declared = DeclaredService::StaticPod(manifest.clone());
+            let declared = ServiceManager::static_pod(manifest.clone());
             let data = ServerData::for_etcd(&self.path(data_dir));
             let matcher = ProcessMatcher { prefixes: Vec::new(), belongs: Box::new(|_| false), data };
             let service = Service::new(&LocalHost, &declared, Some(&matcher));

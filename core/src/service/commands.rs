@@ -1,0 +1,200 @@
+//! Services with start, stop and status commands of the user.
+
+use super::{
+    Declared, HoldResult, Launch, Manager, RunStatus, Service, ServiceError, ServiceState, ServiceVerb,
+    to_argv, to_words,
+};
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::host::cgroup::ProcessOrigin;
+use crate::host::trusted::ServerData;
+use crate::host::{Host, HostError};
+use async_trait::async_trait;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+/// Runs the line `$1` with its output in a file. A server that it starts keeps the output open: with a pipe, quorate would
+/// wait forever, or the server would be killed by its next message after quorate exits.
+const DETACHED_SCRIPT: &str = r#"
+said=$(mktemp) || exit 1
+sh -c "$1" >"$said" 2>&1 </dev/null
+code=$?
+tail -c 4000 -- "$said" >&2
+rm -f -- "$said"
+exit "$code"
+"#;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct CommandLines {
+    /// Starts it.
+    pub start: String,
+    /// Stops it.
+    pub stop: String,
+    /// Exits 0 when it runs.
+    pub status: String,
+}
+
+impl Declared for CommandLines {
+    const KEYS: &[(&str, &str)] = &[
+        ("start", "Shell command that starts it, on its machine; needs `stop` and `status`"),
+        ("stop", "Shell command that stops it"),
+        ("status", "Shell command that exits with 0 while it runs"),
+    ];
+
+    fn from_values(value: impl Fn(&str) -> String) -> CommandLines {
+        CommandLines { start: value("start"), stop: value("stop"), status: value("status") }
+    }
+
+    fn values(&self) -> Vec<String> {
+        to_words(&[&self.start, &self.stop, &self.status])
+    }
+}
+
+impl CommandLines {
+    fn find_line(&self, verb: ServiceVerb) -> Option<&str> {
+        match verb {
+            ServiceVerb::Start => Some(&self.start),
+            ServiceVerb::Stop => Some(&self.stop),
+            ServiceVerb::Status => Some(&self.status),
+            ServiceVerb::Release => None,
+        }
+    }
+}
+
+#[async_trait]
+impl Manager for CommandLines {
+    fn describe(&self) -> String {
+        format!("the service started by `{}`", self.start)
+    }
+
+    fn describe_with(&self, data: &Path) -> String {
+        format!("the server of {}", data.display())
+    }
+
+    /// Exit code 0 means running. 4 ("unknown" for init scripts), 126 and 127 (the command cannot run) and signals mean
+    /// unknown. All other codes mean stopped.
+    async fn status(
+        &self,
+        service: &Service<'_>,
+        _: bool,
+        deadline: Deadline,
+    ) -> Result<RunStatus, ServiceError> {
+        let line = self.status.as_str();
+
+        let output = service.host.run_read_only(&to_argv(&["sh", "-c", line]), deadline).await?;
+        Ok(match output.code {
+            0 => RunStatus::Running,
+            4 | 126.. => {
+                let stderr = String::from_utf8_lossy(&output.stderr);
+                RunStatus::Unknown(format!("`{line}` exited with {}: {}", output.code, stderr.trim()))
+            }
+            _ => RunStatus::Stopped,
+        })
+    }
+
+    async fn read_state(&self, _: &Service<'_>, _: Deadline) -> Result<ServiceState, ServiceError> {
+        Ok(ServiceState::Commands)
+    }
+
+    async fn start(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let line = self.start.as_str();
+
+        let words = detached_argv(line);
+        let output = service.host.run(consent, &words, None, deadline).await?;
+        if output.code == 0 {
+            return Ok(());
+        }
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        Err(service.not_started_error(format_args!(
+            "the command exited with {}: {}",
+            output.code,
+            stderr.trim()
+        )))
+    }
+
+    async fn stop(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError> {
+        let line = self.stop.as_str();
+
+        let words = detached_argv(line);
+        let output = service.host.run(consent, &words, None, deadline).await?;
+        if output.code == 0 {
+            return Ok(());
+        }
+        // Many stop commands fail if the service has already stopped.
+        if service.status(deadline).await? == RunStatus::Stopped {
+            return Ok(());
+        }
+        Err(HostError::Failed {
+            host: service.host.name().to_owned(),
+            argv0: format!("`{line}`"),
+            code: output.code,
+            stderr: String::from_utf8_lossy(&output.stderr).trim().to_owned(),
+        }
+        .into())
+    }
+
+    async fn hold(&self, _: &Service<'_>, _: &Consent, _: Deadline) -> Result<HoldResult, ServiceError> {
+        Ok(HoldResult::Loosely("it was stopped by a command, and something else may start it".into()))
+    }
+
+    async fn release(&self, _: &Service<'_>, _: &Consent, _: Deadline) -> Result<(), ServiceError> {
+        Ok(())
+    }
+
+    /// Finds a shell that still runs its start or stop. Locally and over ssh, its arguments end in the same way.
+    async fn pending_command(
+        &self,
+        service: &Service<'_>,
+        deadline: Deadline,
+    ) -> Result<Option<String>, ServiceError> {
+        let lines = [&self.start, &self.stop];
+
+        let mut all = service.host.list_processes(&[], deadline).await?;
+        let ours = lines.map(|line| detached_argv(line));
+
+        all.retain(|process| ours.iter().any(|argv| process.argv.ends_with(argv)));
+        if all.is_empty() {
+            return Ok(None);
+        }
+        // Any user can start a process with these arguments.
+        let user = service.host.user_id(deadline).await?;
+        let found = all.iter().find(|process| process.uid == 0 || process.uid == user);
+        Ok(found.map(|process| format!("process {} is still running its command", process.id.pid)))
+    }
+
+    async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, String> {
+        Err("its start command does not contain it".into())
+    }
+
+    async fn has_started(&self, _: &ProcessOrigin, _: &dyn Host, _: Deadline) -> Option<bool> {
+        Some(true)
+    }
+
+    fn commands(&self, verb: ServiceVerb, _: &ServerData) -> Vec<Vec<String>> {
+        self.find_line(verb).map(|line| to_words(&["sh", "-c", line])).into_iter().collect()
+    }
+
+    fn stop_line(&self, _: &ServerData) -> String {
+        self.stop.clone()
+    }
+
+    fn script_arguments(&self, verb: ServiceVerb) -> Option<[String; 3]> {
+        Some(["commands".into(), self.find_line(verb)?.to_owned(), String::new()])
+    }
+}
+
+fn detached_argv(line: &str) -> Vec<std::ffi::OsString> {
+    to_argv(&["sh", "-c", DETACHED_SCRIPT, "quorate", line])
+}

@@ -1,0 +1,216 @@
+//! All that the rest of quorate knows of a kind of service.
+
+use super::{HoldResult, RunStatus, Service, ServiceError, ServiceState};
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::host::cgroup::ProcessOrigin;
+use crate::host::launch::LaunchCommand;
+use crate::host::launch::manifest::PodContainer;
+use crate::host::trusted::ServerData;
+use crate::host::{Host, Owner};
+use crate::quote::shell_join;
+use async_trait::async_trait;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Makes `ServiceManager`, with a variant for each kind.
+macro_rules! service_kinds {
+    ($($(#[$doc:meta])* $variant:ident($type:ty),)+) => {
+        /// What starts and stops a server.
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+        #[serde(rename_all = "kebab-case")]
+        pub enum ServiceManager {
+            $($(#[$doc])* $variant($type),)+
+        }
+
+        impl ServiceManager {
+            pub fn kind(&self) -> &dyn Manager {
+                match self {
+                    $(ServiceManager::$variant(kind) => kind,)+
+                }
+            }
+
+            /// The keys of `service` in the config file, of all kinds, with their meaning.
+            pub fn all_keys() -> Vec<(&'static str, &'static str)> {
+                [$(<$type as Declared>::KEYS),+].concat()
+            }
+
+            /// The service with exactly these keys; `None` if no kind has them.
+            pub fn from_keys(given: &[(&str, &str)]) -> Option<ServiceManager> {
+                None$(.or_else(|| <$type as Declared>::from_keys(given).map(ServiceManager::$variant)))+
+            }
+
+            /// Its keys and values in the config file.
+            pub fn to_keys(&self) -> Vec<(&'static str, String)> {
+                match self {
+                    $(ServiceManager::$variant(kind) => kind.to_keys(),)+
+                }
+            }
+        }
+    };
+}
+pub(super) use service_kinds;
+
+/// A kind of service in the config file.
+pub trait Declared: Sized {
+    /// Each key with its meaning. All are required.
+    const KEYS: &[(&str, &str)];
+
+    /// `value` gives that of a key.
+    fn from_values(value: impl Fn(&str) -> String) -> Self;
+
+    /// In the order of `KEYS`.
+    fn values(&self) -> Vec<String>;
+
+    fn from_keys(given: &[(&str, &str)]) -> Option<Self> {
+        let find =
+            |key: &str| given.iter().find(|(name, _)| *name == key).map(|(_, value)| (*value).to_owned());
+        let is_exact =
+            given.len() == Self::KEYS.len() && Self::KEYS.iter().all(|(key, _)| find(key).is_some());
+        is_exact.then(|| Self::from_values(|key| find(key).unwrap_or_default()))
+    }
+
+    fn to_keys(&self) -> Vec<(&'static str, String)> {
+        Self::KEYS.iter().map(|(key, _)| *key).zip(self.values()).collect()
+    }
+}
+
+/// What a person or a script does with a service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ServiceVerb {
+    Start,
+    /// And keep it stopped.
+    Stop,
+    /// Let it start again.
+    Release,
+    Status,
+}
+
+/// How a service starts its server.
+#[derive(Debug, Clone)]
+pub enum Launch {
+    /// On the host itself.
+    Command(LaunchCommand),
+    /// As the file at this path declares them.
+    Containers(PathBuf, Vec<PodContainer>),
+}
+
+/// One service, by the rules of its kind. [`Service`] adds what holds for all: a running process counts more than any state.
+#[async_trait]
+pub trait Manager: Sync {
+    /// In an error: `the unit etcd`.
+    fn describe(&self) -> String;
+
+    /// In a plan. `data` is the path by which its process is recognised.
+    fn describe_with(&self, _data: &Path) -> String {
+        self.describe()
+    }
+
+    /// The kind's own proof of "stopped". `no_process`: it is certain that no process of the server runs on the host.
+    async fn status(
+        &self,
+        service: &Service<'_>,
+        no_process: bool,
+        deadline: Deadline,
+    ) -> Result<RunStatus, ServiceError>;
+
+    /// Whether it runs a server itself, where the kind can tell that from a server that something else has started.
+    async fn managed_status(
+        &self,
+        service: &Service<'_>,
+        deadline: Deadline,
+    ) -> Result<RunStatus, ServiceError> {
+        service.status(deadline).await
+    }
+
+    async fn read_state(
+        &self,
+        service: &Service<'_>,
+        deadline: Deadline,
+    ) -> Result<ServiceState, ServiceError>;
+
+    async fn start(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError>;
+
+    /// Need not wait for the end.
+    async fn stop(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError>;
+
+    /// Keeps it from starting after the stop that follows.
+    async fn hold(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<HoldResult, ServiceError>;
+
+    /// Undoes the hold of any run.
+    async fn release(
+        &self,
+        service: &Service<'_>,
+        consent: &Consent,
+        deadline: Deadline,
+    ) -> Result<(), ServiceError>;
+
+    /// A start or stop that is still in progress, as a phrase.
+    async fn pending_command(
+        &self,
+        service: &Service<'_>,
+        deadline: Deadline,
+    ) -> Result<Option<String>, ServiceError>;
+
+    /// The error says why that is not known.
+    async fn read_launch(&self, host: &dyn Host, deadline: Deadline) -> Result<Launch, String>;
+
+    /// Whether it can have started a process of this origin; `None` if that cannot be read.
+    async fn has_started(&self, origin: &ProcessOrigin, host: &dyn Host, deadline: Deadline) -> Option<bool>;
+
+    /// Whether it has a process of its own now, whatever program that is; `None` if the kind does not tell.
+    async fn has_process(&self, _: &dyn Host, _: Deadline) -> Option<bool> {
+        None
+    }
+
+    /// The program that it starts on the host, if it tells.
+    async fn find_program(&self, _: &dyn Host, _: Deadline) -> Option<PathBuf> {
+        None
+    }
+
+    /// As whom it starts the server, if it tells.
+    async fn find_user(&self, _: &dyn Host, _: Deadline) -> Option<Owner> {
+        None
+    }
+
+    /// Whether it has yet to start the server by itself after a boot; `None` if its state does not tell.
+    async fn waits_for_start(&self, _state: &ServiceState, _: &dyn Host, _: Deadline) -> Option<bool> {
+        None
+    }
+
+    /// How long after its start the server begins: usually, and at most.
+    fn start_delay(&self) -> (Duration, Duration) {
+        (Duration::ZERO, Duration::ZERO)
+    }
+
+    /// What a person would type, as argument vectors.
+    fn commands(&self, verb: ServiceVerb, data: &ServerData) -> Vec<Vec<String>>;
+
+    /// One line that stops it until it is started again.
+    fn stop_line(&self, data: &ServerData) -> String {
+        let commands: Vec<String> =
+            self.commands(ServiceVerb::Stop, data).iter().map(|argv| shell_join(argv)).collect();
+        commands.join(" && ")
+    }
+
+    /// For the shell library of `-o script`: the kind, the service, and where its file is while it is held. `None` if the library
+    /// has nothing to do for this verb, or does not know the kind.
+    fn script_arguments(&self, _: ServiceVerb) -> Option<[String; 3]> {
+        None
+    }
+}
