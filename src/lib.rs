@@ -7,8 +7,8 @@
 
 pub use quorate_core::{
     address, backend, consent, facts, files, format, host, input, interrupt, inventory, lab, listener, lock,
-    offline, policy, private, probe, quorum, quote, recover, service, snapshot, stored, target, transport,
-    trust, value,
+    offline, plan, policy, private, probe, quorum, quote, recover, service, site, snapshot, stored, target,
+    transport, trust, value,
 };
 
 pub mod runbook;

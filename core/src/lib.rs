@@ -32,4 +32,6 @@ pub mod inventory;
 pub mod snapshot;
 pub mod lab;
 pub mod probe;
+pub mod plan;
+pub mod site;
 pub mod recover;

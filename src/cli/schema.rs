@@ -137,7 +137,7 @@ const SCHEMAS: &[KnownSchema] = &[
     KnownSchema {
         name: "plan",
         about: "quorate recover plan -o json",
-        make: || schema_for!(crate::recover::Plan),
+        make: || schema_for!(crate::plan::Plan),
     },
     KnownSchema {
         name: "recover-status",
@@ -147,7 +147,7 @@ const SCHEMAS: &[KnownSchema] = &[
     KnownSchema {
         name: "recover-journal",
         about: "one line of journal.jsonl of a recovery run",
-        make: || schema_for!(crate::recover::journal::JournalLine),
+        make: || schema_for!(crate::plan::journal::JournalLine),
     },
     KnownSchema {
         name: "runbooks",

@@ -2,10 +2,10 @@
 
 use super::context::{DrillContext, ProgressMessage, ScenarioError};
 use super::report::RecoverySummary;
+use crate::plan::executor::{Executor, StepEvent};
+use crate::plan::journal::{self, Journal, JournalFile, JournalRecord, StepProgress};
+use crate::plan::{AnyOperation, MemberOutcome, Plan};
 use crate::private;
-use crate::recover::executor::{Executor, StepEvent};
-use crate::recover::journal::{self, Journal, JournalFile, JournalRecord, StepProgress};
-use crate::recover::plan::{AnyOperation, MemberOutcome, Plan};
 use std::path::PathBuf;
 
 impl DrillContext<'_> {

@@ -4,13 +4,13 @@ use super::Page;
 use super::markdown::escape_markdown;
 use super::text::escape;
 use crate::host::HostSpec;
-use crate::quote::shell_join;
-use crate::recover::executor::StepEvent;
-use crate::recover::journal::{
+use crate::plan::executor::StepEvent;
+use crate::plan::journal::{
     JournalLine, JournalRecord, Leftover, StepProgress, is_rolled_back, recorded_plan, step_progress,
 };
-use crate::recover::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
-use crate::recover::rehearse::{RehearsalResult, StepRehearsal};
+use crate::plan::rehearse::{RehearsalResult, StepRehearsal};
+use crate::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
+use crate::quote::shell_join;
 use crate::value::format_count;
 use std::collections::BTreeSet;
 
@@ -333,7 +333,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
 
 /// State and duration of the run, as a sentence.
 fn summarize_run(lines: &[JournalLine]) -> String {
-    let end = crate::recover::journal::find_end(lines);
+    let end = crate::plan::journal::find_end(lines);
     let begun = lines.iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
     let took = |end: &JournalLine| {
         let began = lines.first().map_or(end.time, |first| first.time);

@@ -1,10 +1,10 @@
 //! A backup belongs to a cluster. A plan names that cluster and the age of the backup, and restores another cluster's only on
 //! request.
 
-use super::plan::{Plan, Statement};
-use super::refusal::{Refusal, RefusalRule};
 use super::situation::Situation;
 use crate::offline::{ClusterOrigin, OriginMatch};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{Plan, Statement};
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use std::time::Duration;

@@ -1,11 +1,12 @@
 //! Whether the config file names the directories and services that the servers really have. A wrong directory would be
 //! renamed, and a wrong service stopped, while the server goes on as it was.
 
-use super::refusal::{Refusal, RefusalRule};
-use super::situation::{ServiceMismatch, Site, Situation};
+use super::situation::Situation;
 use crate::facts::{BackendKind, CommonFacts, Member, Observed};
 use crate::host::cgroup::ProcessOrigin;
 use crate::offline::EtcdFiles;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::site::{ServiceMismatch, Site};
 use std::path::Path;
 
 /// Refuses what is declared wrongly, with the line to write.

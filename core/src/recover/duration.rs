@@ -1,9 +1,9 @@
 //! How long a plan takes if nothing goes wrong. It is for the person who waits: no limit depends on it.
 
-use super::plan::{AnyCondition, AnyOperation, Step};
 use super::situation::Situation;
 use crate::facts::BackendKind;
 use crate::host::HostSpec;
+use crate::plan::{AnyCondition, AnyOperation, Step};
 
 /// Reading, verifying and writing a copy, on a disk or a network that is not fast.
 const BYTES_PER_SECOND: u64 = 50 << 20;

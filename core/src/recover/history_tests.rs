@@ -1,14 +1,14 @@
 //! Generated histories on the model: between any two steps an old server returns or stalls, a client writes, another operator
 //! recovers the cluster, or an answer is unknown. No acknowledged write is lost beyond what the plan stated, or the run stops.
 
-use super::earlier_runs::{BEGUN, FINISHED, run_path};
-use super::executor::{ExecutionError, Executor, StepEvent};
-use super::journal::Journal;
-use super::plan::{AnyCondition, AnyOperation, Plan};
-use super::testing::replication::Replica;
 use super::testing::scenario::{Dice, Fate, ModelMember, Scenario, build_scenario};
-use super::testing::{MemoryStorage, ModelDriver, ModelState, OLD_CLUSTER, OTHER_CLUSTER, test_consent};
 use crate::facts::BackendKind;
+use crate::plan::executor::{ExecutionError, Executor, StepEvent};
+use crate::plan::journal::Journal;
+use crate::plan::model::replication::Replica;
+use crate::plan::model::{MemoryStorage, ModelDriver, ModelState, OLD_CLUSTER, OTHER_CLUSTER, test_consent};
+use crate::plan::run_files::{BEGUN, FINISHED, run_path};
+use crate::plan::{AnyCondition, AnyOperation, Plan};
 use futures_util::FutureExt;
 use jiff::Timestamp;
 use std::cell::RefCell;
@@ -320,7 +320,7 @@ fn keep_term_of_consul(plan: &mut Plan) {
     for step in &mut plan.steps {
         if let AnyOperation::MakeServerDir(make) = &mut step.action {
             make.term = None;
-            step.effect = vec![super::site::path_exists(&make.host, &make.path)];
+            step.effect = vec![crate::site::steps::path_exists(&make.host, &make.path)];
         }
     }
 }

@@ -2,16 +2,16 @@
 
 use super::earlier_runs::UnfinishedRun;
 use super::etcd;
-use super::executor::{CheckResult, Driver, ExecutionError, Executor};
-use super::journal::Journal;
-use super::plan::{LOCAL_HOST, Plan, Undo};
-use super::refusal::RefusalRule;
-use super::rehearse::{can_run, rehearse};
-use super::site::path_absent;
-use super::testing::{
-    Fault, MemoryStorage, ModelDriver, ModelState, OLD_CLUSTER, OTHER_CLUSTER, OtherOperator, SampleLayout,
-    test_consent,
+use super::testing::SampleLayout;
+use crate::plan::executor::{CheckResult, Driver, ExecutionError, Executor};
+use crate::plan::journal::Journal;
+use crate::plan::model::{
+    Fault, MemoryStorage, ModelDriver, ModelState, OLD_CLUSTER, OTHER_CLUSTER, OtherOperator, test_consent,
 };
+use crate::plan::refusal::RefusalRule;
+use crate::plan::rehearse::{can_run, rehearse};
+use crate::plan::{LOCAL_HOST, Plan, Undo};
+use crate::site::steps::path_absent;
 use jiff::Timestamp;
 use std::path::Path;
 

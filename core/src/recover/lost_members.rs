@@ -1,11 +1,12 @@
 //! Why members that do not answer are not taken for lost.
 
-use super::plan::Statement;
-use super::refusal::{Refusal, RefusalRule};
-use super::situation::{Site, Situation};
+use super::situation::Situation;
 use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::plan::Statement;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{Quorum, QuorumState};
 use crate::quote;
+use crate::site::Site;
 
 /// What the operator confirmed, for the plan.
 pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {

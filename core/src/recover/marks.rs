@@ -1,9 +1,10 @@
 //! Files beside the data directories that say how far a run has come, for another machine and for a lost journal.
 
-use super::earlier_runs::{BEGUN, MARKER_FORMAT, REOPENED, ROLLED_BACK, StartMarker, run_path};
-use super::plan::{AnyCondition, Phase, StepList, Undo, WriteFile};
-use super::site::{path_absent, path_exists};
-use super::situation::Site;
+use super::earlier_runs::{MARKER_FORMAT, StartMarker};
+use crate::plan::run_files::{BEGUN, REOPENED, ROLLED_BACK, run_path};
+use crate::plan::{AnyCondition, Phase, StepList, Undo, WriteFile};
+use crate::site::Site;
+use crate::site::steps::{path_absent, path_exists};
 use std::path::{Path, PathBuf};
 
 /// Says that a run, or a part of it, is over.

@@ -1,12 +1,12 @@
 //! After a recovery: whether members of the old cluster live again. They cannot join the new one, but clients that find
 //! them would read old data, and write what is lost.
 
-use super::condition::find_open_port;
-use super::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::recovery::is_unreachable;
 use crate::backend::{ObserveOptions, OpenError, open_backend};
 use crate::facts::BackendKind;
+use crate::plan::condition::find_open_port;
+use crate::plan::{MemberOutcome, MemberPlan, Plan};
 use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;

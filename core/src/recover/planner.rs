@@ -1,10 +1,10 @@
 //! The planner of each system, and all that it misses at once.
 
-use super::plan::Plan;
-use super::refusal::{Refusal, RefusalRule};
 use super::situation::Situation;
-use super::{etcd, zookeeper_consul};
+use super::{etcd, reseed};
 use crate::facts::BackendKind;
+use crate::plan::Plan;
+use crate::plan::refusal::{Refusal, RefusalRule};
 
 /// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
@@ -24,7 +24,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     match situation.facts.common.backend {
         BackendKind::Etcd => etcd::plan_recovery(situation),
-        BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery(situation),
+        BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(situation),
     }
 }
 

@@ -1,8 +1,8 @@
 //! A step acts on the data that the plan saw. Every planner passes its steps through here.
 
-use super::plan::{AnyOperation, DataLoss, Position, Resource, SeenCopy, Step, Unmoved};
 use super::situation::Situation;
 use crate::facts::Member;
+use crate::plan::{AnyOperation, DataLoss, Position, Resource, SeenCopy, Step, Unmoved};
 
 impl Situation {
     /// Requires that the copies of these members have not moved: before the first step, and before each step that stops or starts

@@ -1,9 +1,9 @@
 //! Fencing tokens only grow if the higher numbers are in the files before a server starts. A recovery that cannot do this is
 //! refused, unless the operator confirms that no job takes a lock until it ends.
 
-use super::plan::{Plan, Statement};
-use super::refusal::{Refusal, RefusalRule};
 use super::situation::Situation;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{Plan, Statement};
 
 /// Why a job could get a token that was given before.
 pub(super) struct TokenRisk {

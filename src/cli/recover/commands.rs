@@ -2,7 +2,7 @@
 
 use crate::cli::Context;
 use crate::cli::suggest::complete_commands;
-use crate::recover::plan::Plan;
+use crate::plan::Plan;
 use crate::target::{Auth, Target};
 use std::path::PathBuf;
 

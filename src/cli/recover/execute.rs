@@ -7,17 +7,15 @@ use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentError, ConsentRequest};
-use crate::interrupt;
-use crate::private;
-use crate::quote;
-use crate::recover::driver::LiveDriver;
-use crate::recover::executor::{CheckResult, Driver, ExecutionError, Executor, StepEvent};
-use crate::recover::journal::{
+use crate::plan::driver::LiveDriver;
+use crate::plan::executor::{CheckResult, Driver, ExecutionError, Executor, StepEvent};
+use crate::plan::journal::{
     self, JOURNAL_FILE, Journal, JournalError, JournalFile, JournalRecord, recorded_plan,
 };
-use crate::recover::plan::{MemberOutcome, Phase, Plan};
+use crate::plan::{MemberOutcome, Phase, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
+use crate::{interrupt, private, quote};
 
 /// An empty line, what is confirmed, and the question.
 const PROMPT_ROWS: usize = 4;

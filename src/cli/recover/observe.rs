@@ -10,11 +10,12 @@ use crate::cli::failure::Failure;
 use crate::facts::{BackendKind, Facts, Observed};
 use crate::host::local::LocalHost;
 use crate::host::{HostSpec, Hosts};
+use crate::plan::driver::free_space_near;
 use crate::quorum::{self, QuorumState};
-use crate::recover::driver::free_space_near;
 use crate::recover::earlier_runs::find_earlier_runs;
+use crate::recover::reseed;
 use crate::recover::situation::Situation;
-use crate::recover::{gather, zookeeper_consul};
+use crate::site::gather;
 use crate::target::Target;
 use crate::transport::Deadline;
 
@@ -128,7 +129,7 @@ pub(super) async fn observe_situation(
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
     };
-    zookeeper_consul::adopt_listed_ids(&mut situation);
+    reseed::adopt_listed_ids(&mut situation);
     Ok(situation)
 }
 

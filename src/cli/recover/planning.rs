@@ -12,9 +12,9 @@ use crate::facts::BackendKind;
 use crate::host::local::LocalHost;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::inventory::{self, InstalledServer};
-use crate::recover::driver::{LiveDriver, Timeouts};
-use crate::recover::plan::{Plan, Resource};
-use crate::recover::refusal::{Refusal, RefusalRule};
+use crate::plan::driver::{LiveDriver, Timeouts};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{Plan, Resource};
 use crate::recover::situation::{Replacement, Situation};
 use crate::{offline, quote, recover};
 

@@ -2,13 +2,11 @@
 
 use crate::cli::Context;
 use crate::cli::failure::Failure;
-use crate::private;
-use crate::quote;
-use crate::recover::Plan;
-use crate::recover::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
-use crate::recover::outline::RunOutline;
+use crate::plan::Plan;
+use crate::plan::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
+use crate::plan::outline::RunOutline;
 use crate::render::escape_lines;
-use crate::trust;
+use crate::{private, quote, trust};
 use std::fs::{File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};

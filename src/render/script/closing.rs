@@ -1,9 +1,9 @@
 //! How a script ends: what it leaves for a person to remove, and what it has done.
 
 use super::{ScriptSet, escape};
+use crate::plan::shell::{function_call, path_text, quote_word};
+use crate::plan::{AnyOperation, Resource, Step, Undo};
 use crate::quote::shell_join;
-use crate::recover::plan::{AnyOperation, Resource, Step, Undo};
-use crate::recover::shell::{function_call, path_text, quote_word};
 use std::fmt::Write as _;
 
 impl ScriptSet<'_> {

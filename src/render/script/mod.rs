@@ -7,12 +7,12 @@
 mod closing;
 
 use super::escape;
-use crate::quote::shell_join;
-use crate::recover::plan::{
+use crate::plan::shell::{decimal_id, function_call, quote_word};
+use crate::plan::{
     AnyCondition, AnyOperation, EtcdCondition, EtcdOperation, LOCAL_HOST, MemberOutcome, Phase, Plan, Scope,
     ScriptContext, Step, Undo,
 };
-use crate::recover::shell::{decimal_id, function_call, quote_word};
+use crate::quote::shell_join;
 use crate::service::HOLD_LIBRARY;
 use crate::target::{Auth, Target};
 use std::fmt::Write as _;

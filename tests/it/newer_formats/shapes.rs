@@ -91,9 +91,9 @@ fn assert_pinned(shape: &BTreeSet<String>, schema: &str, constant: &str, excepti
 #[test]
 fn plans_and_journals_have_the_shape_of_their_version() {
     let plan = read_shape("plan");
-    assert_pinned(&plan, quorate::recover::plan::PLAN_SCHEMA, "PLAN_SCHEMA", STRICT);
+    assert_pinned(&plan, quorate::plan::PLAN_SCHEMA, "PLAN_SCHEMA", STRICT);
     let records = &read_shape("recover-journal") - &plan;
-    let version = quorate::recover::journal_version::JOURNAL_FORMAT.version();
+    let version = quorate::plan::journal_version::JOURNAL_FORMAT.version();
     assert_pinned(&records, &format!("journal/v{version}"), "JOURNAL_FORMAT", STRICT);
 }
 

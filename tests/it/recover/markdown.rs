@@ -1,6 +1,6 @@
 //! A plan as Markdown.
 
-use quorate::recover::Plan;
+use quorate::plan::Plan;
 use quorate::render::recover::write_plan_markdown;
 use quorate::render::{Page, Style};
 

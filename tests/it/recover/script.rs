@@ -4,7 +4,7 @@ use super::oracle::{Ctl, runtime};
 use super::ssh::Ssh;
 use crate::cluster::{Cluster, CommandResult, Home, PATIENCE};
 use quorate::format::etcd::wal::{FIRST_SEGMENT_NAME, LogIdentity, build_first_segment};
-use quorate::recover::Plan;
+use quorate::plan::Plan;
 use quorate::render::recover::{write_plan, write_plan_markdown};
 use quorate::render::script::{EtcdctlAccess, render_order, render_scripts};
 use quorate::render::{Page, Style};

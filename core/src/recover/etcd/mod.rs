@@ -17,12 +17,13 @@ mod summary;
 pub use given_snapshot::GivenSnapshot;
 
 use super::lost_members::{check_hosts_answer, describe_assumed_dead};
-use super::plan::{CopyTree, Plan, Position};
-use super::refusal::{Refusal, RefusalRule};
-use super::situation::{Site, Situation};
+use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{CopyTree, Plan, Position};
 use crate::quorum;
 use crate::recover::check_declarations::check_declarations;
+use crate::site::Site;
 use std::path::PathBuf;
 use survivor::{SnapshotMethod, Survivor};
 

@@ -3,9 +3,10 @@
 
 use super::{Refusal, RefusalRule, Site, Situation};
 use crate::host::HostSpec;
+use crate::plan::move_files_command;
+use crate::plan::run_files::{BEGUN, FINISHED, MOVING, RESTORED, ROLLED_BACK, run_path};
 use crate::quote::shell_join;
-use crate::recover::earlier_runs::{BEGUN, FINISHED, MOVING, RESTORED, ROLLED_BACK, UnfinishedRun, run_path};
-use crate::recover::plan::move_files_command;
+use crate::recover::earlier_runs::UnfinishedRun;
 use crate::service::ServiceVerb;
 use std::path::Path;
 

@@ -5,12 +5,13 @@
 mod steps;
 
 use super::startable::check_startable;
-use super::{Refusal, Site, Situation, survivor::Survivor};
+use super::survivor::Survivor;
+use super::{Refusal, Site, Situation};
 use crate::facts::{CommonFacts, Member};
 use crate::offline::SnapshotAhead;
+use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::quorum::{self, QuorumState};
 use crate::recover::lost_members::check_no_unmanaged_server;
-use crate::recover::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 
 /// What is decided.
 struct RestartChoice<'a> {

@@ -3,12 +3,13 @@
 use super::{MemberSite, RecoveryChoice, Site};
 use crate::facts::Member;
 use crate::host::HostSpec;
-use crate::recover::earlier_runs::{no_other_run_condition, run_path};
-use crate::recover::part::{is_whole, path_in_part};
-use crate::recover::plan::{
+use crate::plan::part::{is_whole, path_in_part};
+use crate::plan::run_files::run_path;
+use crate::plan::{
     AnyCondition, ClusterSilent, ClusterStuck, DirectoryOf, LOCAL_HOST, MemberServes, OnlyOurWrites,
     ProcessGone, StillAtSnapshot, moving_path,
 };
+use crate::recover::earlier_runs::no_other_run_condition;
 use std::path::PathBuf;
 
 impl RecoveryChoice<'_> {

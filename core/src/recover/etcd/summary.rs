@@ -4,9 +4,9 @@ use super::survivor::{SnapshotMethod, Survivor};
 use super::{RecoveryChoice, Refusal};
 use crate::facts::Member;
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
+use crate::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::quote;
 use crate::recover::lost_members::{describe_unusable_hosts, refuse_undecided};
-use crate::recover::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::recover::token_risk::TokenRisk;
 use crate::value::format_bytes;
 

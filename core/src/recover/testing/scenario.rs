@@ -1,14 +1,16 @@
 //! Stuck clusters of each system, made from a seed: what the planner sees, and what the model has.
 
-use super::replication::{Entry, Replica, ZOO_CFG};
-use super::{ModelState, OLD_CLUSTER, SampleLayout, sample_situation};
+use super::{SampleLayout, sample_situation};
 use crate::facts::{
     BackendKind, ConsulFacts, ConsulMember, GossipServer, Member, NativeFacts, Observed, RaftStats,
     ZookeeperEpochFiles, ZookeeperFiles, ZookeeperReplay,
 };
-use crate::recover::plan::{Ownership, Plan, SeenCopy};
-use crate::recover::situation::{ServerConfig, Site, Situation};
-use crate::recover::{etcd, zookeeper_consul};
+use crate::plan::model::replication::{Entry, Replica, ZOO_CFG};
+use crate::plan::model::{ModelState, OLD_CLUSTER};
+use crate::plan::{Ownership, Plan, SeenCopy};
+use crate::recover::situation::Situation;
+use crate::recover::{etcd, reseed};
+use crate::site::{ServerConfig, Site};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -74,7 +76,7 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
     situation.restart_survivor = (backend == BackendKind::Consul && !situation.alone).then(|| dice.one_in(2));
     let planned = match backend {
         BackendKind::Etcd => etcd::plan_recovery(&situation),
-        BackendKind::Zookeeper | BackendKind::Consul => zookeeper_consul::plan_recovery(&situation),
+        BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(&situation),
     };
     let mut state = SampleLayout::Whole.stuck_cluster();
     (state.backend, state.voters, state.part) = (backend, members.len(), part.to_owned());

@@ -1,16 +1,17 @@
 //! The stuck cluster that tests of plans begin with.
 
-use super::OLD_CLUSTER;
 use crate::facts::{
     BackendKind, CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, FACTS_FORMAT, Facts, Member,
     MembershipSource, NativeFacts, Observed, Trouble, TroubleKind, VoteRule,
 };
 use crate::host::HostSpec;
 use crate::offline::{EtcdFiles, FileDamage};
+use crate::plan::model::OLD_CLUSTER;
+use crate::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
 use crate::recover::earlier_runs::EarlierRuns;
-use crate::recover::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
-use crate::recover::situation::{MemberDisk, Site, Situation};
+use crate::recover::situation::Situation;
 use crate::service::{ServiceManager, ServiceState};
+use crate::site::{MemberDisk, Site};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::path::PathBuf;

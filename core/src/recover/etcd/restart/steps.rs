@@ -3,12 +3,12 @@
 use super::super::preflight::parse_version;
 use super::{OutdatedMember, RestartChoice, Site};
 use crate::facts::Member;
-use crate::recover::plan::{
+use crate::plan::{
     AnyCondition, ClusterStuck, CopyTree, LOCAL_HOST, MemberServes, Ownership, Phase, RewindLog, Step,
     StepList, VerifyWhole,
 };
-use crate::recover::planned_rename::PlannedRename;
-use crate::recover::site::{free_space, make_local_dir, parent_dir, path_exists};
+use crate::site::planned_rename::PlannedRename;
+use crate::site::steps::{free_space, make_local_dir, parent_dir, path_exists};
 use std::path::{Path, PathBuf};
 
 /// Seconds that members may take until they serve: they apply again what their databases lack.
@@ -51,7 +51,7 @@ impl RestartSteps<'_> {
     }
 
     fn aside_path(&self, path: &Path) -> PathBuf {
-        crate::recover::site::with_suffix(path, &format!("quorate-{}", self.restart.situation.run_id))
+        crate::site::steps::with_suffix(path, &format!("quorate-{}", self.restart.situation.run_id))
     }
 
     fn still_stuck(&self) -> AnyCondition {

@@ -5,12 +5,12 @@ use super::super::survivor::SnapshotMethod;
 use super::super::{GivenSnapshot, MemberSite, preflight};
 use super::RecoverySteps;
 use crate::host::HostSpec;
-use crate::recover::part::join_part;
-use crate::recover::plan::{
+use crate::plan::part::join_part;
+use crate::plan::{
     AnyOperation, CopyTree, DecideLog, DirectoryOf, FetchTree, FileHash, LOCAL_HOST, Phase, ReplayCopy,
     SaveSnapshot, SealDatabase, SnapshotWhole,
 };
-use crate::recover::site::{free_space, parent_dir, path_absent, path_exists};
+use crate::site::steps::{free_space, parent_dir, path_absent, path_exists};
 use std::path::PathBuf;
 
 impl RecoverySteps<'_> {

@@ -2,9 +2,10 @@
 
 use super::super::Site;
 use super::RecoverySteps;
-use crate::recover::earlier_runs::{FINISHED, REJOINED, StartMarker};
+use crate::plan::Phase;
+use crate::plan::run_files::{FINISHED, REJOINED};
+use crate::recover::earlier_runs::StartMarker;
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
-use crate::recover::plan::Phase;
 
 impl RecoverySteps<'_> {
     pub(super) fn mark_begun(&mut self) {

@@ -7,8 +7,8 @@ mod swap;
 
 use super::{RecoveryChoice, Site, SnapshotMethod};
 use crate::facts::Member;
-use crate::recover::plan::{LOCAL_HOST, Phase, Step, StepList};
-use crate::recover::site::{free_space, make_local_dir, path_absent, path_exists};
+use crate::plan::{LOCAL_HOST, Phase, Step, StepList};
+use crate::site::steps::{free_space, make_local_dir, path_absent, path_exists};
 
 /// Seconds that a server may take until it serves: a first start compacts what was restored.
 const SERVE_TIMEOUT_S: u32 = 120;
@@ -101,8 +101,8 @@ impl RecoverySteps<'_> {
 
 #[cfg(test)]
 mod tests {
+    use crate::plan::{AnyOperation, EtcdOperation};
     use crate::recover::etcd::plan_recovery;
-    use crate::recover::plan::{AnyOperation, EtcdOperation};
     use crate::recover::testing::sample_situation;
     use std::path::Path;
 

@@ -3,12 +3,12 @@
 use super::super::Site;
 use super::{RecoverySteps, SERVE_TIMEOUT_S};
 use crate::facts::Member;
-use crate::recover::earlier_runs::run_path;
-use crate::recover::plan::{
+use crate::plan::run_files::run_path;
+use crate::plan::{
     AddLearner, ClusterWhole, DeleteKey, KeyAbsent, LOCAL_HOST, MemberListed, NotAhead, Phase, Promote,
     SaveSnapshot, SeedJoiner, SnapshotWhole, Undo, VerifyWhole,
 };
-use crate::recover::site::{path_absent, path_exists};
+use crate::site::steps::{path_absent, path_exists};
 
 impl RecoverySteps<'_> {
     pub(super) fn rejoin_member(&mut self, member: &Member, site: &Site) {

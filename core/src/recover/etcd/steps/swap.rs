@@ -4,13 +4,13 @@ use super::super::choose::can_bump_revision;
 use super::super::survivor::SnapshotMethod;
 use super::super::{MARGIN_BYTES, Site};
 use super::{RecoverySteps, SERVE_TIMEOUT_S};
-use crate::recover::earlier_runs::run_path;
-use crate::recover::plan::{
+use crate::plan::run_files::run_path;
+use crate::plan::{
     DisarmLeftovers, EndLocks, LOCAL_HOST, MakeRoom, NoLeftoverAlarm, Phase, RaiseRevision, Restore,
     SendFile, VerifyDirectory, VerifyWrites,
 };
-use crate::recover::planned_rename::PlannedRename;
-use crate::recover::site::{free_space, parent_dir, path_absent, path_exists};
+use crate::site::planned_rename::PlannedRename;
+use crate::site::steps::{free_space, parent_dir, path_absent, path_exists};
 use std::path::PathBuf;
 
 impl RecoverySteps<'_> {

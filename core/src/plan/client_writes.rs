@@ -1,0 +1,133 @@
+//! Finds writes of clients in the logs of ZooKeeper and Consul servers.
+
+use super::position::parse_log_name;
+use super::prelude::*;
+use super::server_logs::{CONSUL_LOG, is_present, list_names, open_host_file, read_consul_log};
+use super::{MemberDirs, Position, RecoveryStart};
+use crate::backend::LOCK_EPOCH_KEY;
+use crate::facts::BackendKind;
+use crate::format::consul::ConsulWrite;
+use crate::format::source::printable_key;
+use crate::format::zookeeper::{FileName, LogReader, LogRecord, TxnKind};
+
+const LOG_IS_INCOMPLETE: &str =
+    "clients may have written: the logs no longer contain everything since the recovery";
+
+/// A search for everything after the data that a recovery uses, in any term or epoch.
+pub(super) struct WriteSearch<'a> {
+    pub(super) driver: &'a LiveDriver,
+    pub(super) start: RecoveryStart,
+    /// Consul's servers register themselves.
+    pub(super) members: &'a [String],
+    /// Entries that the recovery has added to the log of a Consul server.
+    pub(super) own_entries: u64,
+}
+
+impl WriteSearch<'_> {
+    /// The first write, or why there may be one.
+    pub(super) async fn find_write(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+        match self.driver.backend().kind() {
+            BackendKind::Consul => self.search_consul_logs(servers).await,
+            BackendKind::Zookeeper | BackendKind::Etcd => self.search_zookeeper_logs(servers).await,
+        }
+    }
+
+    /// A write may be on any quorum of the servers. One that joined later has a shorter log, but one log must have all entries.
+    async fn search_consul_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+        let Position { term: old_term, index: after } = self.start.source;
+        let mut found = None;
+        let mut complete = Vec::new();
+        for server in servers {
+            let host = self.driver.find_host(&server.host)?;
+            if !is_present(host, &server.dir.join(CONSUL_LOG)).await? {
+                continue;
+            }
+            let mut judge = |term, write| {
+                if found.is_none() && term > old_term {
+                    found = self.describe_consul_write(write);
+                }
+            };
+            // A leader with a shorter log has used lower indexes again.
+            let log = read_consul_log(host, &server.dir, 0, &mut judge).await?;
+            let has_hole = log.holes.iter().any(|(_, last)| *last > after);
+            complete.extend(log.first.map(|first| first <= after + self.own_entries + 1 && !has_hole));
+        }
+        let is_complete = complete.is_empty() || complete.contains(&true);
+        Ok(found.or_else(|| (!is_complete).then(|| LOG_IS_INCOMPLETE.to_owned())))
+    }
+
+    fn describe_consul_write(&self, write: ConsulWrite) -> Option<String> {
+        match write {
+            ConsulWrite::Key(key) => describe_written_key(&key, self.driver),
+            ConsulWrite::Node { name, .. } if self.members.contains(&name) => None,
+            ConsulWrite::Node { name, .. } => Some(format!("the node {name} was changed in the catalog")),
+            ConsulWrite::Other(kind) => Some(format!("a client may have written ({kind})")),
+        }
+    }
+
+    async fn search_zookeeper_logs(&self, servers: &[MemberDirs]) -> Result<Option<String>, String> {
+        for server in servers {
+            let host = self.driver.find_host(&server.host)?;
+            let Some(logs) = self.list_new_logs(host, server).await? else {
+                return Ok(Some(LOG_IS_INCOMPLETE.to_owned()));
+            };
+            for path in logs {
+                let source = open_host_file(host, &path).await?;
+                let (mut reader, _) = LogReader::open(&source).map_err(error_text)?;
+                while let Some(record) = reader.next_record() {
+                    let record = record.map_err(|damage| format!("{}, {damage}", path.display()))?;
+                    if record.header.zxid.0 > self.start.source.to_zxid()
+                        && let Some(write) = describe_zookeeper_write(&record, self.driver)
+                    {
+                        return Ok(Some(write));
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Logs that may have new transactions. `None` if some may be only in a snapshot.
+    async fn list_new_logs(
+        &self,
+        host: &dyn Host,
+        server: &MemberDirs,
+    ) -> Result<Option<Vec<PathBuf>>, String> {
+        let after = self.start.source.to_zxid();
+        let new_epoch = self.start.term << 32;
+        let log_dir = server.wal_dir.as_ref().unwrap_or(&server.dir);
+        let names = list_names(host, log_dir).await?;
+        let mut logs: Vec<_> =
+            names.iter().filter_map(|name| Some((parse_log_name(name)?, log_dir.join(name)))).collect();
+        logs.sort();
+        let has_new_epoch = logs.first().is_some_and(|(first, _)| *first <= new_epoch + 1);
+        let may_hide_writes = |name: &String| match FileName::parse(name) {
+            Some(FileName::Snapshot(zxid, _)) if zxid.0 > new_epoch => !has_new_epoch,
+            // The old cluster had a quorum again, and its leader may have sent all its data at once.
+            Some(FileName::Snapshot(zxid, _)) => zxid.0 > after && zxid.0 < new_epoch,
+            Some(FileName::Log(_)) | None => false,
+        };
+        if list_names(host, &server.dir).await?.iter().any(may_hide_writes) {
+            return Ok(None);
+        }
+        let first = logs.iter().rposition(|(first, _)| *first <= after + 1).unwrap_or(0);
+        Ok(Some(logs.into_iter().skip(first).map(|(_, path)| path).collect()))
+    }
+}
+
+fn describe_zookeeper_write(record: &LogRecord, driver: &LiveDriver) -> Option<String> {
+    let Some(txn) = &record.txn else { return Some("a client has written a large value".to_owned()) };
+    match txn.operation.kind {
+        TxnKind::CreateSession | TxnKind::CloseSession | TxnKind::DeleteContainer | TxnKind::Error => None,
+        kind if txn.operation.path.is_empty() => Some(format!("a client has written ({})", kind.name())),
+        _ => describe_written_key(&printable_key(&txn.operation.path), driver),
+    }
+}
+
+/// `None` for the keys that a recovery writes.
+fn describe_written_key(key: &str, driver: &LiveDriver) -> Option<String> {
+    let is_probe = driver.backend().commit_probe().is_some_and(|probe| key.starts_with(probe.key_prefix()));
+    let relative = key.trim_start_matches('/');
+    let is_epoch = relative == LOCK_EPOCH_KEY || LOCK_EPOCH_KEY.split('/').next() == Some(relative);
+    (!is_probe && !is_epoch).then(|| format!("a client has written {key}"))
+}

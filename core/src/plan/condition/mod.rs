@@ -1,0 +1,140 @@
+//! Conditions: what must be so before a step, and what is so after it. All that is known about one is in its file: its
+//! data, its words, its form in a script, what changes it, how it is checked, and how on the tests' model. A new one needs
+//! its file, and a variant of [`AnyCondition`].
+
+mod etcd;
+mod file_hash;
+mod free_space;
+mod in_gossip;
+mod in_use;
+mod log_replayable;
+mod members_answer;
+mod no_client_write;
+mod no_other_run;
+mod not_ahead;
+mod not_serving;
+mod path_absent;
+mod path_exists;
+mod ports_closed;
+mod quorum_lost;
+mod quorum_serves;
+mod process_gone;
+mod same_node_count;
+mod server_seeded;
+mod service_released;
+mod service_running;
+mod service_stopped;
+mod unlocked;
+mod unmoved;
+
+pub use self::{
+    file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip, in_use::InUse,
+    log_replayable::LogReplayable, members_answer::MembersAnswer, no_client_write::NoClientWrite,
+    no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing, path_absent::PathAbsent,
+    path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone, quorum_lost::QuorumLost,
+    quorum_serves::QuorumServes, same_node_count::SameNodeCount, server_seeded::ServerSeeded,
+    service_released::ServiceReleased, service_running::ServiceRunning, service_stopped::ServiceStopped,
+    unlocked::Unlocked, unmoved::Unmoved,
+};
+pub use etcd::*;
+pub(crate) use ports_closed::find_open_port;
+
+use super::Plan;
+use super::prelude::*;
+
+variants! {
+    /// Something that is so or not, and can be checked without changing it. `host` names one of the plan's hosts.
+    pub enum AnyCondition, condition: Condition {
+        PathExists(PathExists),
+        PathAbsent(PathAbsent),
+        Hash(FileHash),
+        FreeSpace(FreeSpace),
+        Unlocked(Unlocked),
+        InUse(InUse),
+        ServiceStopped(ServiceStopped),
+        ServiceRunning(ServiceRunning),
+        ServiceReleased(ServiceReleased),
+        ProcessGone(ProcessGone),
+        NoOtherRun(NoOtherRun),
+        ServerSeeded(ServerSeeded),
+        QuorumLost(QuorumLost),
+        QuorumServes(QuorumServes),
+        NotServing(NotServing),
+        NoClientWrite(NoClientWrite),
+        InGossip(InGossip),
+        PortsClosed(PortsClosed),
+        SameNodeCount(SameNodeCount),
+        LogReplayable(LogReplayable),
+        Unmoved(Unmoved),
+        MembersAnswer(MembersAnswer),
+        NotAhead(NotAhead),
+        /// What only etcd has.
+        Etcd(EtcdCondition),
+    }
+}
+
+#[async_trait(?Send)]
+pub trait Condition {
+    fn condition(&self) -> &dyn Condition
+    where
+        Self: Sized,
+    {
+        self
+    }
+
+    /// What must be so, as a lower-case phrase. Paths and URLs are raw: the renderer escapes them.
+    fn describe(&self) -> String;
+
+    /// From where a script can check it.
+    fn scope(&self) -> Scope<'_> {
+        Scope::StepHost
+    }
+
+    /// The call of the shell library that checks it. A plan with a condition that no shell can check is not given as
+    /// scripts: its operations have no form there either.
+    fn shell(&self, _script: &ScriptContext<'_>) -> String {
+        "false".to_owned()
+    }
+
+    /// Whether an operation that works on the resource may change the answer: then a dry run cannot check it.
+    fn is_changed_by(&self, resource: &Resource<'_>) -> bool {
+        match self.scope() {
+            Scope::Path(host, path) => resource.covers(host, path) || *resource == Resource::Servers(host),
+            Scope::Host(host) => *resource == Resource::Servers(host),
+            Scope::StepHost | Scope::AnyHost => {
+                matches!(resource, Resource::Servers(_) | Resource::Member(_))
+            }
+        }
+    }
+
+    /// Whether only a new plan helps once it does not hold.
+    fn outdates_plan(&self) -> bool {
+        false
+    }
+
+    /// The error says why it cannot be seen.
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String>;
+
+    /// Whether it is so on the model of the tests.
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool;
+}
+
+/// The hosts whose scripts can check a condition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope<'a> {
+    /// Only this one: the condition is about a path there.
+    Path(&'a str, &'a Path),
+    /// Only this one: the condition is about its servers.
+    Host(&'a str),
+    /// The one that does the step.
+    StepHost,
+    /// All: scripts of other hosts wait for it.
+    AnyHost,
+}
+
+/// The script in which a condition is checked.
+pub struct ScriptContext<'a> {
+    pub host: &'a str,
+    pub plan: &'a Plan,
+}

@@ -1,0 +1,73 @@
+use crate::facts::BackendKind;
+use crate::plan::position::CopyReader;
+use crate::plan::prelude::*;
+use crate::plan::{Position, SeenCopy};
+use futures_util::future::try_join_all;
+
+/// The data of these members ends where it did when the plan was made: no quorum has written to it, and no disk was exchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Unmoved {
+    /// What the plan saw.
+    pub copies: Vec<SeenCopy>,
+    /// A copy may have reached this term or epoch: then it has had a quorum with a server of the recovered cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_term: Option<u64>,
+}
+
+#[async_trait(?Send)]
+impl Condition for Unmoved {
+    fn describe(&self) -> String {
+        let names: Vec<&str> = self.copies.iter().map(|copy| copy.member.as_str()).collect();
+        format!("the data of {} is as the plan saw it", names.join(", "))
+    }
+
+    /// It lists only copies that no earlier step has changed.
+    fn is_changed_by(&self, _: &Resource<'_>) -> bool {
+        false
+    }
+
+    fn outdates_plan(&self) -> bool {
+        true
+    }
+
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let results = try_join_all(self.copies.iter().map(|copy| self.check_copy(copy, driver))).await?;
+        Ok(results.into_iter().find(|result| *result != CheckResult::Yes).unwrap_or(CheckResult::Yes))
+    }
+
+    #[cfg(test)]
+    fn holds_in(&self, model: &ModelState) -> bool {
+        let judge =
+            |copy: &SeenCopy| self.judge(copy, Some(model.find_position(&copy.at.dir)), model.backend);
+        self.copies.iter().all(|copy| judge(copy) == CheckResult::Yes)
+    }
+}
+
+impl Unmoved {
+    async fn check_copy(&self, copy: &SeenCopy, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let backend = driver.backend().kind();
+        let reader = CopyReader { host: driver.find_host(&copy.at.host)?, backend, at: &copy.at };
+        if reader.read_stamp().await? == copy.stamp {
+            return Ok(CheckResult::Yes);
+        }
+        Ok(self.judge(copy, reader.read_position().await?, backend))
+    }
+
+    /// For a copy whose files have changed, as they also do in an election without a winner.
+    fn judge(&self, copy: &SeenCopy, now: Option<Position>, backend: BackendKind) -> CheckResult {
+        let name = &copy.member;
+        let describe = |position: Position| match position {
+            Position { term: 0, index: 0 } => "no data".to_owned(),
+            _ => format!("data up to {}", position.describe(backend)),
+        };
+        match (copy.position, now) {
+            (_, Some(now)) if self.own_term.is_some_and(|own| now.term >= own) => CheckResult::Yes,
+            (Some(then), Some(now)) => met_or(then == now, || {
+                format!("{name} has {}; the plan saw {}", describe(now), describe(then))
+            }),
+            (Some(_), None) => CheckResult::Unknown(format!("the log of {name} cannot be read")),
+            (None, _) => CheckResult::No(format!("the log of {name} was changed")),
+        }
+    }
+}

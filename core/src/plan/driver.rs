@@ -1,0 +1,244 @@
+//! Hosts and servers of one plan: what operations and conditions work with.
+
+use super::executor::{CheckResult, Driver};
+use super::verified_snapshots::VerifiedSnapshots;
+use super::{AnyCondition, AnyOperation, LOCAL_HOST, Plan};
+use crate::backend::consul::Consul;
+use crate::backend::etcd::Etcd;
+use crate::backend::zookeeper::Zookeeper;
+use crate::backend::{Backend, ObserveOptions, OpenError};
+use crate::consent::Consent;
+use crate::facts::{BackendKind, Facts};
+use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
+use crate::quorum::{self, Quorum};
+use crate::target::Target;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// Time between two looks while waiting.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// Interval between queries for an expected effect. A query leaves no line in a server's log.
+const EFFECT_POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// A look at a host or a server.
+pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+/// A look at all members. Silence of a member that is lost takes all of it.
+const QUORUM_TIMEOUT: Duration = Duration::from_secs(3);
+/// Anything that moves a database.
+pub(super) const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
+/// What a server may take for its own work beside a stop or a start: to agree to a change, to serve after it.
+pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// How long hosts and servers are waited for, where it depends on them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Timeouts {
+    /// A service to stop or to start: more than the 90 s after which systemd kills what does not stop.
+    pub service: Duration,
+    /// A stream to go on.
+    pub idle: Duration,
+    /// A machine to log in, and to answer one query.
+    pub host: Duration,
+}
+
+impl Default for Timeouts {
+    fn default() -> Timeouts {
+        Timeouts { service: Duration::from_secs(120), idle: Duration::from_secs(30), host: HOST_TIMEOUT }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum OpenDriverError {
+    #[error(transparent)]
+    Host(#[from] HostError),
+    #[error(transparent)]
+    Servers(#[from] OpenError),
+}
+
+enum Servers {
+    Etcd(Etcd),
+    Zookeeper(Zookeeper),
+    Consul(Consul),
+}
+
+impl Servers {
+    fn open(target: &Target) -> Result<Servers, OpenError> {
+        let target = target.clone();
+        Ok(match target.backend {
+            BackendKind::Etcd => Servers::Etcd(Etcd::open(target)?),
+            BackendKind::Zookeeper => Servers::Zookeeper(Zookeeper::open(target)?),
+            BackendKind::Consul => Servers::Consul(Consul::open(target)?),
+        })
+    }
+}
+
+/// Hosts and servers of one plan.
+pub struct LiveDriver {
+    hosts: BTreeMap<String, Rc<dyn Host>>,
+    servers: Servers,
+    /// How a look at all members is taken.
+    look: ObserveOptions,
+    pub(super) snapshots: VerifiedSnapshots,
+    pub(super) limits: Timeouts,
+}
+
+impl LiveDriver {
+    /// Reaches the plan's hosts; connects to nothing yet.
+    pub fn new(
+        plan: &Plan,
+        target: &Target,
+        look: ObserveOptions,
+        limits: Timeouts,
+    ) -> Result<LiveDriver, OpenDriverError> {
+        let servers = Servers::open(target)?;
+        let machines = Hosts::new(limits.host);
+        let mut hosts = BTreeMap::new();
+        let here = (LOCAL_HOST.to_owned(), HostSpec::Local);
+        let specs = plan.hosts.iter().map(|(name, spec)| (name.clone(), spec.clone()));
+        for (name, spec) in specs.chain([here]) {
+            hosts.insert(name, machines.open(&spec)?);
+        }
+        Ok(LiveDriver { hosts, servers, look, snapshots: VerifiedSnapshots::default(), limits })
+    }
+
+    pub(super) fn etcd(&self) -> Result<&Etcd, String> {
+        match &self.servers {
+            Servers::Etcd(etcd) => Ok(etcd),
+            Servers::Zookeeper(_) | Servers::Consul(_) => Err("this is not an etcd cluster".to_owned()),
+        }
+    }
+
+    pub(super) fn consul(&self) -> Result<&Consul, String> {
+        match &self.servers {
+            Servers::Consul(consul) => Ok(consul),
+            Servers::Zookeeper(_) | Servers::Etcd(_) => Err("this is not a Consul cluster".to_owned()),
+        }
+    }
+
+    pub(super) fn zookeeper(&self) -> Result<&Zookeeper, String> {
+        match &self.servers {
+            Servers::Zookeeper(zookeeper) => Ok(zookeeper),
+            Servers::Consul(_) | Servers::Etcd(_) => Err("this is not a ZooKeeper ensemble".to_owned()),
+        }
+    }
+
+    /// What all systems can do.
+    pub(super) fn backend(&self) -> &dyn Backend {
+        match &self.servers {
+            Servers::Etcd(etcd) => etcd,
+            Servers::Zookeeper(zookeeper) => zookeeper,
+            Servers::Consul(consul) => consul,
+        }
+    }
+
+    pub(super) fn find_host(&self, name: &str) -> Result<&dyn Host, String> {
+        self.hosts.get(name).map(AsRef::as_ref).ok_or_else(|| format!("the plan has no host {name}"))
+    }
+
+    pub(super) fn local_host(&self) -> Result<&dyn Host, String> {
+        self.find_host(LOCAL_HOST)
+    }
+
+    pub(super) async fn observe_members(&self) -> Facts {
+        let options = ObserveOptions { timeout: QUORUM_TIMEOUT, ..self.look.clone() };
+        self.backend().observe(&options).await
+    }
+
+    /// The same for servers that are starting: they are asked no more than the verdict on the quorum needs.
+    pub(super) async fn observe_starting_members(&self) -> Facts {
+        if let Ok(zookeeper) = self.zookeeper() {
+            let options = ObserveOptions { timeout: QUORUM_TIMEOUT, ..self.look.clone() };
+            let facts = zookeeper.observe_client_ports(&options).await;
+            if quorum::assess_quorum(&facts.common).state != quorum::QuorumState::Unknown {
+                return facts;
+            }
+        }
+        self.observe_members().await
+    }
+
+    pub(super) async fn assess_quorum(&self) -> Quorum {
+        quorum::assess_quorum(&self.observe_members().await.common)
+    }
+
+    /// Whether the host's files are this machine's.
+    pub(super) fn is_local(&self, host: &str) -> bool {
+        self.find_host(host).is_ok_and(|host| host.is_local())
+    }
+
+    pub(super) async fn write_record(
+        &self,
+        record: &Path,
+        found: &serde_json::Value,
+        consent: &Consent,
+    ) -> Result<(), String> {
+        let text = found.to_string();
+        let content = FileContent::Bytes(text.as_bytes());
+        self.local_host()?
+            .write_new_file(consent, record, content, 0o600, Deadline::after(QUERY_TIMEOUT))
+            .await
+            .map_err(error_text)
+    }
+}
+
+/// Free bytes on the file system of the path, or of the nearest directory above that exists.
+pub async fn free_space_near(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<u64, String> {
+    for above in path.ancestors() {
+        match host.stat(above, deadline).await.map_err(error_text)? {
+            Some(found) if found.kind == FileKind::Directory => {
+                return host.free_space(above, deadline).await.map_err(error_text);
+            }
+            _ => {}
+        }
+    }
+    Err(format!("nothing above {} exists", path.display()))
+}
+
+#[async_trait(?Send)]
+impl Driver for LiveDriver {
+    async fn check(&self, condition: &AnyCondition) -> CheckResult {
+        condition.condition().check(self).await.unwrap_or_else(CheckResult::Unknown)
+    }
+
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String> {
+        action.operation().apply(self, consent).await
+    }
+
+    async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
+        action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown)
+    }
+
+    async fn wait_for_retry(&self, deadline: Deadline) -> bool {
+        tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
+        !deadline.remaining().is_zero()
+    }
+}
+
+/// Tries the endpoints in turn until a request succeeds, which needs a leader. Returns where it did, or the last error.
+pub(super) async fn try_endpoints<T>(
+    endpoints: &[String],
+    request: impl AsyncFn(&str) -> Result<T, String>,
+) -> Result<(&str, T), String> {
+    let limit = Deadline::after(SERVER_TIMEOUT);
+    let mut why = String::new();
+    while !limit.remaining().is_zero() {
+        for endpoint in endpoints {
+            match request(endpoint).await {
+                Ok(answer) => return Ok((endpoint, answer)),
+                Err(error) => why = format!("{endpoint}: {error}"),
+            }
+        }
+        tokio::time::sleep(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
+    }
+    Err(why)
+}
+
+/// A look that is sure.
+pub(super) fn met_or(is: bool, otherwise: impl FnOnce() -> String) -> CheckResult {
+    if is { CheckResult::Yes } else { CheckResult::No(otherwise()) }
+}
+
+pub(super) fn error_text(error: impl std::fmt::Display) -> String {
+    error.to_string()
+}

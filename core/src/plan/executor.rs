@@ -1,0 +1,430 @@
+//! The only code that makes the changes of a plan: it takes the steps in order and believes what it sees, not what a call
+//! answered.
+//!
+//! | journal | effect visible | do |
+//! |---|---|---|
+//! | done | yes | skip |
+//! | not started, in doubt, failed | yes | record done |
+//! | done | no | stop: the effect is gone |
+//! | not started, in doubt, failed | no | check the preconditions, act, demand the effect |
+//!
+//! What cannot be seen is never taken for either: the run stops and can be resumed. Cancelling is looked at between
+//! steps only.
+
+use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
+use super::{AnyCondition, AnyOperation, Plan, Step, Undo};
+use crate::consent::Consent;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use jiff::Timestamp;
+use serde::Serialize;
+use std::time::Duration;
+
+/// How long the effect of a step that was begun before is waited for until it is said that it cannot be seen, or is no more.
+const EFFECT_RECHECK_LIMIT: Duration = Duration::from_secs(15);
+
+/// How long a condition that cannot be checked is checked again before the run stops: a busy machine answers late.
+const CHECK_RETRY_LIMIT: Duration = Duration::from_secs(8);
+
+/// How long it is waited for that a command of a process that was killed comes to its end.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// What looks and acts: the real one asks hosts and servers, a test's one a model.
+#[async_trait(?Send)]
+pub trait Driver {
+    /// Whether something is so. Changes nothing.
+    async fn check(&self, condition: &AnyCondition) -> CheckResult;
+
+    /// Carries it out. An error says only that it is not known to be done.
+    async fn apply(&self, action: &AnyOperation, consent: &Consent) -> Result<(), String>;
+
+    /// Whether nothing that an earlier process began for this action is still at work.
+    async fn is_idle(&self, action: &AnyOperation) -> CheckResult;
+
+    /// Waits a moment before the next look; whether there is time for one.
+    async fn wait_for_retry(&self, deadline: Deadline) -> bool;
+}
+
+/// What a look gave.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum CheckResult {
+    Yes,
+    /// It is not so; what is, as a lower-case phrase.
+    No(String),
+    /// It could not be seen; why, as a lower-case phrase.
+    Unknown(String),
+}
+
+/// Checks a condition. Where it cannot be checked, it is tried again for some seconds before that is the answer.
+pub async fn check_condition(driver: &dyn Driver, condition: &AnyCondition) -> CheckResult {
+    let limit = Deadline::after(CHECK_RETRY_LIMIT);
+    loop {
+        let result = driver.check(condition).await;
+        if !matches!(result, CheckResult::Unknown(_)) || !driver.wait_for_retry(limit).await {
+            return result;
+        }
+    }
+}
+
+/// What happens, as it happens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "event", rename_all = "kebab-case")]
+pub enum StepEvent {
+    /// A step was done before.
+    Skipped {
+        step: String,
+    },
+    /// A step's effect is there without this process having acted.
+    AlreadyTrue {
+        step: String,
+    },
+    Started {
+        step: String,
+    },
+    /// A step's effect was seen.
+    Done {
+        step: String,
+        took_ms: u64,
+    },
+    /// A step failed, or its undoing did.
+    Failed {
+        step: String,
+        why: String,
+    },
+    /// A step is being undone.
+    Undoing {
+        step: String,
+    },
+    Undone {
+        step: String,
+    },
+}
+
+/// Why a run ended before its end. All of it can be resumed, unless it says otherwise.
+#[derive(Debug, thiserror::Error)]
+pub enum ExecutionError {
+    /// What was done is not so any more.
+    #[error("step {step} was done, but its effect is gone: {why}")]
+    Regressed {
+        step: String,
+        /// What is not so.
+        why: String,
+    },
+    /// A precondition does not hold: nothing of the step was done.
+    #[error("step {step} not started: it requires that {what}, but {why}")]
+    NotAsPlanned { step: String, what: String, why: String },
+    /// The data is not what the plan saw: nothing of the step was done, and resuming does not help.
+    #[error("step {step} not started, because the data has changed since the plan was made: {why}")]
+    Outdated { step: String, why: String },
+    /// Something could not be seen.
+    #[error("step {step}: cannot check whether {what}: {why}")]
+    CannotSee {
+        step: String,
+        what: String,
+        /// Why not.
+        why: String,
+    },
+    #[error("step {step} failed: {why}")]
+    Failed { step: String, why: String },
+    #[error("stopped before step {step}")]
+    Cancelled {
+        /// Id of the next step.
+        step: String,
+    },
+    /// This run went back: it cannot go on.
+    #[error("this run was rolled back: make a new plan")]
+    WentBack,
+    /// Going back would lose what clients have written, or cannot be proven not to.
+    #[error("step {step} cannot be rolled back: {why}")]
+    NoReturn { step: String, why: String },
+    /// Something that an earlier process began goes on.
+    #[error("a command that an earlier process started for step {step} is still running: {why}")]
+    AtWork {
+        step: String,
+        /// What is seen of it.
+        why: String,
+    },
+    #[error("step {step} could not be undone: {why}")]
+    UndoFailed { step: String, why: String },
+    #[error(transparent)]
+    Journal(#[from] JournalError),
+}
+
+/// One process at work on a plan.
+pub struct Executor<'a> {
+    /// The plan of the journal.
+    pub plan: &'a Plan,
+    pub driver: &'a dyn Driver,
+    pub journal: &'a mut Journal,
+    pub clock: &'a dyn Fn() -> Timestamp,
+    /// Told of everything that happens.
+    pub emit: &'a mut dyn FnMut(StepEvent),
+    /// Whether a stop was requested.
+    pub cancelled: &'a dyn Fn() -> bool,
+}
+
+impl Executor<'_> {
+    /// Takes every step that is not done. The first run and every resumption are the same.
+    pub async fn run(&mut self, consent: &Consent) -> Result<(), ExecutionError> {
+        if journal::is_rolled_back(self.journal.lines()) {
+            return Err(ExecutionError::WentBack);
+        }
+        for step in &self.plan.steps {
+            self.check_not_cancelled(step)?;
+            self.execute_step(step, consent).await?;
+        }
+        if !journal::is_over(self.journal.lines()) {
+            self.append_record(JournalRecord::Finished)?;
+        }
+        Ok(())
+    }
+
+    fn check_not_cancelled(&self, next: &Step) -> Result<(), ExecutionError> {
+        if (self.cancelled)() { Err(ExecutionError::Cancelled { step: next.id.clone() }) } else { Ok(()) }
+    }
+
+    async fn execute_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let began = Deadline::after(Duration::ZERO);
+        let id = || step.id.clone();
+        let progress = self.journal.step_progress(&step.id);
+        let done = progress == StepProgress::Done;
+        match (done, self.recheck_effect(step, progress).await?) {
+            (true, None) => (self.emit)(StepEvent::Skipped { step: id() }),
+            (false, None) => self.record_already_done(step)?,
+            (true, Some(not)) => return Err(ExecutionError::Regressed { step: id(), why: not.why }),
+            (false, Some(_)) => {
+                if let Err(error) = self.check_preconditions(step).await {
+                    let is_done = progress == StepProgress::InDoubt && self.has_finished_since(step).await?;
+                    return if is_done { self.record_already_done(step) } else { Err(error) };
+                }
+                self.append_record(JournalRecord::Started { step: id() })?;
+                (self.emit)(StepEvent::Started { step: id() });
+                self.apply_step(step, consent).await?;
+                let took_ms = began.elapsed_ms() as u64;
+                self.append_record(JournalRecord::Done { step: id(), already: false, took_ms })?;
+                (self.emit)(StepEvent::Done { step: id(), took_ms });
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_preconditions(&self, step: &Step) -> Result<(), ExecutionError> {
+        match self.find_unmet(step, &step.pre).await? {
+            Some(Unmet { why, outdates_plan: true, .. }) => {
+                Err(ExecutionError::Outdated { step: step.id.clone(), why })
+            }
+            Some(Unmet { what, why, .. }) => {
+                Err(ExecutionError::NotAsPlanned { step: step.id.clone(), what, why })
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The command of a killed process goes on. A server that it stops no longer answers, before it can be seen to have stopped.
+    async fn has_finished_since(&self, step: &Step) -> Result<bool, ExecutionError> {
+        self.wait_until_idle(step, &step.action).await?;
+        Ok(matches!(self.find_unmet(step, &step.effect).await, Ok(None)))
+    }
+
+    fn record_already_done(&mut self, step: &Step) -> Result<(), ExecutionError> {
+        self.append_record(JournalRecord::Done { step: step.id.clone(), already: true, took_ms: 0 })?;
+        (self.emit)(StepEvent::AlreadyTrue { step: step.id.clone() });
+        Ok(())
+    }
+
+    /// Looks at the effect. What an earlier process began may still be on its way: a server that starts cannot be seen
+    /// for a moment, and one that did serve may be between two leaders. What was done is given the time to show again.
+    async fn recheck_effect(
+        &self,
+        step: &Step,
+        progress: StepProgress,
+    ) -> Result<Option<Unmet>, ExecutionError> {
+        let patience =
+            Deadline::after(Duration::from_secs(u64::from(step.settle_s)).min(EFFECT_RECHECK_LIMIT));
+        loop {
+            let seen = self.find_unmet(step, &step.effect).await;
+            let wait = match &seen {
+                Err(_) => progress != StepProgress::NotStarted,
+                Ok(Some(_)) => progress == StepProgress::Done,
+                Ok(None) => false,
+            };
+            if !wait || step.settle_s == 0 || !self.driver.wait_for_retry(patience).await {
+                return seen;
+            }
+        }
+    }
+
+    /// Acts and demands the effect. An action that answers with an error may have been done all the same.
+    async fn apply_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let answer = self.driver.apply(&step.action, consent).await;
+        let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
+        loop {
+            let not = match (self.find_unmet(step, &step.effect).await, &answer) {
+                (Ok(None), _) => return Ok(()),
+                // A server that is being started may not let itself be seen yet.
+                (Err(unseen), Ok(())) if step.settle_s > 0 => unseen.to_string(),
+                (Err(unseen), _) => return Err(self.record_failure(step, unseen.to_string())?),
+                (Ok(Some(not)), Ok(())) => {
+                    format!("it was carried out. Expected: {}. Found: {}", not.what, not.why)
+                }
+                (Ok(Some(_)), Err(why)) => return Err(self.record_failure(step, why.clone())?),
+            };
+            if step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
+                return Err(self.record_failure(step, not)?);
+            }
+        }
+    }
+
+    fn record_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
+        self.append_record(JournalRecord::Failed { step: step.id.clone(), why: why.clone() })?;
+        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
+        Ok(ExecutionError::Failed { step: step.id.clone(), why })
+    }
+
+    /// Undoes, last first, what was done or may have been.
+    pub async fn rollback(&mut self, consent: &Consent) -> Result<(), ExecutionError> {
+        let plan = self.plan;
+        let touched = |journal: &Journal, step: &Step| {
+            !matches!(journal.step_progress(&step.id), StepProgress::NotStarted | StepProgress::Undone)
+        };
+        let steps: Vec<&Step> = plan.steps.iter().rev().filter(|step| touched(self.journal, step)).collect();
+        if !journal::is_rolled_back(self.journal.lines()) {
+            for step in &steps {
+                self.check_can_undo(step).await?;
+            }
+        }
+        for step in &steps {
+            self.check_not_cancelled(step)?;
+            self.undo_step(step, consent).await?;
+        }
+        for step in steps {
+            self.check_runs_again(step).await?;
+        }
+        if journal::find_end(self.journal.lines()).is_none_or(|end| end.record != JournalRecord::RolledBack) {
+            self.append_record(JournalRecord::RolledBack)?;
+        }
+        Ok(())
+    }
+
+    /// A command outlives the process that gave it: what it does in the end is not to come after what is done here.
+    async fn wait_until_idle(&self, step: &Step, action: &AnyOperation) -> Result<(), ExecutionError> {
+        let patience = Deadline::after(IDLE_TIMEOUT);
+        loop {
+            let why = match self.driver.is_idle(action).await {
+                CheckResult::Yes => return Ok(()),
+                CheckResult::No(why) | CheckResult::Unknown(why) => why,
+            };
+            if !self.driver.wait_for_retry(patience).await {
+                return Err(ExecutionError::AtWork { step: step.id.clone(), why });
+            }
+        }
+    }
+
+    async fn check_can_undo(&self, step: &Step) -> Result<(), ExecutionError> {
+        let no = |why: String| Err(ExecutionError::NoReturn { step: step.id.clone(), why });
+        if let Undo::Impossible(why) = &step.undo {
+            let has_failed = self.journal.step_progress(&step.id) == StepProgress::Failed;
+            if !has_failed || step.undo_pre.is_empty() {
+                return no(why.clone());
+            }
+        }
+        // A rename that never happened, for this run was killed before it: there is nothing to go back over.
+        if let Undo::By { action, effect, .. } = &step.undo
+            && matches!(**action, AnyOperation::Rename(_))
+            && self.find_unmet(step, effect).await?.is_none()
+        {
+            return Ok(());
+        }
+        match self.find_unmet(step, &step.undo_pre).await? {
+            None => Ok(()),
+            Some(not) => no(not.why),
+        }
+    }
+
+    async fn undo_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let id = || step.id.clone();
+        let Undo::By { action, pre, effect } = &step.undo else { return Ok(()) };
+        let in_doubt = self.journal.step_progress(&step.id) != StepProgress::Done;
+        if in_doubt {
+            self.wait_until_idle(step, &step.action).await?;
+            self.wait_until_idle(step, action).await?;
+        }
+        // A server that runs may all the same be kept from being started again.
+        let is_held = in_doubt && matches!(**action, AnyOperation::StartService(_));
+        if !is_held && self.find_unmet(step, effect).await?.is_none() {
+            return Ok(self.append_record(JournalRecord::Undone { step: id() })?);
+        }
+        if let Some(Unmet { why, .. }) = self.find_unmet(step, &step.undo_pre).await? {
+            self.append_record(JournalRecord::Stays { step: id(), why: why.clone() })?;
+            return Err(ExecutionError::NoReturn { step: id(), why });
+        }
+        if let Some(not) = self.find_unmet(step, pre).await? {
+            let why = format!("it requires that {}, but {}", not.what, not.why);
+            return Err(self.record_undo_failure(step, why)?);
+        }
+        self.append_record(JournalRecord::Undoing { step: id() })?;
+        (self.emit)(StepEvent::Undoing { step: id() });
+        let answer = self.driver.apply(action, consent).await;
+        let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
+        while let Some(not) = self.find_unmet(step, effect).await? {
+            if answer.is_err() || step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
+                return Err(self.record_undo_failure(step, answer.err().unwrap_or(not.why))?);
+            }
+        }
+        self.append_record(JournalRecord::Undone { step: id() })?;
+        (self.emit)(StepEvent::Undone { step: id() });
+        Ok(())
+    }
+
+    /// A server that was started again may have ended meanwhile: then nothing is as it was.
+    async fn check_runs_again(&mut self, step: &Step) -> Result<(), ExecutionError> {
+        if let Undo::By { action, effect, .. } = &step.undo
+            && matches!(**action, AnyOperation::StartService(_))
+            && let Some(not) = self.find_unmet(step, effect).await?
+        {
+            let why = format!("it was started again, but does not stay so: {}", not.why);
+            return Err(self.record_undo_failure(step, why)?);
+        }
+        Ok(())
+    }
+
+    fn record_undo_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
+        self.append_record(JournalRecord::UndoFailed { step: step.id.clone(), why: why.clone() })?;
+        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
+        Ok(ExecutionError::UndoFailed { step: step.id.clone(), why })
+    }
+
+    /// The first of the conditions that does not hold. One that cannot be checked stops the run, whatever it is for.
+    async fn find_unmet(
+        &self,
+        step: &Step,
+        conditions: &[AnyCondition],
+    ) -> Result<Option<Unmet>, ExecutionError> {
+        for condition in conditions {
+            let what = || condition.condition().describe();
+            match check_condition(self.driver, condition).await {
+                CheckResult::Yes => {}
+                CheckResult::No(why) => {
+                    let outdates_plan = condition.condition().outdates_plan();
+                    return Ok(Some(Unmet { what: what(), why, outdates_plan }));
+                }
+                CheckResult::Unknown(why) => {
+                    return Err(ExecutionError::CannotSee { step: step.id.clone(), what: what(), why });
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn append_record(&mut self, record: JournalRecord) -> Result<(), JournalError> {
+        let now = (self.clock)();
+        self.journal.append(record, now)
+    }
+}
+
+/// A condition that does not hold.
+struct Unmet {
+    what: String,
+    why: String,
+    outdates_plan: bool,
+}

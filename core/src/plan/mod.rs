@@ -1,0 +1,428 @@
+//! How a change is carried out: **plan → executor → events**. A plan is a flat list of steps with everything decided. No clock, no
+//! choice and no lookup is left in it, so it can be shown, hashed, scripted, executed and resumed from the same value. The
+//! executor is the only code that makes its changes; the journal is what a killed run leaves for the next. None of the three
+//! knows the system: that is in the variants `Etcd(…)` of conditions and operations.
+
+mod client_writes;
+pub(crate) mod condition;
+mod copies;
+pub mod driver;
+pub mod executor;
+pub mod journal;
+pub mod journal_version;
+mod leftovers;
+pub(crate) mod operation;
+pub mod outline;
+pub(crate) mod part;
+pub(crate) mod position;
+mod prelude;
+pub(crate) mod raft_db_head;
+pub mod refusal;
+pub mod rehearse;
+pub mod run_files;
+pub(crate) mod server_logs;
+mod service;
+pub mod shell;
+mod variants;
+mod verified_snapshots;
+#[cfg(test)]
+pub(crate) mod model;
+
+pub use condition::*;
+pub use copies::{Position, RecoveryStart, SeenCopy};
+pub use operation::*;
+
+use crate::host::HostSpec;
+use crate::service::ServiceManager;
+use crate::service::ServiceState;
+use crate::stored::StoredFormat;
+use crate::value::format_hex;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// Schema of a plan.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v2";
+pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
+
+/// The host that is this machine.
+pub const LOCAL_HOST: &str = "localhost";
+
+/// What is going to be done to a cluster, in order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Plan {
+    /// `quorate.plan/v2`. It has all fields of version 1.
+    pub schema: String,
+    /// Names this run: in the journal's path, in the names of what is set aside.
+    pub run_id: String,
+    /// Which system: `etcd`.
+    pub backend: String,
+    /// Name of the cluster, as the user calls it.
+    pub cluster: String,
+    /// Hex id of the cluster that is lost.
+    pub cluster_id: String,
+    /// Hex id of the cluster that will be; `None` where the system has none.
+    pub new_cluster_id: Option<String>,
+    /// When the facts were taken and the plan was made.
+    #[schemars(with = "String")]
+    pub made_at: Timestamp,
+    /// Version of quorate that made it.
+    pub quorate: String,
+    /// What will be lost, or why nothing will.
+    pub loss: DataLoss,
+    /// Which data the cluster continues with, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// Until when the run can be rolled back, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollback_limit: Option<String>,
+    /// About how many seconds the run takes if nothing goes wrong.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_s: Option<u64>,
+    /// Entries of the log that will be in the new cluster, one line each. Of etcd, those that are not in the database yet:
+    /// index, term, what it does, and whether it is known to be committed. Of ZooKeeper, the last ones: zxid, time, type, node.
+    pub kept: Vec<String>,
+    /// Facts that the operator confirmed.
+    pub statements: Vec<Statement>,
+    /// Members, and what becomes of each.
+    pub members: Vec<MemberPlan>,
+    /// Machines by the name that steps use.
+    pub hosts: BTreeMap<String, HostSpec>,
+    /// What else to know before consenting, as sentences.
+    pub notes: Vec<String>,
+    /// In order.
+    pub steps: Vec<Step>,
+    /// SHA-256 of the plan's JSON with this field empty, 64 lower-case hex digits.
+    pub hash: String,
+}
+
+impl Plan {
+    /// Fills in the hash.
+    #[must_use]
+    pub fn with_hash(mut self) -> Plan {
+        self.hash = self.compute_hash();
+        self
+    }
+
+    /// Whether it is as it was when it was made.
+    pub fn is_intact(&self) -> bool {
+        self.hash == self.compute_hash()
+    }
+
+    fn compute_hash(&self) -> String {
+        let open = Plan { hash: String::new(), ..self.clone() };
+        // Fields serialize in the order of their declaration and maps are sorted: the same plan gives the same text.
+        let text = serde_json::to_vec(&open).unwrap_or_default();
+        format_hex(&Sha256::digest(text))
+    }
+
+    /// Whether its servers are started again as the cluster that they were, and no new one is made.
+    pub fn keeps_cluster(&self) -> bool {
+        self.new_cluster_id.as_deref() == Some(&self.cluster_id)
+    }
+
+    /// The step with this id.
+    pub fn find_step(&self, id: &str) -> Option<&Step> {
+        self.steps.iter().find(|step| step.id == id)
+    }
+}
+
+/// The bound on what is lost, stated before anything is done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum DataLoss {
+    /// Every acknowledged write is on the copy that is used.
+    Lossless {
+        /// Why that is certain: a sentence fragment.
+        why: String,
+    },
+    /// Writes may be lost.
+    AtRisk {
+        /// Why: a sentence fragment.
+        why: String,
+        /// Entries at risk, one line each: index, term, keys.
+        entries: Vec<String>,
+    },
+}
+
+impl DataLoss {
+    pub fn describe(&self) -> String {
+        match self {
+            DataLoss::Lossless { why } => format!("none, because {why}"),
+            DataLoss::AtRisk { why, .. } => format!("possible, because {why}"),
+        }
+    }
+
+    /// One line for each entry at risk.
+    pub fn entries(&self) -> &[String] {
+        match self {
+            DataLoss::Lossless { .. } => &[],
+            DataLoss::AtRisk { entries, .. } => entries,
+        }
+    }
+}
+
+/// A fact that the operator confirmed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Statement {
+    /// About which member; null if it is about the cluster.
+    pub member: Option<String>,
+    /// What, as a sentence.
+    pub says: String,
+}
+
+/// What becomes of one member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberPlan {
+    /// Its name.
+    pub name: String,
+    /// Its hex id in the lost cluster.
+    pub id: String,
+    /// What becomes of it.
+    pub becomes: MemberOutcome,
+    /// On which of the plan's hosts; `None` when it is not known.
+    pub host: Option<String>,
+    /// Its data directory there.
+    pub data_dir: Option<PathBuf>,
+    /// Its client and peer URLs: where it would be found again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub urls: Vec<String>,
+    /// The command that adds it after the recovery, if it is left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub add: Option<String>,
+}
+
+/// What becomes of a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum MemberOutcome {
+    /// Its data is what the new cluster begins with.
+    Seed,
+    /// It joins the new cluster, empty.
+    Rejoins,
+    /// It goes on as the only voter of its cluster.
+    Alone,
+    /// Its server starts with new data, as the same member of the same cluster.
+    Reseeded,
+    /// It is left out: its host is not known.
+    LeftOut,
+    /// It starts again with its own data, as a member of the same cluster.
+    Restarts,
+    /// Nothing is done to it.
+    Unchanged,
+}
+
+/// A server on its host: how it is started and stopped, and how it is recognised.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ServiceSpec {
+    /// By what.
+    pub manager: ServiceManager,
+    /// How it stood when the plan was made: what starting it again brings back.
+    pub standing: ServiceState,
+    /// What its process looks like, so that it can be seen that none is left.
+    pub trace: ProcessSpec,
+}
+
+/// What a process looks like: its program has this name, and its arguments or environment name this path.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProcessSpec {
+    /// File name of the program.
+    pub program: String,
+    /// The path, as the process was given it.
+    pub path: PathBuf,
+    /// Its data directory on the host, where that has another name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data_dir: Option<PathBuf>,
+}
+
+/// A data directory on a host.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberDirs {
+    /// One of the plan's hosts.
+    pub host: String,
+    /// Absolute path there.
+    pub dir: PathBuf,
+    /// The directory of the log, where it is not inside.
+    pub wal_dir: Option<PathBuf>,
+}
+
+impl MemberDirs {
+    pub(crate) fn log_dir(&self) -> PathBuf {
+        self.wal_dir.clone().unwrap_or_else(|| self.dir.join("member/wal"))
+    }
+}
+
+/// Whom files belong to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Ownership {
+    /// User id.
+    pub uid: u32,
+    /// Group id.
+    pub gid: u32,
+    /// Permission bits of the directory.
+    pub mode: u32,
+}
+
+/// One step.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Step {
+    /// Stable and in order: `07-swap-in-n1`.
+    pub id: String,
+    /// Which part of the recovery it belongs to.
+    pub phase: Phase,
+    /// On which of the plan's hosts.
+    pub host: String,
+    /// What is done, as a short sentence.
+    pub what: String,
+    /// Why it is needed.
+    pub why: String,
+    /// What must be so before.
+    pub pre: Vec<AnyCondition>,
+    /// What is done.
+    pub action: AnyOperation,
+    /// What is so afterwards and stays so to the end of the plan.
+    pub effect: Vec<AnyCondition>,
+    /// How long the effect may take to show, in seconds, once the action has returned.
+    pub settle_s: u32,
+    /// How it is undone.
+    pub undo: Undo,
+    /// What must be so for a rollback over this step.
+    pub undo_pre: Vec<AnyCondition>,
+    /// What could go wrong, as a sentence; `None` for a step that cannot hurt.
+    pub danger: Option<String>,
+    /// The same as argument vectors that a person would type on the host.
+    pub commands: Vec<Vec<String>>,
+}
+
+/// Steps of a plan that is being made.
+#[derive(Debug, Default)]
+pub struct StepList(pub Vec<Step>);
+
+impl StepList {
+    /// Adds a step, to which `fill` gives its words and conditions. Without them it has none, and needs no undoing.
+    pub fn add(
+        &mut self,
+        slug: &str,
+        phase: Phase,
+        host: &str,
+        action: impl Into<AnyOperation>,
+        fill: impl FnOnce(&mut Step),
+    ) {
+        let action = action.into();
+        let mut step = Step {
+            id: format!("{:02}-{slug}", self.0.len() + 1),
+            phase,
+            host: host.to_owned(),
+            what: String::new(),
+            why: String::new(),
+            pre: Vec::new(),
+            commands: action.operation().commands(),
+            action,
+            effect: Vec::new(),
+            settle_s: 0,
+            undo: Undo::NotNeeded("it changes no existing data".into()),
+            undo_pre: Vec::new(),
+            danger: None,
+        };
+        fill(&mut step);
+        self.0.push(step);
+    }
+}
+
+/// Parts of a recovery, in order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Phase {
+    /// The cluster is still as the plan expects it.
+    Triage,
+    /// Copies that survive whatever comes.
+    Evidence,
+    /// Nothing of the old cluster can come back.
+    Fence,
+    /// The new data, beside the old.
+    Restore,
+    /// What was restored is what was meant.
+    Verify,
+    /// Old data aside, new data in place.
+    Swap,
+    /// The first member of the new cluster.
+    Start,
+    /// The others, one at a time.
+    Rejoin,
+    /// The whole is verified and saved.
+    Finish,
+}
+
+impl Phase {
+    /// Its word.
+    pub fn name(self) -> &'static str {
+        match self {
+            Phase::Triage => "triage",
+            Phase::Evidence => "evidence",
+            Phase::Fence => "fence",
+            Phase::Restore => "restore",
+            Phase::Verify => "verify",
+            Phase::Swap => "swap",
+            Phase::Start => "start",
+            Phase::Rejoin => "rejoin",
+            Phase::Finish => "finish",
+        }
+    }
+}
+
+/// How a step is undone.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Undo {
+    /// By an action, which is not carried out where its effect is there already.
+    By {
+        /// What undoes it.
+        action: Box<AnyOperation>,
+        /// What must be so right before it.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pre: Vec<AnyCondition>,
+        /// What is so once it is undone, or was never done.
+        effect: Vec<AnyCondition>,
+    },
+    /// Nothing that was there is different; the reason.
+    NotNeeded(String),
+    /// It cannot be; the reason.
+    Impossible(String),
+}
+
+impl Undo {
+    pub fn by(
+        action: impl Into<AnyOperation>,
+        pre: Vec<AnyCondition>,
+        effect: impl Into<AnyCondition>,
+    ) -> Undo {
+        Undo::By { action: Box::new(action.into()), pre, effect: vec![effect.into()] }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::model;
+
+    #[test]
+    fn a_plan_survives_json_and_a_changed_one_is_noticed() {
+        let plan = model::sample_plan();
+        let text = serde_json::to_string(&plan).expect("serializes");
+        let mut again: super::Plan = serde_json::from_str(&text).expect("reads back");
+        assert_eq!(again, plan);
+        assert!(again.is_intact());
+        again.steps[0].why.push('!');
+        assert!(!again.is_intact());
+    }
+}

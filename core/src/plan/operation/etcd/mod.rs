@@ -1,0 +1,106 @@
+//! Operations that only etcd has.
+
+mod add_learner;
+mod decide_log;
+mod delete_key;
+mod disarm_leftovers;
+mod end_locks;
+mod log_files;
+mod make_room;
+mod promote;
+mod raise_revision;
+mod replay_copy;
+mod restore;
+mod rewind_log;
+mod save_snapshot;
+mod seal_database;
+mod seed_joiner;
+mod verify_directory;
+mod verify_whole;
+mod verify_writes;
+
+pub use self::{
+    add_learner::AddLearner,
+    decide_log::DecideLog,
+    delete_key::DeleteKey,
+    disarm_leftovers::DisarmLeftovers,
+    end_locks::EndLocks,
+    make_room::MakeRoom,
+    promote::Promote,
+    raise_revision::RaiseRevision,
+    replay_copy::ReplayCopy,
+    restore::{Restore, RestoredMember, restore_command},
+    rewind_log::RewindLog,
+    save_snapshot::SaveSnapshot,
+    seal_database::SealDatabase,
+    seed_joiner::SeedJoiner,
+    verify_directory::VerifyDirectory,
+    verify_whole::VerifyWhole,
+    verify_writes::VerifyWrites,
+};
+
+pub(crate) use log_files::read_log_identity;
+
+use super::AnyOperation;
+use crate::backend::membership::MemberChangeError;
+use crate::plan::prelude::*;
+
+variants! {
+    /// What can be done to an etcd cluster.
+    pub enum EtcdOperation in AnyOperation::Etcd, operation: Operation {
+        SaveSnapshot(SaveSnapshot),
+        DecideLog(DecideLog),
+        RewindLog(RewindLog),
+        Replay(ReplayCopy),
+        SealDatabase(SealDatabase),
+        RaiseRevision(RaiseRevision),
+        Restore(Restore),
+        VerifyDirectory(VerifyDirectory),
+        VerifyWrites(VerifyWrites),
+        EndLocks(EndLocks),
+        MakeRoom(MakeRoom),
+        DisarmLeftovers(DisarmLeftovers),
+        AddLearner(AddLearner),
+        SeedJoiner(SeedJoiner),
+        Promote(Promote),
+        VerifyWhole(VerifyWhole),
+        DeleteKey(DeleteKey),
+    }
+}
+
+/// A command of etcdctl, as a person would type it.
+fn etcdctl(endpoint: &str, words: &[&str]) -> Vec<String> {
+    let mut argv = to_argv(["etcdctl", &format!("--endpoints={endpoint}")]);
+    argv.extend(words.iter().map(|word| (*word).to_owned()));
+    argv
+}
+
+impl LiveDriver {
+    /// Nothing is ever done to another cluster than the one that is meant.
+    async fn check_cluster_id(&self, endpoint: &str, cluster_id: &str) -> Result<(), String> {
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let status = self.etcd()?.fetch_status(endpoint, deadline).await.map_err(error_text)?;
+        if status.cluster_id == cluster_id {
+            return Ok(());
+        }
+        Err(format!("{endpoint} belongs to cluster {}, not {cluster_id}", status.cluster_id))
+    }
+}
+
+/// Asks again as long as the server says "not yet": its own rule of readiness is the only one that counts.
+async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
+    ask: impl Fn() -> F,
+) -> Result<(), String> {
+    let deadline = Deadline::after(SERVER_TIMEOUT);
+    loop {
+        match ask().await {
+            Ok(()) => return Ok(()),
+            Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => return Err(why),
+            Err(MemberChangeError::NotYet(_)) => tokio::time::sleep(POLL_INTERVAL / 2).await,
+            Err(MemberChangeError::Refused(why)) => return Err(why),
+            Err(MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble)) => {
+                return Err(error_text(trouble));
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+use crate::plan::prelude::*;
+use crate::plan::verified_snapshots::{check_revision, verify_snapshot};
+use crate::snapshot::WRITE_BYTES;
+use crate::trust;
+use sha2::{Digest, Sha256};
+use std::fs::OpenOptions;
+use std::io::{self, Read, Write};
+use std::os::unix::fs::OpenOptionsExt;
+
+/// Makes a snapshot of the database of a stopped server: the same bytes with their digest behind them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SealDatabase {
+    /// On which host.
+    pub host: String,
+    /// The database.
+    pub from: PathBuf,
+    /// Absolute path on this machine that must be free.
+    pub to: PathBuf,
+    /// Lowest revision that will do.
+    pub min_revision: u64,
+}
+
+#[async_trait(?Send)]
+impl Operation for SealDatabase {
+    fn commands(&self) -> Vec<Vec<String>> {
+        let script = "{ cat \"$1\"; sha256sum \"$1\" | cut -c-64 | xxd -r -p; } > \"$2\"";
+        vec![to_argv(["sh", "-c", script, "sh", &path_text(&self.from), &path_text(&self.to)])]
+    }
+
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::BuiltPath(LOCAL_HOST, &self.to)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        if !driver.is_local(&self.host) {
+            return Err("a database can only be read on this machine".into());
+        }
+        let database =
+            trust::open_regular(&self.from).map_err(|error| format!("{}: {error}", self.from.display()))?;
+        seal_database(database, &self.from, &self.to, self.min_revision)
+    }
+}
+
+/// A copy of a database with its digest behind it: what a server would have sent.
+pub(super) fn seal_database(
+    mut database: impl Read,
+    from: &Path,
+    to: &Path,
+    min_revision: u64,
+) -> Result<(), String> {
+    let part = to.with_extension("part");
+    let name_path = |path: &Path| {
+        let path = path.display().to_string();
+        move |error: io::Error| format!("{path}: {error}")
+    };
+    let mut options = OpenOptions::new();
+    let file = options.write(true).create(true).truncate(true).mode(0o600).open(&part);
+    let mut file = file.map_err(name_path(&part))?;
+    let mut hash = Sha256::new();
+    let mut piece = vec![0; WRITE_BYTES];
+    loop {
+        let read = database.read(&mut piece).map_err(name_path(from))?;
+        if read == 0 {
+            break;
+        }
+        hash.update(&piece[..read]);
+        file.write_all(&piece[..read]).map_err(name_path(&part))?;
+    }
+    file.write_all(&hash.finalize()).and_then(|()| file.sync_all()).map_err(name_path(&part))?;
+    check_revision(verify_snapshot(&part)?.revision, min_revision)?;
+    std::fs::rename(&part, to).map_err(error_text)?;
+    let dir = to.parent().unwrap_or(to);
+    trust::open_directory(dir).and_then(|dir| dir.sync_all()).map_err(error_text)
+}

@@ -1,0 +1,107 @@
+use super::partial_path::{new_part_path, publish_dir};
+use super::seed_server::make_parent;
+use crate::format::consul::{META_FILE, STATE_FILE, build_empty_log};
+use crate::host::HostError;
+use crate::plan::prelude::*;
+use crate::plan::server_logs::CONSUL_LOG;
+
+/// Makes the directory `raft` of a Consul server, and the one above it if that is missing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MakeServerDir {
+    /// One of the plan's hosts.
+    pub host: String,
+    /// Absolute path that must be free.
+    pub path: PathBuf,
+    /// Whom it has to belong to; if that is not known, the owner of the directory above.
+    pub owner: Option<Ownership>,
+    /// Directory on this machine with the snapshot from which the server starts. Without one, it starts empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub snapshot: Option<PathBuf>,
+    /// Raft term with which an empty server starts. The survivors take it in their next election.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+}
+
+#[async_trait(?Send)]
+impl Operation for MakeServerDir {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::BuiltPath(&self.host, &self.path)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let host = driver.find_host(&self.host)?;
+        make_parent(host, consent, &self.path, self.owner).await?;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        let above =
+            host.real_path(self.path.parent().unwrap_or(&self.path), deadline).await.map_err(error_text)?;
+        let above = host.stat(&above, deadline).await.map_err(error_text)?;
+        let inherited = above.map(|above| Ownership { uid: above.uid, gid: above.gid, mode: 0o700 });
+        let part = new_part_path(&self.path)?;
+        host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
+        if let Some(snapshot) = &self.snapshot {
+            send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
+        }
+        if let Some(term) = self.term {
+            write_term(host, consent, term, &part).await.map_err(error_text)?;
+        }
+        publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.create_empty_replica(
+            &self.path,
+            crate::plan::model::OLD_CLUSTER,
+            self.term.unwrap_or_default(),
+        )?;
+        model.paths.insert(self.proof_path(), crate::plan::model::OLD_CLUSTER.to_owned());
+        Ok(())
+    }
+}
+
+impl MakeServerDir {
+    /// It exists from then on. A server deletes old snapshots, and one that is started too early makes an empty directory.
+    pub(crate) fn proof_path(&self) -> PathBuf {
+        match (&self.snapshot, self.term) {
+            (Some(snapshot), _) => marker_path(&self.path, snapshot),
+            (None, Some(term)) => term_marker_path(&self.path, term),
+            (None, None) => self.path.clone(),
+        }
+    }
+}
+
+fn term_marker_path(raft_dir: &Path, term: u64) -> PathBuf {
+    raft_dir.join(format!("recovered-{term}"))
+}
+
+async fn write_term(host: &dyn Host, consent: &Consent, term: u64, raft_dir: &Path) -> Result<(), HostError> {
+    let deadline = Deadline::after(SERVER_TIMEOUT);
+    let log = build_empty_log(term);
+    host.write_new_file(consent, &raft_dir.join(CONSUL_LOG), FileContent::Bytes(&log), 0o600, deadline)
+        .await?;
+    host.write_new_file(consent, &term_marker_path(raft_dir, term), FileContent::Bytes(b""), 0o600, deadline)
+        .await
+}
+
+fn marker_path(raft_dir: &Path, snapshot: &Path) -> PathBuf {
+    raft_dir.join(format!("restored-{}", snapshot.file_name().unwrap_or_default().display()))
+}
+
+async fn send_snapshot(
+    host: &dyn Host,
+    consent: &Consent,
+    snapshot: &Path,
+    raft_dir: &Path,
+) -> Result<(), HostError> {
+    let work = Deadline::after(TRANSFER_TIMEOUT);
+    let all = raft_dir.join("snapshots");
+    let dir = all.join(snapshot.file_name().unwrap_or_default());
+    host.make_dir(consent, &all, 0o700, work).await?;
+    host.make_dir(consent, &dir, 0o700, work).await?;
+    for (dir, name) in [(&*dir, STATE_FILE), (&dir, META_FILE), (raft_dir, CONSUL_LOG)] {
+        host.write_new_file(consent, &dir.join(name), FileContent::File(&snapshot.join(name)), 0o600, work)
+            .await?;
+    }
+    host.write_new_file(consent, &marker_path(raft_dir, snapshot), FileContent::Bytes(b""), 0o600, work).await
+}

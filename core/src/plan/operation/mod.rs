@@ -1,0 +1,154 @@
+//! Operations: what the steps of a plan do. All that is known about one is in its file: its data, the commands that a
+//! person would type, its form in a script, what it works on, how it is carried out, and what it does to the tests' model.
+//! A new one needs its file, and a variant of [`AnyOperation`].
+
+mod copy_raft_dir;
+mod copy_tree;
+mod etcd;
+mod fetch_tree;
+mod join_gossip;
+mod keep_files;
+mod make_dir;
+mod make_server_dir;
+mod put_files_back;
+mod move_log;
+mod raise_lock_epoch;
+mod release_service;
+mod rename;
+mod save_backup;
+mod seed_server;
+mod send_file;
+mod start_alone;
+mod start_service;
+mod stop_service;
+mod partial_path;
+mod unpack_backup;
+mod verify_quorum;
+mod write_file;
+
+pub use self::{
+    copy_raft_dir::CopyRaftDir,
+    copy_tree::CopyTree,
+    fetch_tree::FetchTree,
+    join_gossip::JoinGossip,
+    keep_files::{KeepFiles, KeptDir},
+    make_dir::MakeDir,
+    make_server_dir::MakeServerDir,
+    move_log::MoveLog,
+    put_files_back::PutFilesBack,
+    raise_lock_epoch::RaiseLockEpoch,
+    release_service::ReleaseService,
+    rename::Rename,
+    save_backup::SaveBackup,
+    seed_server::{SeedServer, SeededFiles},
+    send_file::SendFile,
+    start_alone::StartAlone,
+    start_service::StartService,
+    stop_service::StopService,
+    unpack_backup::UnpackBackup,
+    verify_quorum::VerifyQuorum,
+    write_file::WriteFile,
+};
+pub use etcd::*;
+
+pub(crate) use fetch_tree::fetch_files;
+pub(crate) use move_log::{move_files_command, moving_path};
+pub(crate) use partial_path::split_part_name;
+
+use super::prelude::*;
+
+variants! {
+    /// Something that changes a host or a cluster. `host` names one of the plan's hosts.
+    pub enum AnyOperation, operation: Operation {
+        MakeDir(MakeDir),
+        Rename(Rename),
+        MoveLog(MoveLog),
+        CopyTree(CopyTree),
+        FetchTree(FetchTree),
+        WriteFile(WriteFile),
+        SendFile(SendFile),
+        StopService(StopService),
+        StartService(StartService),
+        ReleaseService(ReleaseService),
+        SaveBackup(SaveBackup),
+        SeedServer(SeedServer),
+        MakeServerDir(MakeServerDir),
+        KeepFiles(KeepFiles),
+        PutFilesBack(PutFilesBack),
+        JoinGossip(JoinGossip),
+        StartAlone(StartAlone),
+        VerifyQuorum(VerifyQuorum),
+        UnpackBackup(UnpackBackup),
+        CopyRaftDir(CopyRaftDir),
+        RaiseLockEpoch(RaiseLockEpoch),
+        /// What only etcd has.
+        Etcd(EtcdOperation),
+    }
+}
+
+#[async_trait(?Send)]
+pub trait Operation {
+    fn operation(&self) -> &dyn Operation
+    where
+        Self: Sized,
+    {
+        self
+    }
+
+    /// What a person would type, as argument vectors, in order. Where no command does it, the words of the step say what to
+    /// do.
+    fn commands(&self) -> Vec<Vec<String>> {
+        Vec::new()
+    }
+
+    /// The lines that do it in a script on `host`, as calls of the shell library. A plan with a step that no shell can do
+    /// is not given as scripts.
+    fn shell(&self, _host: &str) -> Option<Vec<String>> {
+        None
+    }
+
+    /// What it works on: the dry run, the check of credentials and the search for leftovers go by it.
+    fn resources(&self) -> Vec<Resource<'_>>;
+
+    /// Carries it out. An error says only that it is not known to be done.
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String>;
+
+    /// Whether nothing that an earlier process began for it is still at work. Only commands of services outlive quorate.
+    async fn is_idle(&self, _: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(CheckResult::Yes)
+    }
+
+    /// Carries it out on the model of the tests. What only writes files needs nothing of its own.
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        self.resources().iter().try_for_each(|resource| match resource {
+            Resource::Path(_, path) | Resource::BuiltPath(_, path) => model.create_path(path, ""),
+            Resource::Servers(_) | Resource::Member(_) => Ok(()),
+        })
+    }
+}
+
+/// Something that an operation changes or asks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Resource<'a> {
+    /// What is at a path of a host: it is made, or gets another name.
+    Path(&'a str, &'a Path),
+    /// The same; until it is whole it has another name, which a killed attempt leaves.
+    BuiltPath(&'a str, &'a Path),
+    /// The servers of a host: they are started, stopped, or kept from starting.
+    Servers(&'a str),
+    /// A member, by its client URL.
+    Member(&'a str),
+}
+
+impl Resource<'_> {
+    /// Whether what is at the path may be another thing afterwards.
+    pub(crate) fn covers(&self, on: &str, path: &Path) -> bool {
+        match self {
+            Resource::Path(host, changed) | Resource::BuiltPath(host, changed) => {
+                *host == on && (path.starts_with(changed) || changed.starts_with(path))
+            }
+            Resource::Servers(_) | Resource::Member(_) => false,
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! What is being made has a name of its own until it is whole.
+
+use crate::host::Owner;
+use crate::plan::prelude::*;
+
+/// What is between a name and the digits that an unfinished part of it has.
+const PART_INFIX: &str = ".part-";
+
+/// A new name beside the path, which no attempt had before: `PATH.part-0123456789abcdef`. Of a run that was
+/// killed, what it had started may still be at work on the name it was given. Nothing is deleted, so that stays too.
+pub(super) fn new_part_path(path: &Path) -> Result<PathBuf, String> {
+    let mut random = [0u8; 8];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| "the system returned no random bytes")?;
+    let mut name = path.as_os_str().to_owned();
+    name.push(format!("{PART_INFIX}{:016x}", u64::from_be_bytes(random)));
+    Ok(PathBuf::from(name))
+}
+
+/// The name of which `name` is an unfinished part.
+pub(crate) fn split_part_name(name: &str) -> Option<&str> {
+    let (whole, digits) = name.rsplit_once(PART_INFIX)?;
+    (digits.len() == 16 && digits.bytes().all(|byte| byte.is_ascii_hexdigit())).then_some(whole)
+}
+
+/// Gives a finished directory its owner and its name.
+pub(super) async fn publish_dir(
+    host: &dyn Host,
+    consent: &Consent,
+    part: &Path,
+    to: &Path,
+    owner: Option<Ownership>,
+) -> Result<(), String> {
+    let deadline = Deadline::after(SERVER_TIMEOUT);
+    if let Some(Ownership { uid, gid, mode }) = owner {
+        let now = host.stat(part, deadline).await.map_err(error_text)?;
+        if now.is_none_or(|now| (now.uid, now.gid) != (uid, gid)) {
+            host.chown_tree(consent, part, Owner { uid, gid }, deadline).await.map_err(error_text)?;
+        }
+        host.chmod(consent, part, mode, deadline).await.map_err(error_text)?;
+    }
+    host.rename(consent, part, to, deadline).await.map_err(error_text)
+}

@@ -1,0 +1,52 @@
+use crate::plan::ServiceSpec;
+use crate::plan::prelude::*;
+use crate::plan::service::{add_advice, check_idle};
+use crate::service::{RunStatus, Service, ServiceVerb};
+
+/// Starts a service.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StartService {
+    /// One of the plan's hosts.
+    pub host: String,
+    /// Which.
+    pub service: ServiceSpec,
+}
+
+#[async_trait(?Send)]
+impl Operation for StartService {
+    fn commands(&self) -> Vec<Vec<String>> {
+        self.service.commands(ServiceVerb::Start)
+    }
+
+    fn shell(&self, _: &str) -> Option<Vec<String>> {
+        Some(vec![self.service.shell_call("start_service", ServiceVerb::Start)?])
+    }
+
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::Servers(&self.host)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let processes = self.service.trace.to_matcher();
+        let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));
+        let deadline = Deadline::after(driver.limits.service);
+        service.allow_start(consent, deadline).await.map_err(add_advice)?;
+        // A start command is the user's own: given twice, it may start a second server on the directory.
+        if service.managed_status(deadline).await.map_err(add_advice)? == RunStatus::Running {
+            return Ok(());
+        }
+        service.start(consent, deadline).await.map_err(add_advice)
+    }
+
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        check_idle(driver, &self.host, &self.service).await
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        model.running.insert(self.service.trace.path.clone());
+        model.held.remove(&self.service.trace.path);
+        Ok(())
+    }
+}

@@ -1,0 +1,75 @@
+use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::plan::prelude::*;
+use std::time::Duration;
+
+/// How long one write may take.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Writes a key that no client uses and deletes it, as soon as there is a leader.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VerifyQuorum {
+    /// Client addresses; the first that can do it is used.
+    pub endpoints: Vec<String>,
+    /// File for what was found, on this machine.
+    pub record: PathBuf,
+}
+
+#[async_trait(?Send)]
+impl Operation for VerifyQuorum {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        let members = self.endpoints.iter().map(|endpoint| Resource::Member(endpoint));
+        members.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let write = async |endpoint: &str| write_once(endpoint, driver, consent).await;
+        let written = try_endpoints(&self.endpoints, write).await;
+        let (endpoint, key) = written.map_err(|why| format!("no write succeeds: {why}"))?;
+        // An earlier attempt has written it if only the other effects of the step were missing.
+        let earlier = driver.local_host()?.stat(&self.record, Deadline::after(QUERY_TIMEOUT)).await;
+        if earlier.map_err(error_text)?.is_some() {
+            return Ok(());
+        }
+        let found = serde_json::json!({ "endpoint": endpoint, "key": key });
+        driver.write_record(&self.record, &found, consent).await
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        if !self.endpoints.iter().any(|url| model.has_leader(url)) {
+            return Err("there is no leader".into());
+        }
+        model.paths.insert(self.record.clone(), String::new());
+        Ok(())
+    }
+}
+
+fn is_committed_refusal(refused: &Trouble, driver: &LiveDriver) -> bool {
+    driver.backend().kind() == BackendKind::Zookeeper && refused.kind == TroubleKind::PermissionDenied
+}
+
+pub(super) async fn write_once(
+    endpoint: &str,
+    driver: &LiveDriver,
+    consent: &Consent,
+) -> Result<String, String> {
+    let probe = driver.backend().commit_probe().ok_or("it has no key for such a write")?;
+    let deadline = Deadline::after(WRITE_TIMEOUT);
+    if let Ok(zookeeper) = driver.zookeeper()
+        && zookeeper.reports_no_service(endpoint, deadline).await
+    {
+        return Err("it is not currently serving requests".to_owned());
+    }
+    let mut key = match probe.create_scratch_key(consent, endpoint, deadline).await {
+        Ok(key) => key,
+        // The leader of an ensemble has its refusal committed as it has a write.
+        Err(refused) if is_committed_refusal(&refused, driver) => return Ok(format!("refused: {refused}")),
+        Err(trouble) => return Err(error_text(trouble)),
+    };
+    let written = key.write(b"quorate recover", deadline).await;
+    // It expires by itself.
+    let _ = key.remove(deadline).await;
+    written.map_err(error_text)?;
+    Ok(key.key().to_owned())
+}

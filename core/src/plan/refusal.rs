@@ -1,0 +1,83 @@
+//! Why no plan is made. Nothing was changed, and each says what to do instead.
+
+/// Why.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{why}")]
+pub struct Refusal {
+    pub rule: RefusalRule,
+    pub why: String,
+    /// What to do instead, as a sentence.
+    pub instead: String,
+    /// Members that only the operator can say to be dead. With that, there may be a plan.
+    pub unproven: Vec<String>,
+    /// What else stands in the way. These have no further ones.
+    pub others: Vec<Refusal>,
+}
+
+/// The rules, by name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RefusalRule {
+    HasQuorum,
+    /// Another recovery was begun and is not known to be over.
+    Unfinished,
+    Undecided,
+    /// A member may live where it cannot be seen.
+    NotProvenDead,
+    /// A member's server runs and does not answer: on its way in or out, or cut off. A second look may tell.
+    RunsSilent,
+    /// A service that the recovery stops could not be started again.
+    CannotStart,
+    /// A lost member only has to be started.
+    CanBeStarted,
+    /// No member answers, so no snapshot can be taken.
+    NoSurvivor,
+    /// Where the survivor's data is, is not known.
+    NoSite,
+    NoSpace,
+    /// No tool of the server's version.
+    NoTool,
+    /// The new cluster will ask for a login, and there is none.
+    NoLogin,
+    /// What is left goes further than the snapshot that is given.
+    OlderSnapshot,
+    /// The snapshot is damaged, or none.
+    UnfitSnapshot,
+    /// The snapshot is of another cluster.
+    OtherCluster,
+    /// A job could get a fencing token that was given before.
+    TokensCouldRepeat,
+    /// Something this version cannot do.
+    Unsupported,
+}
+
+impl Refusal {
+    pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<String>) -> Refusal {
+        Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new(), others: Vec::new() }
+    }
+
+    /// This one, and the others.
+    pub fn list_reasons(&self) -> impl Iterator<Item = &Refusal> {
+        std::iter::once(self).chain(&self.others)
+    }
+
+    pub(crate) fn add(&mut self, mut next: Refusal) {
+        let others = std::mem::take(&mut next.others);
+        for one in std::iter::once(next).chain(others) {
+            if self.list_reasons().all(|known| known.why != one.why) {
+                self.others.push(one);
+            }
+        }
+    }
+
+    /// One refusal for checks that do not depend on each other.
+    pub(crate) fn join(results: impl IntoIterator<Item = Result<(), Refusal>>) -> Result<(), Refusal> {
+        let mut refusals = results.into_iter().filter_map(Result::err);
+        let Some(mut first) = refusals.next() else { return Ok(()) };
+        refusals.for_each(|next| first.add(next));
+        Err(first)
+    }
+
+    pub(crate) fn unsupported(why: impl Into<String>) -> Refusal {
+        Refusal::new(RefusalRule::Unsupported, why, "Recover by hand: see the etcd runbook.")
+    }
+}

@@ -1,0 +1,88 @@
+//! A dry run: every precondition that is about the present state is checked; what an earlier step will bring about
+//! is assumed. Nothing is changed and nothing is recorded.
+
+use super::executor::{CheckResult, Driver, check_condition};
+use super::{AnyCondition, Plan, Step};
+use serde::Serialize;
+
+/// What a rehearsal says of one step.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct StepRehearsal {
+    pub step: String,
+    #[serde(flatten)]
+    pub verdict: RehearsalResult,
+}
+
+/// How a step stands before anything is done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "verdict", rename_all = "kebab-case")]
+pub enum RehearsalResult {
+    /// Its effect is there already.
+    AlreadyTrue,
+    /// Everything it needs is so, or will be through the steps before it.
+    Ready {
+        /// What could only be assumed, as phrases.
+        assumed: Vec<String>,
+    },
+    /// It could not be done.
+    Blocked { what: String, why: String },
+    /// It cannot be seen whether it could be done.
+    Unseen {
+        what: String,
+        /// Why it cannot be seen.
+        why: String,
+    },
+}
+
+/// Goes through the plan.
+pub async fn rehearse(plan: &Plan, driver: &dyn Driver) -> Vec<StepRehearsal> {
+    let mut rehearsed = Vec::new();
+    for (at, step) in plan.steps.iter().enumerate() {
+        let verdict = rehearse_step(step, &plan.steps[..at], driver).await;
+        rehearsed.push(StepRehearsal { step: step.id.clone(), verdict });
+    }
+    rehearsed
+}
+
+/// Whether every step could be taken.
+pub fn can_run(rehearsed: &[StepRehearsal]) -> bool {
+    rehearsed
+        .iter()
+        .all(|r| matches!(r.verdict, RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. }))
+}
+
+async fn rehearse_step(step: &Step, before: &[Step], driver: &dyn Driver) -> RehearsalResult {
+    if is_already_done(step, driver).await {
+        return RehearsalResult::AlreadyTrue;
+    }
+    let mut assumed = Vec::new();
+    for condition in &step.pre {
+        let what = condition.condition().describe();
+        if before.iter().any(|earlier| earlier.effect.contains(condition) || may_change(earlier, condition)) {
+            assumed.push(what);
+            continue;
+        }
+        match check_condition(driver, condition).await {
+            CheckResult::Yes => {}
+            CheckResult::No(why) => return RehearsalResult::Blocked { what, why },
+            CheckResult::Unknown(why) => return RehearsalResult::Unseen { what, why },
+        }
+    }
+    RehearsalResult::Ready { assumed }
+}
+
+async fn is_already_done(step: &Step, driver: &dyn Driver) -> bool {
+    for condition in &step.effect {
+        if driver.check(condition).await != CheckResult::Yes {
+            return false;
+        }
+    }
+    true
+}
+
+/// Whether the step may change the answer to the condition: then it cannot be asked now.
+fn may_change(step: &Step, condition: &AnyCondition) -> bool {
+    let resources = step.action.operation().resources();
+    resources.iter().any(|resource| condition.condition().is_changed_by(resource))
+}

@@ -1,0 +1,187 @@
+//! What runs leave beside the data directories of members. Everything of a run is called `<directory>.quorate-<run>`, with a
+//! suffix or without one.
+
+use super::part::join_part;
+use crate::deadline::Deadline;
+use crate::host::{Host, HostError};
+use futures_util::future::try_join_all;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// A file that a run makes before it stops or renames anything. It says where its journal is.
+pub const BEGUN: &str = "begun";
+
+/// A file that says that the whole run is finished.
+pub const FINISHED: &str = "finished";
+
+/// A file that says that the run was rolled back.
+pub const ROLLED_BACK: &str = "rolled-back";
+
+/// A file beside the directory of a member that has joined the new cluster: its old data is not needed.
+pub const REJOINED: &str = "rejoined";
+
+/// What `FINISHED` and `REJOINED` are called once a finished run is being rolled back.
+pub const REOPENED: &str = "reopened";
+
+/// The restored data before it is in its place.
+pub const RESTORED: &str = "new";
+
+/// Old files of a log, on their way out of a mount point or back.
+pub const MOVING: &str = "moving";
+
+/// Parts of a data directory that a run renames: of etcd, where the directory itself is a mount point.
+const PARTS: [&str; 5] = ["", "member", "member/snap", "version-2", "raft"];
+
+/// In a mounted directory of a log, everything of a run is called after this: its files have no directory of their own.
+pub(crate) const LOG_IN_MOUNT: &str = "log";
+
+/// What one run left beside the directories of one member: suffixes of the names, `""` for the old data itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RunFiles {
+    pub data: BTreeSet<String>,
+    /// What they are called after: the data directory, or its part that the run renamed.
+    pub data_name: PathBuf,
+    /// Of the log, where the run renamed that on its own.
+    pub log: BTreeSet<String>,
+    pub log_name: PathBuf,
+}
+
+impl RunFiles {
+    /// Whether they say that the whole run is over.
+    pub fn is_over(&self) -> bool {
+        self.data.contains(FINISHED) || self.data.contains(ROLLED_BACK)
+    }
+
+    /// Whether something of them may be newer than the data directory, or is needed by a run that goes on. Copies are not.
+    pub fn is_unfinished(&self) -> bool {
+        let counts = |suffix: &String| matches!(suffix.as_str(), "" | RESTORED | BEGUN | MOVING);
+        !self.is_over()
+            && !self.data.contains(REJOINED)
+            && (self.data.iter().any(counts) || self.log.iter().any(counts))
+    }
+}
+
+/// What runs left beside a member's directories, by the id of the run.
+pub async fn find_runs_beside(
+    host: &dyn Host,
+    dir: &Path,
+    wal_dir: Option<&Path>,
+    deadline: Deadline,
+) -> Result<BTreeMap<String, RunFiles>, HostError> {
+    let data = data_names(dir);
+    let log = wal_dir.map(log_names).unwrap_or_default();
+    let listed = |names: Vec<PathBuf>| async move {
+        let looks = names.into_iter().map(|name| async move {
+            Ok::<_, HostError>((list_names_beside(host, &name, deadline).await?, name))
+        });
+        try_join_all(looks).await
+    };
+    let (data, log) = tokio::try_join!(listed(data), listed(log))?;
+    Ok(group_by_run(&data, &log))
+}
+
+/// What the names that runs leave may begin with: a data directory, and its parts.
+pub(crate) fn data_names(dir: &Path) -> Vec<PathBuf> {
+    PARTS.iter().map(|part| join_part(dir, Path::new(part))).collect()
+}
+
+/// The same of a log: its directory, or what is in it where that is a mount point.
+fn log_names(wal_dir: &Path) -> Vec<PathBuf> {
+    vec![wal_dir.to_owned(), wal_dir.join(LOG_IN_MOUNT)]
+}
+
+async fn list_names_beside(
+    host: &dyn Host,
+    dir: &Path,
+    deadline: Deadline,
+) -> Result<Vec<String>, HostError> {
+    let Some(above) = dir.parent() else { return Ok(Vec::new()) };
+    match host.list_dir(above, deadline).await {
+        Ok(names) => Ok(names.iter().map(|name| name.to_string_lossy().into_owned()).collect()),
+        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Sorts the names that were found beside each of these.
+pub(crate) fn group_by_run(
+    data: &[(Vec<String>, PathBuf)],
+    log: &[(Vec<String>, PathBuf)],
+) -> BTreeMap<String, RunFiles> {
+    let mut runs = BTreeMap::<String, RunFiles>::new();
+    for (found, of) in data {
+        for (run, suffix) in found.iter().filter_map(|name| split_run_name(name, of)) {
+            let left = runs.entry(run).or_default();
+            left.data.insert(suffix);
+            left.data_name.clone_from(of);
+        }
+    }
+    for (found, of) in log {
+        for (run, suffix) in found.iter().filter_map(|name| split_run_name(name, of)) {
+            let left = runs.entry(run).or_default();
+            left.log.insert(suffix);
+            left.log_name.clone_from(of);
+        }
+    }
+    runs
+}
+
+/// `data.quorate-RUN.new` beside `data` → `RUN`, `new`. The end `.wal` says nothing: see [`super::operation::MoveLog`].
+fn split_run_name(found: &str, of: &Path) -> Option<(String, String)> {
+    let rest = found.strip_prefix(of.file_name()?.to_str()?)?.strip_prefix(".quorate-")?;
+    let rest = rest.strip_suffix(".wal").unwrap_or(rest);
+    let (run, suffix) = rest.split_once('.').unwrap_or((rest, ""));
+    Some((run.to_owned(), suffix.to_owned()))
+}
+
+/// The name that something of a run has beside a directory; the old directory itself has no suffix.
+pub fn run_path(dir: &Path, run: &str, suffix: &str) -> PathBuf {
+    let mut name = dir.as_os_str().to_owned();
+    name.push(format!(".quorate-{run}"));
+    if !suffix.is_empty() {
+        name.push(format!(".{suffix}"));
+    }
+    PathBuf::from(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run_files(data: &[&str], log: &[&str]) -> RunFiles {
+        let set = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect();
+        RunFiles { data: set(data), log: set(log), ..RunFiles::default() }
+    }
+
+    #[test]
+    fn only_names_of_runs_beside_the_directory_count() {
+        let of = |found: &str| split_run_name(found, Path::new("/var/data"));
+        assert_eq!(of("data.quorate-r1"), Some(("r1".into(), String::new())));
+        assert_eq!(of("data.quorate-r1.new"), Some(("r1".into(), "new".into())));
+        assert_eq!(of("data.quorate-r1.wal"), Some(("r1".into(), String::new())));
+        assert_eq!((of("data"), of("data2.quorate-r1"), of("data.old")), (None, None, None));
+    }
+
+    #[test]
+    fn old_data_without_a_word_that_its_run_is_over_is_unfinished() {
+        for unfinished in [
+            run_files(&[""], &[]),
+            run_files(&["new"], &[]),
+            run_files(&["begun"], &[]),
+            run_files(&[], &[""]),
+            run_files(&[], &["moving"]),
+            run_files(&[], &["new"]),
+            run_files(&["", "begun", "reopened"], &[]),
+        ] {
+            assert!(unfinished.is_unfinished(), "{unfinished:?}");
+        }
+        for over in [
+            run_files(&["", "begun", "finished"], &[""]),
+            run_files(&["new", "begun", "rolled-back"], &["new"]),
+            run_files(&["", "rejoined"], &[""]),
+            run_files(&["given-up", "replay", "new.part-0123456789abcdef"], &[]),
+        ] {
+            assert!(!over.is_unfinished(), "{over:?}");
+        }
+    }
+}

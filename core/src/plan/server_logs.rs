@@ -1,0 +1,79 @@
+//! Logs of ZooKeeper and Consul servers, read on any host, also while the server runs.
+
+use super::prelude::*;
+use super::raft_db_head::RaftDbHead;
+use crate::facts::ConsulLog;
+use crate::files::FileSource;
+use crate::format::bbolt::Database;
+use crate::format::consul::{ConsulWrite, SnapshotName, read_log_writes};
+use crate::host::HostError;
+use std::fs::File;
+
+/// Consul's log, in its directory `raft`. The log store `wal` of 1.15 and later has none, and quorate cannot read that.
+pub(crate) const CONSUL_LOG: &str = "raft.db";
+
+/// A file of another host is read in a copy.
+pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileSource, String> {
+    if host.is_local() {
+        return FileSource::open(path).map_err(error_text);
+    }
+    FileSource::from_open_file(fetch_copy(host, path).await?).map_err(error_text)
+}
+
+/// The server may run. If it changes its entries while the file is fetched, the copy can be damaged.
+pub(crate) async fn open_consul_log(host: &dyn Host, raft_dir: &Path) -> Result<FileSource, String> {
+    let path = raft_dir.join(CONSUL_LOG);
+    if host.is_local() {
+        return open_host_file(host, &path).await;
+    }
+    let head = RaftDbHead::read(host, &path).await;
+    let copy = fetch_copy(host, &path).await?;
+    if let Ok(head) = head
+        && head.has_same_entries(host, &path).await == Ok(true)
+    {
+        head.write_to_file(&copy).map_err(error_text)?;
+    }
+    FileSource::from_open_file(copy).map_err(error_text)
+}
+
+async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
+    let copy = tempfile::tempfile().map_err(error_text)?;
+    host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
+    Ok(copy)
+}
+
+pub(crate) async fn is_present(host: &dyn Host, path: &Path) -> Result<bool, String> {
+    Ok(host.stat(path, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)?.is_some())
+}
+
+/// Empty if the directory does not exist. Servers write no name that is not UTF-8.
+pub(crate) async fn list_names(host: &dyn Host, dir: &Path) -> Result<Vec<String>, String> {
+    match host.list_dir(dir, Deadline::after(QUERY_TIMEOUT)).await {
+        Ok(names) => Ok(names.into_iter().filter_map(|name| name.into_string().ok()).collect()),
+        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+        Err(error) => Err(error_text(error)),
+    }
+}
+
+/// The index and the directory of the snapshot from which a Consul server starts.
+pub(crate) async fn find_consul_snapshot(
+    host: &dyn Host,
+    raft_dir: &Path,
+) -> Result<Option<(u64, PathBuf)>, String> {
+    let dir = raft_dir.join("snapshots");
+    let names = list_names(host, &dir).await?;
+    let newest = names.iter().filter_map(|name| Some((SnapshotName::parse(name)?, name))).max();
+    Ok(newest.map(|(parsed, name)| (parsed.index, dir.join(name))))
+}
+
+/// `each` sees the writes after the index, with their terms. A running server may change the file meanwhile: after an error,
+/// read it again.
+pub(crate) async fn read_consul_log(
+    host: &dyn Host,
+    raft_dir: &Path,
+    after: u64,
+    each: &mut dyn FnMut(u64, ConsulWrite),
+) -> Result<ConsulLog, String> {
+    let source = open_consul_log(host, raft_dir).await?;
+    read_log_writes(&Database::open(&source).map_err(error_text)?, after, each)
+}

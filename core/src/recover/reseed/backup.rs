@@ -1,0 +1,141 @@
+//! All data is lost: every server starts with that of a backup.
+
+use super::steps::ReseedSteps;
+use super::{NewData, ReseedChoice};
+use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
+use crate::recover::situation::GivenBackup;
+use crate::site::steps::path_exists;
+use std::path::{Path, PathBuf};
+
+const VERSION_DIR: &str = "version-2";
+
+/// Refuses a backup where there is newer data, or where too few servers can start.
+pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
+    if let Some(left) = chosen.survivors.first() {
+        return Err(Refusal::new(
+            RefusalRule::OlderSnapshot,
+            format!("{} is left, and has newer data than a snapshot", left.label()),
+            "Recover from it: leave out --snapshot.",
+        ));
+    }
+    let without_vote = chosen.common.members.iter().find(|member| member.reachable && !member.voter);
+    if let Some(left) = without_vote {
+        return Err(refuse_older_backup(&left.label(), chosen.common.backend));
+    }
+    // The restored Consul cluster consists of the servers that start.
+    let needed = if chosen.common.backend == BackendKind::Consul { chosen.voters } else { chosen.needed };
+    let places = chosen.joiners.len();
+    if places >= needed && places > 0 {
+        return Ok(());
+    }
+    let names: Vec<String> = chosen.left_out.iter().map(|member| member.label()).collect();
+    Err(Refusal::new(
+        RefusalRule::NoSite,
+        format!(
+            "{needed} servers must start with the backup, but the hosts of {} are not known",
+            names.join(", ")
+        ),
+        "Set up new machines at the old addresses, with the same configuration and an empty data directory. Then add \
+         `host`, `data_dir` and `service` of these members to the config file.",
+    ))
+}
+
+/// A server without a vote has everything that was committed until the quorum was lost.
+fn refuse_older_backup(name: &str, backend: BackendKind) -> Refusal {
+    let instead = match backend {
+        BackendKind::Consul => {
+            "Save a snapshot of it: `consul snapshot save -stale FILE`, with its address. Stop it, and recover with that file."
+        }
+        BackendKind::Zookeeper | BackendKind::Etcd => "Recover from it: leave out --snapshot.",
+    };
+    Refusal::new(
+        RefusalRule::OlderSnapshot,
+        format!("{name} has no vote, but it is left, and may have newer data than a snapshot"),
+        instead,
+    )
+}
+
+impl GivenBackup {
+    /// How far it goes, as a phrase.
+    pub(super) fn position(&self) -> String {
+        match &self.files {
+            FileFacts::Zookeeper(files) => match (&files.start, files.snapshots.first()) {
+                (Some(start), _) => format!("zxid {}", start.last_zxid),
+                (None, Some(snapshot)) => {
+                    let end = snapshot.ended_at.as_ref().or(snapshot.zxid.as_ref());
+                    format!("zxid {}", end.map_or("unknown", String::as_str))
+                }
+                (None, None) => "an unknown zxid".to_owned(),
+            },
+            FileFacts::Consul(files) => match &files.snapshot {
+                Some(ConsulSnapshot { index: Some(index), .. }) => format!("index {index}"),
+                _ => "an unknown index".to_owned(),
+            },
+            FileFacts::Etcd(_) => "an unknown revision".to_owned(),
+        }
+    }
+
+    /// Where its files have to be for a ZooKeeper server, in the copy that is sent.
+    fn place_in_copy(&self) -> PathBuf {
+        match &self.files {
+            FileFacts::Zookeeper(files) if files.start.is_none() => {
+                Path::new(VERSION_DIR).join(self.path.file_name().unwrap_or_default())
+            }
+            _ if self.path.ends_with(VERSION_DIR) => VERSION_DIR.into(),
+            _ => PathBuf::new(),
+        }
+    }
+
+    /// Its directory, if the copy needs a repair.
+    fn files_to_repair(&self) -> Option<MemberDirs> {
+        let dir = if self.path.ends_with(VERSION_DIR) { self.path.parent()? } else { &self.path };
+        matches!(&self.files, FileFacts::Zookeeper(files) if files.is_repairable()).then(|| MemberDirs {
+            host: LOCAL_HOST.into(),
+            dir: dir.to_owned(),
+            wal_dir: None,
+        })
+    }
+}
+
+impl ReseedSteps<'_> {
+    pub(super) fn copy_backup(&mut self, backup: &GivenBackup, first: &Member) {
+        let to = self.copy_path();
+        let what = format!("Copy {} to {}", backup.path.display(), to.display());
+        let (copy, what): (AnyOperation, _) = match backup.files_to_repair() {
+            Some(files) => {
+                let endpoint = self.chosen.client_url(first);
+                let save = SaveBackup { endpoint, files: Some(files), complete: false, to: to.clone() };
+                (save.into(), format!("{what}, and repair the snapshot in the copy"))
+            }
+            None => {
+                let from = backup.path.clone();
+                let below = backup.place_in_copy();
+                (CopyTree { host: LOCAL_HOST.into(), from, to: to.clone(), below }.into(), what)
+            }
+        };
+        self.steps.add("copy-backup", Phase::Evidence, LOCAL_HOST, copy, |step| {
+            step.what = what;
+            step.why = "The backup itself is only read.".into();
+            step.effect = vec![path_exists(LOCAL_HOST, &to)];
+        });
+    }
+}
+
+impl NewData<'_> {
+    /// The index after which a restored Consul cluster continues.
+    pub(super) fn restored_index(&self) -> Option<u64> {
+        match self {
+            NewData::Zookeeper(_) => None,
+            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.index),
+        }
+    }
+
+    pub(super) fn backup(&self) -> Option<&GivenBackup> {
+        match self {
+            NewData::Zookeeper(data) => data.backup,
+            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.backup),
+        }
+    }
+}

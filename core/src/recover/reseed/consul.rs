@@ -1,0 +1,241 @@
+//! What only Consul needs: an empty server with the node id of the lost one gets its data from the leader. It can vote at
+//! once, because raft knows it by its id.
+
+use super::consul_backup::{RestoredData, choose_restored_data};
+use super::steps::{ReseedSteps, quorum_serves};
+use super::{NewData, ReseedChoice};
+use crate::facts::{ConsulFacts, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, Position, SaveBackup, WriteFile};
+use crate::recover::lost_members::refuse_undecided;
+use crate::site::Site;
+use crate::site::steps::{free_space, path_absent, path_exists};
+use std::cmp::Reverse;
+
+/// Seconds until a server that was told of another one has it in its cluster.
+const JOIN_TIMEOUT_S: u32 = 60;
+
+/// Data that the leader sends.
+pub(super) struct SentData<'a> {
+    pub(super) source: &'a Member,
+    pub(super) position: String,
+    /// The last entry of the data, if it is known.
+    pub(super) end: Option<Position>,
+    /// The recovered cluster has this raft term or a higher one, so that no old log wins an election against its own.
+    pub(super) term: u64,
+    facts: &'a ConsulFacts,
+    /// Whether the survivor sends a snapshot without a leader: not once it was restarted.
+    pub(super) sends_snapshot: bool,
+    /// Where the data is from, if no server is left.
+    pub(super) restored: Option<RestoredData<'a>>,
+}
+
+pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, Refusal> {
+    let facts = chosen.situation.facts.native.consul();
+    let facts = facts.ok_or_else(|| refuse_undecided("these facts are not from Consul"))?;
+    super::consul_guards::check_servers(chosen, facts)?;
+    if let Some(backup) = &chosen.situation.files_backup {
+        let source = chosen.joiners[0].0;
+        let position = backup.position();
+        let restored = choose_restored_data(chosen, backup)?;
+        return Ok(NewData::Consul(SentData {
+            source,
+            position,
+            end: Some(Position { term: restored.term, index: restored.index }),
+            term: restored.term,
+            facts,
+            sends_snapshot: false,
+            restored: Some(restored),
+        }));
+    }
+    let log_end = |member: &Member| {
+        let native = facts.members.iter().find(|native| native.id == member.id)?;
+        let raft = native.raft.known()?;
+        // One that never heard of a leader was restarted since.
+        Some(((raft.last_log_term, raft.last_log_index), raft.last_contact_ms.is_some()))
+    };
+    let ranked = chosen.survivors.iter().filter_map(|member| Some((log_end(member)?, *member)));
+    let best = ranked.min_by_key(|((end, _), _)| Reverse(*end));
+    let (position, sends_snapshot, source) = match (best, chosen.survivors.as_slice()) {
+        (Some((((_, index), sends), source)), _) => (format!("index {index}"), sends, source),
+        // With access control it tells nothing until there is a leader.
+        (None, [only]) => ("the end of its log".to_owned(), false, *only),
+        (None, _) => return Err(refuse_undecided("the survivors do not report the end of their logs")),
+    };
+    if let Some((member, _)) = chosen.joiners.iter().find(|(member, _)| !is_node_id(&member.id)) {
+        return Err(Refusal::new(
+            RefusalRule::Undecided,
+            format!("the node id of {} is not known", member.label()),
+            "Let the server that is left go on as the only voter: add --alone.",
+        ));
+    }
+    let copies = &chosen.situation.copies;
+    let reported = log_end(source).map(|((term, index), _)| Position { term, index });
+    let end =
+        copies.get(&source.name).and_then(|copy| copy.position).max(reported).filter(|end| end.index > 0);
+    let terms = facts.members.iter().filter_map(|native| Some(native.raft.known()?.term));
+    let seen = terms.chain(copies.values().filter_map(|copy| Some(copy.position?.term))).max();
+    let term = chosen.situation.plan_term(seen.unwrap_or_default());
+    Ok(NewData::Consul(SentData { source, position, end, term, facts, sends_snapshot, restored: None }))
+}
+
+pub(super) fn is_node_id(text: &str) -> bool {
+    text.len() == 36 && text.chars().all(|c| c.is_ascii_hexdigit() || c == '-')
+}
+
+impl SentData<'_> {
+    pub(super) fn notes(&self, is_alone: bool) -> Vec<String> {
+        if let Some(restored) = &self.restored {
+            return vec![format!(
+                "All servers start with the backup, which goes up to {}. New writes get indexes above {}. The servers find \
+                 each other by their `retry_join`.",
+                self.position, restored.index
+            )];
+        }
+        let mut notes = vec![self.describe_uncommitted_entries()];
+        if is_alone {
+            notes.push(
+                "First detach the disks of lost servers that quorate cannot reach. If a majority starts again, they serve old \
+                 data, and can overwrite the survivor's. A new gossip key does not prevent that. Sessions and locks of the lost \
+                 servers end."
+                    .to_owned(),
+            );
+        } else {
+            notes.push(
+                "Lost servers start empty, at their old addresses and with their old node ids.".to_owned(),
+            );
+            notes.push(format!(
+                "The raft term continues above {}: a lost server that returns loses every election.",
+                self.term
+            ));
+        }
+        if !self.sends_snapshot {
+            notes.push(format!(
+                "{} was restarted since the quorum was lost, and sends no snapshot before there is a leader.",
+                self.source.label()
+            ));
+        }
+        notes
+    }
+
+    fn describe_uncommitted_entries(&self) -> String {
+        let raft = self.facts.find_member(&self.source.id).and_then(|native| native.raft.known());
+        // After a restart, a server does not know what is committed.
+        match raft.filter(|_| self.sends_snapshot) {
+            Some(raft) if raft.commit_index >= raft.last_log_index => {
+                format!("All entries in the log of {} are committed.", self.source.label())
+            }
+            Some(raft) => format!(
+                "Entries {} to {} in the log of {} are applied, although they may never have been acknowledged.",
+                raft.commit_index + 1,
+                raft.last_log_index,
+                self.source.label()
+            ),
+            None => {
+                "Writes that the survivor has and that were never acknowledged can become visible.".to_owned()
+            }
+        }
+    }
+
+    pub(super) fn gossip_address(&self, member: &Member) -> Option<String> {
+        let lists = self.facts.members.iter().filter_map(|native| native.gossip.known());
+        let server = lists.flatten().find(|server| server.id == member.id || server.name == member.name)?;
+        Some(server.gossip_address.clone()).filter(|address| address.contains(':'))
+    }
+}
+
+impl ReseedSteps<'_> {
+    pub(super) fn save_stale_snapshot(&mut self, data: &SentData<'_>) {
+        if !data.sends_snapshot {
+            return;
+        }
+        let c = self.chosen;
+        let to = self.copy_path();
+        let name = data.source.label();
+        let endpoint = c.client_url(data.source);
+        let save = SaveBackup { endpoint, files: None, complete: false, to: to.clone() };
+        self.steps.add(&format!("snapshot-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
+            step.what = format!("Save a snapshot of {name} to {}, and verify it", to.display());
+            step.why = "It is a backup if the recovery fails.".into();
+            step.pre = c.still_as_planned();
+            step.effect = vec![path_exists(LOCAL_HOST, &to)];
+        });
+    }
+
+    pub(super) fn prepare_consul_server(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {
+        let restored = data.restored.as_ref();
+        self.write_node_id(
+            member,
+            site,
+            restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
+        );
+        let path = site.data_part();
+        let given_up = self.given_up_path(&path);
+        let make = MakeServerDir {
+            host: site.host.clone(),
+            path: path.clone(),
+            owner: self.chosen.owner_at(site),
+            snapshot: restored.map(|restored| self.unpacked_path(restored)),
+            term: restored.is_none().then_some(data.term),
+        };
+        let proof = make.proof_path();
+        self.steps.add(&format!("prepare-{}", member.label()), Phase::Restore, &site.host, make, |step| {
+            step.what = format!("Create {} with an empty log in term {}", path.display(), data.term);
+            step.why = "The server stores there what the leader sends. A rollback moves it away.".into();
+            step.pre = site.unused_conditions();
+            step.pre.push(path_absent(&site.host, &path));
+            if let Some(restored) = restored {
+                step.what = format!("Create {} with the data of the backup", path.display());
+                step.why = "The server starts from it: clients never see an empty cluster.".into();
+                step.pre.push(free_space(&site.host, &site.data_dir, restored.snapshot.state_bytes));
+            }
+            step.effect = vec![path_exists(&site.host, &proof)];
+            step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
+        });
+    }
+
+    fn write_node_id(&mut self, member: &Member, site: &Site, id: &str) {
+        let name = member.label();
+        let path = site.data_dir.join("node-id");
+        let found = site.identity.known().cloned().flatten();
+        if found.as_deref() == Some(id) {
+            return;
+        }
+        if found.is_some() {
+            let aside = site
+                .set_aside(&path, crate::plan::run_files::run_path(&path, &self.chosen.situation.run_id, ""));
+            self.change_name(&format!("aside-id-{name}"), site, &path, aside);
+        }
+        let write = WriteFile {
+            host: site.host.clone(),
+            path: path.clone(),
+            text: id.to_owned(),
+            mode: 0o600,
+            owner: self.chosen.owner_at(site),
+        };
+        let given_up = self.given_up_path(&path);
+        self.steps.add(&format!("identify-{name}"), Phase::Restore, &site.host, write, |step| {
+            step.what = format!("Write the node id of {name} to {}", path.display());
+            step.why = "Raft knows a voter by this id.".into();
+            step.pre = vec![path_absent(&site.host, &path)];
+            step.effect = vec![path_exists(&site.host, &path)];
+            step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
+        });
+    }
+
+    /// `voters`: how many serve once it has joined; `None` while there is no quorum.
+    pub(super) fn join_server(&mut self, member: &Member, data: &SentData<'_>, voters: Option<usize>) {
+        let Some(address) = data.gossip_address(member).filter(|_| data.restored.is_none()) else { return };
+        let name = member.label();
+        let through = self.chosen.client_url(data.source);
+        let alive = InGossip { through: through.clone(), address: address.clone() };
+        let join = JoinGossip { through, address: address.clone() };
+        self.steps.add(&format!("join-{name}"), Phase::Rejoin, LOCAL_HOST, join, |step| {
+            step.what = format!("Tell {} the address of {name}, {address}", data.source.label());
+            step.why = "Servers look for lost ones only from time to time.".into();
+            step.effect = vec![alive.into()];
+            step.effect.extend(voters.map(quorum_serves));
+            step.settle_s = JOIN_TIMEOUT_S;
+        });
+    }
+}

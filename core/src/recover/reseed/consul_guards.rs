@@ -1,0 +1,155 @@
+//! Settings and files of Consul servers with which a recovery would lose data, or stop halfway.
+
+use super::ReseedChoice;
+use super::alone::StoppedSurvivor;
+use super::consul::is_node_id;
+use crate::facts::{ConsulFacts, ConsulSnapshot, FileFacts, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::shell::{function_call, path_text};
+use crate::site::{KEYRING_FILE, Site};
+
+pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
+    check_bootstrap(chosen, facts)?;
+    for survivor in chosen.survivors.iter().filter_map(|member| chosen.situation.sites.get(&member.name)) {
+        check_no_peers_file(survivor)?;
+        for (member, site) in &chosen.joiners {
+            check_can_join(member, site, survivor)?;
+        }
+    }
+    if let Some(FileFacts::Consul(files)) = chosen.situation.files_backup.as_ref().map(|backup| &backup.files)
+        && let Some(snapshot) = &files.snapshot
+    {
+        chosen.joiners.iter().try_for_each(|(member, site)| check_record_types(member, site, snapshot))?;
+    }
+    Ok(())
+}
+
+fn refuse_start(why: String, repair: &str, site: &Site) -> Result<(), Refusal> {
+    Err(Refusal::new(
+        RefusalRule::CannotStart,
+        why,
+        format!("{repair} on {}. Then make the plan again.", site.host),
+    ))
+}
+
+/// Refuses a server that makes a cluster of its own when it starts without data: it would lead the survivor with an empty
+/// log, and replace its data.
+fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
+    let gossip = || facts.members.iter().filter_map(|native| native.gossip.known()).flatten();
+    let was_alone = |member: &Member| gossip().any(|server| server.id == member.id && server.bootstrap);
+    let mut alone = chosen.joiners.iter().chain(&chosen.retired).filter(|(member, site)| {
+        site.consul.setup.as_ref().map_or_else(|| was_alone(member), |setup| setup.bootstraps_alone)
+    });
+    // With a backup, one may make the cluster that the others join.
+    let first = if chosen.situation.files_backup.is_some() { alone.nth(1) } else { alone.next() };
+    let Some((member, site)) = first else { return Ok(()) };
+    Err(Refusal::new(
+        RefusalRule::CannotStart,
+        format!(
+            "{} is configured with `bootstrap_expect = 1` or `bootstrap = true`: started without data, it makes a cluster of \
+             its own, and the data of the server that is left may be replaced by nothing",
+            member.label()
+        ),
+        format!(
+            "Set `bootstrap_expect = {}` and remove `bootstrap` in the configuration of that server on {}. Then make the \
+             plan again.",
+            chosen.voters, site.host
+        ),
+    ))
+}
+
+/// It is left from an attempt by hand.
+fn check_no_peers_file(site: &Site) -> Result<(), Refusal> {
+    if !site.consul.has_raft_file("peers.json") {
+        return Ok(());
+    }
+    let file = path_text(&site.data_part().join("peers.json"));
+    let rename = function_call("mv", &["-n", &file, &format!("{file}.unused")]);
+    let why =
+        format!("{file} exists: the next start of that server would replace its member list by this file");
+    refuse_start(why, &format!("Run `{rename}`"), site)
+}
+
+pub(super) fn check_peers_info(survivor: &StoppedSurvivor<'_>) -> Result<(), Refusal> {
+    if survivor.site.consul.has_raft_file("peers.info") {
+        return Ok(());
+    }
+    let file = path_text(&survivor.site.data_part().join("peers.info"));
+    let why = format!("{file} was not found: without it, Consul deletes peers.json and does not read it");
+    refuse_start(why, &format!("Run `{}`", function_call("touch", &[&file])), survivor.site)
+}
+
+/// Refuses a server that would start, and never get a vote.
+fn check_can_join(member: &Member, site: &Site, survivor: &Site) -> Result<(), Refusal> {
+    let name = member.label();
+    if let (Some(own), Some(known)) = (site.consul.gossip_keys(), survivor.consul.gossip_keys())
+        && own.first().map_or(!known.is_empty(), |key| !known.contains(key))
+    {
+        let [from, to] = [survivor, site].map(|site| path_text(&site.data_dir.join(KEYRING_FILE)));
+        let repair = match survivor.consul.keyring {
+            Some(_) => format!("Copy {from} from {}, with its owner, to {to}", survivor.host),
+            None => format!(
+                "Use the same `encrypt` setting as on {}, and move {to} away if it exists",
+                survivor.host
+            ),
+        };
+        return refuse_start(
+            format!("{name} has another gossip key than the server that is left"),
+            &repair,
+            site,
+        );
+    }
+    let Some(own) = &site.consul.setup else { return Ok(()) };
+    if let Some(id) =
+        own.node_id.as_ref().filter(|id| is_node_id(&member.id) && !id.eq_ignore_ascii_case(&member.id))
+    {
+        let why = format!("{name} is configured with the node id {id}, but raft knows it as {}", member.id);
+        return refuse_start(why, "Remove `node_id` from its configuration", site);
+    }
+    let Some(other) = &survivor.consul.setup else { return Ok(()) };
+    if own.datacenter != other.datacenter {
+        let why =
+            format!("{name} is configured for the datacenter {}, not {}", own.datacenter, other.datacenter);
+        return refuse_start(why, "Correct `datacenter` in its configuration", site);
+    }
+    let trusted = &site.consul.authorities;
+    let wanted = &survivor.consul.authorities;
+    if !trusted.is_empty() && !wanted.is_empty() && trusted.is_disjoint(wanted) {
+        let why = format!("{name} trusts another CA than the server that is left");
+        return refuse_start(
+            why,
+            "Install the CA of the cluster, and a certificate that it has signed,",
+            site,
+        );
+    }
+    Ok(())
+}
+
+/// A leader panics when it restores a type of record that it does not know.
+fn check_record_types(member: &Member, site: &Site, snapshot: &ConsulSnapshot) -> Result<(), Refusal> {
+    let version = site.program.known().map_or("", |(_, version)| version);
+    let numbers: Vec<u64> = version.split('.').map_while(|number| number.parse().ok()).take(2).collect();
+    let writer = if !snapshot.enterprise.is_empty() && !version.contains("+ent") {
+        "Consul Enterprise"
+    } else if !snapshot.unknown.is_empty() && numbers <= vec![1, 14] {
+        "a newer Consul"
+    } else {
+        return Ok(());
+    };
+    if version.is_empty() {
+        let why = format!(
+            "the snapshot contains records of {writer}, and the version of {} is not known",
+            member.label()
+        );
+        return refuse_start(
+            why,
+            "In the config file, set `program` of that member to the path of Consul",
+            site,
+        );
+    }
+    let why = format!(
+        "the snapshot contains records of {writer}: {} has {version}, which crashes on them",
+        member.label()
+    );
+    refuse_start(why, "Install the version and edition that wrote the snapshot", site)
+}

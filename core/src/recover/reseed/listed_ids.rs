@@ -1,0 +1,120 @@
+//! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
+//! has it, and without a survivor that of the new machines.
+
+use crate::backend::zookeeper::parse::parse_member_list;
+use crate::facts::{BackendKind, Member, ZookeeperConfig};
+use crate::recover::situation::Situation;
+use crate::site::{ServerConfig, Site};
+use std::collections::BTreeSet;
+
+/// Whether it is the number of a server, and no address.
+pub(super) fn is_server_id(id: &str) -> bool {
+    id.parse::<u64>().is_ok()
+}
+
+/// Replaces addresses by the ids of the servers, if each can be told.
+pub fn adopt_listed_ids(situation: &mut Situation) {
+    let members = &mut situation.facts.common.members;
+    let sites = &situation.sites;
+    let is_known = members.iter().all(|member| is_server_id(&member.id));
+    if situation.facts.common.backend != BackendKind::Zookeeper || is_known {
+        return;
+    }
+    let config = |member: &Member| sites.get(&member.name)?.server_config.known()?.read_member_list();
+    let is_all_lost = members.iter().all(|member| !member.reachable);
+    let Some(list) = members.iter().filter(|member| member.reachable || is_all_lost).find_map(config) else {
+        return;
+    };
+    if !list.groups.is_empty() || list.servers.len() != members.len() {
+        return;
+    }
+    let ids = members.iter().map(|member| {
+        let on_disk = |site: &Site| site.identity.known().cloned().flatten();
+        let on_disk = sites.get(&member.name).and_then(on_disk).filter(|id| list.servers.contains_key(id));
+        find_listed_id(&list, member).or(on_disk)
+    });
+    let Some(ids) = ids.collect::<Option<Vec<String>>>() else { return };
+    if ids.iter().collect::<BTreeSet<_>>().len() < ids.len() {
+        return;
+    }
+    for (member, id) in members.iter_mut().zip(ids) {
+        let server = &list.servers[&id];
+        member.voter = !server.observer;
+        member.peer_urls = vec![server.quorum.clone(), server.election.clone()];
+        member.id = id;
+    }
+}
+
+impl ServerConfig {
+    pub(super) fn read_member_list(&self) -> Option<ZookeeperConfig> {
+        parse_member_list(self.dynamic.as_deref().unwrap_or(&self.text))
+    }
+}
+
+/// By its client address, else by its host, if no other server of the list is there.
+fn find_listed_id(list: &ZookeeperConfig, member: &Member) -> Option<String> {
+    let host = |address: &str| address.rsplit_once(':').map(|(host, _)| host.to_owned());
+    let clients = || member.endpoint.iter().chain(&member.client_urls);
+    let mut exact =
+        list.servers.iter().filter(|(_, server)| clients().any(|url| server.client.as_ref() == Some(url)));
+    if let (Some((id, _)), None) = (exact.next(), exact.next()) {
+        return Some(id.clone());
+    }
+    let own = clients().find_map(|url| host(url))?;
+    let mut there = list.servers.iter().filter(|(_, server)| host(&server.quorum).as_ref() == Some(&own));
+    match (there.next(), there.next()) {
+        (Some((id, _)), None) => Some(id.clone()),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::Observed;
+    use crate::plan::Ownership;
+    use crate::recover::testing::sample_situation;
+
+    fn situation(list: &str) -> Situation {
+        let mut situation = sample_situation();
+        situation.facts.common.backend = BackendKind::Zookeeper;
+        for member in &mut situation.facts.common.members {
+            member.id = format!("{}:2181", member.name);
+            member.client_urls = vec![member.id.clone()];
+            member.endpoint = Some(member.id.clone());
+        }
+        let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };
+        let config = ServerConfig {
+            is_replaceable: true,
+            path: "/etc/zoo.cfg".into(),
+            text: list.to_owned(),
+            dynamic: None,
+            properties: Default::default(),
+            dir_owner: owner,
+            has_next: false,
+            owner,
+        };
+        situation.sites.get_mut("n1").expect("a site").server_config = Observed::Known(config);
+        adopt_listed_ids(&mut situation);
+        situation
+    }
+
+    fn ids(situation: &Situation) -> Vec<&str> {
+        situation.facts.common.members.iter().map(|member| member.id.as_str()).collect()
+    }
+
+    #[test]
+    fn ids_are_those_of_the_survivors_list() {
+        let found = situation("server.3=n1:1:2\nserver.1=n2:1:2\nserver.2=n3:1:2:observer\n");
+        assert_eq!(ids(&found), ["3", "1", "2"]);
+        assert!(!found.facts.common.members[2].voter);
+    }
+
+    #[test]
+    fn nothing_is_guessed() {
+        let unknown = situation("server.1=10.0.0.1:1:2\nserver.2=n2:1:2\nserver.3=n3:1:2\n");
+        assert_eq!(ids(&unknown), ["n1:2181", "n2:2181", "n3:2181"]);
+        let on_one_host = situation("server.1=n1:1:2\nserver.2=n1:3:4\nserver.3=n3:1:2\n");
+        assert_eq!(ids(&on_one_host)[0], "n1:2181");
+    }
+}

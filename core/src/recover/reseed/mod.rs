@@ -1,0 +1,287 @@
+//! Recovery of ZooKeeper and Consul: the cluster goes on as the same one. Its survivors keep their data. Servers of lost
+//! members start with new data in their old places, until there is a quorum again. Pure: the same situation always gives
+//! the same plan.
+
+mod alone;
+mod backup;
+mod choose;
+mod consul;
+mod consul_backup;
+mod consul_guards;
+mod consul_restart;
+mod listed_ids;
+mod liveness;
+mod rollback;
+mod steps;
+#[cfg(test)]
+mod tests;
+mod zookeeper;
+mod zookeeper_alone;
+mod zookeeper_guards;
+
+use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
+use super::situation::Situation;
+use super::token_risk::TokenRisk;
+use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::plan::refusal::Refusal;
+use crate::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan, Position, RecoveryStart};
+use crate::site::Site;
+use alone::StoppedSurvivor;
+use choose::choose_members;
+pub use listed_ids::adopt_listed_ids;
+
+/// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
+pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
+    let mut chosen = choose_members(situation)?;
+    if situation.files_backup.is_some() {
+        backup::check_backup(&chosen)?;
+    }
+    let goes_alone = situation.alone || chosen.joiners.len() < chosen.first_joiners();
+    if goes_alone {
+        chosen.retired = std::mem::take(&mut chosen.joiners);
+        chosen.left_out.extend(chosen.retired.iter().map(|(member, _)| *member));
+    }
+    let data = match chosen.common.backend {
+        BackendKind::Consul => consul::choose_data(&chosen)?,
+        BackendKind::Zookeeper | BackendKind::Etcd => zookeeper::choose_data(&chosen)?,
+    };
+    if goes_alone {
+        let survivor = alone::choose_survivor(&chosen, data.source())?;
+        match &data {
+            NewData::Zookeeper(_) => zookeeper_alone::check_config(&chosen, &survivor)?,
+            NewData::Consul(_) => consul_guards::check_peers_info(&survivor)?,
+        }
+        chosen.alone = Some(survivor);
+    }
+    chosen.restarted = chosen.choose_restart(&data)?;
+    let id = &chosen.cluster_id;
+    let steps = steps::build_steps(&chosen, &data);
+    let loss = situation.name_newer_copies(chosen.expected_loss(&data), data.find_original_end());
+    let mut plan = situation.new_plan(id, id, loss, steps);
+    plan.source = Some(data.describe_source());
+    plan.rollback_limit = Some(chosen.describe_rollback(&data).into());
+    let members = chosen.common.members.iter().map(|member| chosen.member_plan(member)).collect();
+    let statements = describe_assumed_dead(&chosen.assumed);
+    let kept = match &data {
+        NewData::Zookeeper(data) => data.last_transactions.clone(),
+        NewData::Consul(_) => Vec::new(),
+    };
+    let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    situation.confirm_backup_origin(&mut plan)?;
+    situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
+    Ok(plan.with_hash())
+}
+
+/// Who is left, and who gets new data.
+struct ReseedChoice<'a> {
+    situation: &'a Situation,
+    common: &'a CommonFacts,
+    /// Hex id of the cluster; made of the member list where the system has none.
+    cluster_id: String,
+    /// Voters that answer.
+    survivors: Vec<&'a Member>,
+    /// Lost voters whose servers start with new data, in this order.
+    joiners: Vec<(&'a Member, &'a Site)>,
+    /// Lost voters that are left out.
+    left_out: Vec<&'a Member>,
+    /// Those of them whose hosts are known: their old data is set aside.
+    retired: Vec<(&'a Member, &'a Site)>,
+    /// Members that the operator confirmed as dead.
+    assumed: Vec<&'a Member>,
+    needed: usize,
+    voters: usize,
+    /// The survivor that becomes the only voter, where no lost one can start again.
+    alone: Option<StoppedSurvivor<'a>>,
+    /// The Consul survivor that restarts with a new epoch of fencing tokens, and with the same voters.
+    restarted: Option<StoppedSurvivor<'a>>,
+}
+
+/// The data that the lost members get.
+enum NewData<'a> {
+    Zookeeper(zookeeper::CopiedData<'a>),
+    Consul(consul::SentData<'a>),
+}
+
+impl<'a> NewData<'a> {
+    fn source(&self) -> &'a Member {
+        match self {
+            NewData::Zookeeper(data) => data.source,
+            NewData::Consul(data) => data.source,
+        }
+    }
+
+    /// The recovered cluster has this term or epoch, or a higher one.
+    fn first_term(&self) -> u64 {
+        match self {
+            NewData::Zookeeper(data) => data.accepted_epoch + 1,
+            NewData::Consul(data) => data.term,
+        }
+    }
+
+    /// `None` if it is not known where the data ends.
+    fn find_start(&self) -> Option<RecoveryStart> {
+        let source = match self {
+            NewData::Zookeeper(data) => data.end,
+            NewData::Consul(data) => data.end?,
+        };
+        Some(RecoveryStart { source, term: self.first_term() })
+    }
+
+    /// Where the data ends in the numbers of the old cluster: a restore of Consul raises them.
+    fn find_original_end(&self) -> Option<Position> {
+        match self {
+            NewData::Consul(consul::SentData { restored: Some(restored), .. }) => {
+                Some(Position { term: restored.snapshot.term?, index: restored.snapshot.index? })
+            }
+            NewData::Consul(_) | NewData::Zookeeper(_) => self.find_start().map(|start| start.source),
+        }
+    }
+
+    fn describe_source(&self) -> String {
+        match self.backup() {
+            Some(backup) => {
+                format!("The data is the backup {}, up to {}.", backup.path.display(), self.position())
+            }
+            None => format!("The data is that of {}, up to {}.", self.source().label(), self.position()),
+        }
+    }
+
+    /// Where its files are, if they are copied.
+    fn files(&self) -> Option<MemberDirs> {
+        match self {
+            NewData::Zookeeper(data) => Some(data.files()),
+            NewData::Consul(_) => None,
+        }
+    }
+
+    /// Where a Consul server can be told to look for this member.
+    fn gossip_address(&self, member: &Member) -> Option<String> {
+        match self {
+            NewData::Zookeeper(_) => None,
+            NewData::Consul(data) => data.gossip_address(member),
+        }
+    }
+
+    /// How far the data of the source goes, as a phrase.
+    fn position(&self) -> &str {
+        match self {
+            NewData::Zookeeper(data) => &data.position,
+            NewData::Consul(data) => &data.position,
+        }
+    }
+}
+
+impl ReseedChoice<'_> {
+    /// How many joiners are needed before there is a quorum.
+    fn first_joiners(&self) -> usize {
+        self.needed.saturating_sub(self.survivors.len())
+    }
+
+    /// Whether every quorum contains a survivor.
+    fn is_lossless(&self) -> bool {
+        self.count_survivors_with_data() + self.needed > self.voters
+    }
+
+    /// A server that has started on an empty disk has the id of a voter, but not the writes that this one acknowledged.
+    fn count_survivors_with_data(&self) -> usize {
+        // Consul writes the first member list in term 1.
+        let first_term = u64::from(self.common.backend == BackendKind::Consul);
+        let has_data = |member: &&&Member| {
+            let on_disk = self.situation.copies.get(&member.name).and_then(|copy| copy.position);
+            let native = self.situation.facts.native.consul().and_then(|facts| facts.find_member(&member.id));
+            let reported = native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_term);
+            on_disk.map(|end| end.term).max(reported).is_none_or(|term| term > first_term)
+        };
+        self.survivors.iter().filter(has_data).count()
+    }
+
+    fn find_token_risk(&self, data: &NewData<'_>) -> Option<TokenRisk> {
+        let is_clock_behind = match data {
+            NewData::Zookeeper(data) => data.needs_lock_epoch,
+            NewData::Consul(data) => data.restored.as_ref().is_some_and(|restored| restored.is_clock_behind),
+        };
+        if is_clock_behind {
+            Some(self.situation.describe_clock_risk())
+        } else {
+            self.find_survivor_risk(data)
+        }
+    }
+
+    fn expected_loss(&self, data: &NewData<'_>) -> DataLoss {
+        let left = self.count_survivors_with_data();
+        let voters = self.voters;
+        let source = data.source().label();
+        if data.backup().is_some() {
+            let why = format!("everything that was written after the snapshot ({}) is lost", data.position());
+            return DataLoss::AtRisk { why, entries: Vec::new() };
+        }
+        if self.is_lossless() {
+            let why = format!("every acknowledged write is on one of the {left} voters that are left");
+            return DataLoss::Lossless { why };
+        }
+        DataLoss::AtRisk {
+            why: match left {
+                0 | 1 => format!("only {source} survives. Writes after {} are lost.", data.position()),
+                _ => format!(
+                    "only {left} of {voters} voters survive. {source} has the most data. Writes after {} are lost.",
+                    data.position()
+                ),
+            },
+            entries: Vec::new(),
+        }
+    }
+
+    fn member_plan(&self, member: &Member) -> MemberPlan {
+        let site = self.situation.sites.get(&member.name);
+        let becomes = match () {
+            () if self.joiners.iter().any(|(joiner, _)| joiner.id == member.id) => MemberOutcome::Reseeded,
+            () if self.alone.is_some_and(|alone| alone.member.id == member.id) => MemberOutcome::Alone,
+            () if self.is_stopped(member) => MemberOutcome::Restarts,
+            () if self.left_out.iter().any(|lost| lost.id == member.id) => MemberOutcome::LeftOut,
+            () => MemberOutcome::Unchanged,
+        };
+        MemberPlan {
+            name: member.label(),
+            id: member.id.clone(),
+            becomes,
+            host: site.map(|site| site.host.clone()),
+            data_dir: site.map(|site| site.data_dir.clone()),
+            urls: member.endpoint.iter().chain(&member.peer_urls).cloned().collect(),
+            add: None,
+        }
+    }
+
+    fn notes(&self, data: &NewData<'_>) -> Vec<String> {
+        let mut notes = match data {
+            NewData::Zookeeper(data) => data.notes(self.alone.is_some()),
+            NewData::Consul(data) => data.notes(self.alone.is_some()),
+        };
+        notes.extend(match self.alone {
+            None if self.survivors.is_empty() || self.restarted.is_some() => None,
+            None => Some("The survivors keep running.".into()),
+            Some(alone) => Some(format!(
+                "{} becomes the only voter. Until other servers join, the cluster stops if it fails.",
+                alone.member.label()
+            )),
+        });
+        notes.extend(self.describe_restart());
+        notes.extend(liveness::describe_liveness_probes(self.situation));
+        notes.push(self.describe_rollback(data).into());
+        notes.extend(describe_unusable_hosts(self.situation));
+        if !self.left_out.is_empty() {
+            let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();
+            notes.push(format!(
+                "Not recovered: {}. {}",
+                names.join(", "),
+                match (self.alone, self.common.backend) {
+                    (None, _) => "Replace each with `quorate member replace` when the cluster has a quorum.",
+                    (Some(_), BackendKind::Consul) =>
+                        "Start new servers with this one in their `retry_join`: they join by themselves.",
+                    (Some(_), _) =>
+                        "Add new servers with `quorate member add`, one after the other: it prints how each has to start.",
+                }
+            ));
+        }
+        notes
+    }
+}

@@ -1,0 +1,397 @@
+//! The steps, in order. Each names what must be so before it, and an effect that stays so to the end of the plan.
+
+use super::consul::SentData;
+use super::{NewData, ReseedChoice, StoppedSurvivor};
+use crate::facts::Member;
+use crate::plan::run_files::{FINISHED, REJOINED, run_path};
+use crate::plan::{
+    AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
+    SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum,
+};
+use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
+use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
+use crate::site::planned_rename::PlannedRename;
+use crate::site::steps::{make_local_dir, path_exists};
+use crate::site::{NEXT_DYNAMIC_SUFFIX, Site};
+use std::path::{Path, PathBuf};
+
+/// Seconds that a server may take until it serves: it fetches everything first.
+pub(super) const SERVE_TIMEOUT_S: u32 = 300;
+
+pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<Step> {
+    let mut list = ReseedSteps { chosen, steps: StepList::default() };
+    list.keep_evidence();
+    if let (Some(survivor), NewData::Consul(SentData { sends_snapshot: false, .. })) = (chosen.alone, data) {
+        list.require(survivor.log_replayable());
+    }
+    if chosen.stopped_survivor().is_some() {
+        list.require(chosen.lost_ports_closed());
+    }
+    list.mark_begun();
+    match data {
+        NewData::Zookeeper(data) => list.copy_server_files(data),
+        NewData::Consul(SentData { restored: Some(restored), .. }) => list.unpack_backup(restored),
+        NewData::Consul(data) => list.save_stale_snapshot(data),
+    }
+    match chosen.alone {
+        Some(survivor) => list.recover_alone(survivor, data),
+        None => {
+            list.prepare_servers(data);
+            list.start_servers(data);
+        }
+    }
+    list.finish_recovery(data);
+    let answering = chosen.common.members.iter().filter(|member| member.reachable);
+    let lost = chosen.joiners.iter().chain(&chosen.retired).map(|(member, _)| *member);
+    chosen.situation.guard_positions(&mut list.steps.0, answering.chain(lost), Some(data.first_term()));
+    list.steps.0
+}
+
+pub(super) fn quorum_serves(voters: usize) -> AnyCondition {
+    QuorumServes { voters, except: Vec::new() }.into()
+}
+
+pub(super) struct ReseedSteps<'a> {
+    pub(super) chosen: &'a ReseedChoice<'a>,
+    pub(super) steps: StepList,
+}
+
+impl ReseedChoice<'_> {
+    pub(super) fn client_url(&self, member: &Member) -> String {
+        member.endpoint.clone().or_else(|| member.client_urls.first().cloned()).unwrap_or_default()
+    }
+
+    /// Whom new data has to belong to: on an empty disk, as on those of the others.
+    pub(super) fn owner_at(&self, site: &Site) -> Option<Ownership> {
+        let others = self.survivors.iter().filter_map(|member| self.situation.sites.get(&member.name));
+        std::iter::once(site).chain(others).find_map(Site::owner)
+    }
+
+    /// What the plan was made for. Checked before every step that stops a server or renames its data.
+    pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
+        vec![self.no_other_run(), QuorumLost {}.into()]
+    }
+
+    /// An empty Consul server votes for any log, also for the older one of a lost server that has come back.
+    fn only_survivors_can_lead(&self) -> Vec<AnyCondition> {
+        if self.left_out.is_empty() {
+            return Vec::new();
+        }
+        let endpoints = self.survivors.iter().map(|member| self.client_url(member)).collect();
+        std::iter::once(MembersAnswer { endpoints }.into()).chain(self.lost_ports_closed()).collect()
+    }
+
+    /// Also where another run would leave its mark.
+    fn no_other_run(&self) -> AnyCondition {
+        let joiners = self.joiners.iter().chain(&self.retired).map(|(_, site)| *site);
+        let marked = self.marked_site().map(|(_, site)| site);
+        let is_joiner = |site: &&Site| self.joiners.iter().any(|(_, joiner)| joiner.dirs() == site.dirs());
+        let marked = marked.filter(|site| !is_joiner(site));
+        no_other_run_condition(joiners.chain(marked), &self.situation.run_id, &self.situation.earlier_runs)
+    }
+
+    /// Where other operators look for a run: at a survivor, else at a member that joins.
+    fn marked_site(&self) -> Option<(String, &Site)> {
+        let sites = &self.situation.sites;
+        let survivors = self.survivors.iter().filter_map(|member| Some((*member, sites.get(&member.name)?)));
+        let mut sites = survivors.chain(self.joiners.iter().copied());
+        let found = sites.find(|(_, site)| matches!(site.disk.known(), Some(Some(_))));
+        found.map(|(member, site)| (member.label(), site))
+    }
+}
+
+impl ReseedSteps<'_> {
+    fn recover_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+        self.retire_lost_servers();
+        match data {
+            NewData::Zookeeper(data) => self.prepare_lone_zookeeper(survivor, data),
+            NewData::Consul(data) => self.prepare_consul_survivor(survivor, data.term),
+        }
+        self.prepare_rollback(data);
+        self.start_alone(survivor, data);
+        self.verify_quorum(data, 1);
+    }
+
+    fn prepare_servers(&mut self, data: &NewData<'_>) {
+        let chosen = self.chosen;
+        let why = "It must not start with old data, or with none, while its data is exchanged.";
+        for (member, site) in &chosen.joiners {
+            self.hold_server(member, site, why);
+            self.set_old_data_aside(member, site);
+        }
+        for (member, site) in &chosen.joiners {
+            match data {
+                NewData::Zookeeper(data) => self.seed_server(member, site, data),
+                NewData::Consul(data) => self.prepare_consul_server(member, site, data),
+            }
+            self.protect_new_data(data);
+        }
+        if let Some(survivor) = chosen.restarted {
+            self.prepare_consul_survivor(survivor, data.first_term());
+        }
+        self.prepare_rollback(data);
+    }
+
+    fn start_servers(&mut self, data: &NewData<'_>) {
+        let chosen = self.chosen;
+        if let Some(survivor) = chosen.restarted {
+            self.start_survivor(survivor, data);
+        }
+        let (first, later) = chosen.joiners.split_at(match data {
+            // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
+            NewData::Consul(SentData { restored: None, .. }) => chosen.first_joiners(),
+            // With equal data, any of them can lead: all start at once.
+            NewData::Zookeeper(_) | NewData::Consul(_) => chosen.joiners.len(),
+        });
+        for (member, site) in first {
+            self.start_member(member, site, data, None);
+        }
+        self.verify_quorum(data, chosen.survivors.len() + first.len());
+        for (at, (member, site)) in later.iter().enumerate() {
+            self.start_member(member, site, data, Some(chosen.needed + at + 1));
+        }
+    }
+
+    /// Adds preconditions to the last step.
+    pub(super) fn require(&mut self, conditions: impl IntoIterator<Item = AnyCondition>) {
+        if let Some(step) = self.steps.0.last_mut() {
+            step.pre.extend(conditions);
+        }
+    }
+
+    pub(super) fn evidence_dir(&self) -> PathBuf {
+        self.chosen.situation.run_dir.join("evidence")
+    }
+
+    /// What the survivor had before anything was changed.
+    pub(super) fn copy_path(&self) -> PathBuf {
+        self.evidence_dir().join("before")
+    }
+
+    pub(super) fn record_path(&self, of: &str) -> PathBuf {
+        self.evidence_dir().join(format!("{of}.json"))
+    }
+
+    /// What new data is called after a rollback.
+    pub(super) fn given_up_path(&self, path: &Path) -> PathBuf {
+        run_path(path, &self.chosen.situation.run_id, "given-up")
+    }
+
+    fn keep_evidence(&mut self) {
+        let c = self.chosen;
+        let dir = self.evidence_dir();
+        self.steps.add("keep-evidence", Phase::Triage, LOCAL_HOST, make_local_dir(&dir), |step| {
+            step.what = format!("Create {} for copies and records", dir.display());
+            step.why = "The evidence is kept, even if the run fails.".into();
+            step.pre = c.still_as_planned();
+            step.effect = vec![path_exists(LOCAL_HOST, &dir)];
+        });
+    }
+
+    fn mark_begun(&mut self) {
+        let c = self.chosen;
+        let mark = StartMarker {
+            run: c.situation.run_id.clone(),
+            cluster_id: c.cluster_id.clone(),
+            new_cluster_id: c.cluster_id.clone(),
+            machine: c.situation.machine.clone(),
+            journal: c.situation.run_dir.clone(),
+        };
+        let Some((name, site)) = c.marked_site() else { return };
+        let site = site.clone();
+        add_begun_mark(&mut self.steps, &site, &name, &mark, c.still_as_planned());
+    }
+
+    pub(super) fn hold_server(&mut self, member: &Member, site: &Site, why: &str) {
+        let c = self.chosen;
+        let name = member.label();
+        let record = self.record_path(&format!("fenced-{name}"));
+        let stop = site.stop_service(Some(record.clone()));
+        self.steps.add(&format!("fence-{name}"), Phase::Fence, &site.host, stop, |step| {
+            step.what = format!("Stop {name} and disable its start");
+            step.why = why.into();
+            step.pre = c.still_as_planned();
+            step.effect = vec![path_exists(LOCAL_HOST, &record)];
+            step.settle_s = site.start_limit(30);
+            step.undo = if site.running.known() == Some(&true) { site.undo_stop() } else { site.undo_hold() };
+        });
+    }
+
+    pub(super) fn set_old_data_aside(&mut self, member: &Member, site: &Site) {
+        let name = member.label();
+        let run = &self.chosen.situation.run_id;
+        if let Some(change) = site.set_log_aside(run) {
+            let log = site.wal_dir.clone().unwrap_or_default();
+            self.change_name(&format!("aside-log-{name}"), site, &log, change);
+        }
+        if let Some(change) = site.set_data_aside(run) {
+            self.change_name(&format!("aside-data-{name}"), site, &site.data_part(), change);
+        }
+        // A ZooKeeper server that finds an uncommitted member list waits for a quorum of that list too.
+        if let Some(config) = site.server_config.known().filter(|config| config.has_next) {
+            let next = PathBuf::from(format!("{}{NEXT_DYNAMIC_SUFFIX}", config.path.display()));
+            let change = site.set_aside(&next, run_path(&next, run, ""));
+            self.change_name(&format!("aside-next-{name}"), site, &next, change);
+        }
+    }
+
+    pub(super) fn change_name(&mut self, slug: &str, site: &Site, from: &Path, change: PlannedRename) {
+        let c = self.chosen;
+        self.steps.add(slug, Phase::Swap, &site.host, change.action, |step| {
+            step.what = format!("Rename {} to {}", from.display(), change.to.display());
+            step.why = "Nothing is deleted: a rollback moves the old data back.".into();
+            // Once the only survivor is stopped, no server tells anything.
+            let is_stopped =
+                c.alone.is_some() || c.restarted.is_some_and(|survivor| survivor.site.dirs() == site.dirs());
+            step.pre = if is_stopped { vec![c.no_other_run()] } else { c.still_as_planned() };
+            step.pre.extend(site.unused_conditions());
+            step.pre.extend(change.pre);
+            step.effect = change.effect;
+            step.undo = change.undo;
+        });
+    }
+
+    /// `voters`: how many serve once it has joined; `None` while there is no quorum.
+    fn start_member(&mut self, member: &Member, site: &Site, data: &NewData<'_>, voters: Option<usize>) {
+        let can_roll_back = self.rollback_condition(data);
+        let name = member.label();
+        self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, site.start_service(), |step| {
+            step.what = format!("Start {name}");
+            step.why = match voters {
+                None => "Together with the others, it makes a quorum.".into(),
+                Some(_) => "With it, one more member can fail.".into(),
+            };
+            step.effect = vec![site.running_condition()];
+            // A member that joins in a step of its own serves after that step.
+            if data.gossip_address(member).is_none() {
+                step.effect.extend(voters.map(quorum_serves));
+            }
+            step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
+            step.undo = site.undo_start(Vec::new());
+            step.undo_pre = vec![can_roll_back];
+        });
+        if let NewData::Consul(data) = data {
+            if voters.is_none() && data.restored.is_none() {
+                self.require(self.chosen.only_survivors_can_lead());
+            }
+            self.join_server(member, data, voters);
+        }
+    }
+
+    pub(super) fn verify_quorum(&mut self, data: &NewData<'_>, voters: usize) {
+        let c = self.chosen;
+        let record = self.record_path("serving");
+        let first = c.joiners.iter().take(c.first_joiners()).map(|(member, _)| *member);
+        let members = std::iter::once(data.source()).chain(first);
+        let endpoints: Vec<String> = members.map(|member| c.client_url(member)).collect();
+        self.raise_lock_epoch(data, endpoints.clone());
+        let verify = VerifyQuorum { endpoints, record: record.clone() };
+        self.steps.add("verify-online", Phase::Start, LOCAL_HOST, verify, |step| {
+            step.what = "Wait for a leader, and write a key that no client uses".into();
+            step.why = "A server that answers may still refuse writes. The first write also closes the cluster to servers \
+                        with older data."
+                .into();
+            step.effect = vec![path_exists(LOCAL_HOST, &record), quorum_serves(voters)];
+            if matches!(data, NewData::Zookeeper(_)) && voters > 1 {
+                step.effect.push(SameNodeCount { servers: voters }.into());
+            }
+            step.settle_s = SERVE_TIMEOUT_S;
+            if c.list_restorable_servers(data).is_some() {
+                // A server that has joined since has no old files to return to.
+                step.undo_pre = c.lost_ports_closed();
+                step.undo_pre.push(c.no_other_run());
+            } else {
+                step.undo = Undo::Impossible("the cluster has a quorum again, and clients may have written".into());
+                // Where no quorum came about, there is nothing to lose.
+                step.undo_pre = vec![QuorumLost {}.into()];
+            }
+        });
+    }
+
+    /// Where the cluster may give numbers again that clients have as fencing tokens. It is the first write, because
+    /// clients take locks as soon as there is a leader.
+    fn raise_lock_epoch(&mut self, data: &NewData<'_>, endpoints: Vec<String>) {
+        let c = self.chosen;
+        let record = self.record_path("locks");
+        let (what, why) = match (data, data.backup()) {
+            (NewData::Consul(_), None) if c.appends_lock_epoch() => (
+                "Wait for a leader, and end the locks of quorate",
+                "Their holders have the old epoch of fencing tokens.",
+            ),
+            (NewData::Consul(_), None) if !c.is_lossless() => (
+                "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
+                "The lost servers may have given higher indexes as tokens than the survivor has.",
+            ),
+            (NewData::Consul(_), Some(_)) => (
+                "Wait for a leader, and end the sessions and locks that the backup contains",
+                "Locks in the snapshot are stale.",
+            ),
+            (NewData::Zookeeper(data), _) if data.needs_lock_epoch => (
+                "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
+                "Tokens then grow even if the lost servers had a higher epoch than this plan expects.",
+            ),
+            _ => return,
+        };
+        let epoch = c.situation.next_lock_epoch();
+        let raise = RaiseLockEpoch {
+            backend: c.common.backend,
+            endpoints,
+            epoch,
+            restored_index: data.restored_index(),
+            record: record.clone(),
+        };
+        self.steps.add("raise-lock-epoch", Phase::Start, LOCAL_HOST, raise, |step| {
+            step.what = what.into();
+            step.why = why.into();
+            step.effect = vec![path_exists(LOCAL_HOST, &record)];
+        });
+    }
+
+    /// Without the marks, the old data would look like that of an unfinished recovery if the survivor is lost later.
+    fn mark_rejoined(&mut self) {
+        let c = self.chosen;
+        let run = &self.chosen.situation.run_id;
+        for (member, site) in c.joiners.iter().chain(&c.retired) {
+            if site.set_data_aside(run).is_none() && site.set_log_aside(run).is_none() {
+                continue;
+            }
+            let slug = format!("mark-{}-rejoined", member.label());
+            let mark = EndMarker {
+                slug: &slug,
+                phase: Phase::Finish,
+                suffix: REJOINED,
+                why: "Other recoveries, from any machine, see that its old data is not needed.",
+            };
+            add_over_mark(&mut self.steps, site, run, &mark);
+        }
+    }
+
+    fn finish_recovery(&mut self, data: &NewData<'_>) {
+        let c = self.chosen;
+        let to = self.evidence_dir().join("after");
+        let voters = if c.alone.is_some() { 1 } else { c.survivors.len() + c.joiners.len() };
+        let endpoint = c.client_url(data.source());
+        let files = data.files();
+        let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
+        let except = c.left_out.iter().map(|member| member.id.clone()).filter(|id| !id.is_empty());
+        let all_serve: AnyCondition = QuorumServes { voters, except: except.collect() }.into();
+        self.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
+            step.what = format!("Save a snapshot of the recovered cluster to {}", to.display());
+            step.why = "It is the first backup with the data that was kept.".into();
+            step.pre = vec![quorum_serves(voters)];
+            step.effect = vec![path_exists(LOCAL_HOST, &to), all_serve];
+            step.settle_s = SERVE_TIMEOUT_S;
+        });
+        self.mark_rejoined();
+        let Some((name, site)) = c.marked_site() else { return };
+        let site = site.clone();
+        let slug = format!("mark-{name}-finished");
+        let mark = EndMarker {
+            slug: &slug,
+            phase: Phase::Finish,
+            suffix: FINISHED,
+            why: "Other recoveries, from any machine, see that this one is finished.",
+        };
+        add_over_mark(&mut self.steps, &site, &c.situation.run_id, &mark);
+    }
+}

@@ -1,0 +1,308 @@
+//! What only ZooKeeper needs: the files of the best survivor, with a higher epoch.
+
+use super::choose::find_observers;
+use super::steps::ReseedSteps;
+use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
+use super::{NewData, ReseedChoice};
+use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{
+    LOCAL_HOST, MemberDirs, Phase, Position, SaveBackup, SeedServer, SeededFiles, ServerSeeded, WriteFile,
+};
+use crate::recover::jump::ELECTIONS_PER_SECOND;
+use crate::recover::lost_members::refuse_undecided;
+use crate::recover::situation::{GivenBackup, Situation};
+use crate::site::Site;
+use crate::site::steps::{free_space, path_absent, path_exists};
+use std::path::Path;
+
+/// How much the epoch is raised: lost servers that come back have gone through fewer elections since.
+const EPOCH_JUMP: u64 = 1000;
+
+/// A copy of a survivor's files.
+pub(super) struct CopiedData<'a> {
+    pub(super) source: &'a Member,
+    site: &'a Site,
+    pub(super) position: String,
+    /// The last transaction or snapshot of the files.
+    pub(super) end: Position,
+    /// The end of its log, one line for each transaction.
+    pub(super) last_transactions: Vec<String>,
+    bytes: u64,
+    pub(super) accepted_epoch: u64,
+    /// Whether the lost servers may have had a higher one.
+    pub(super) needs_lock_epoch: bool,
+    /// Where the files are from, if no server is left.
+    pub(super) backup: Option<&'a GivenBackup>,
+}
+
+pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, Refusal> {
+    if let Some(backup) = &chosen.situation.files_backup {
+        return choose_backup(chosen, backup);
+    }
+    // What only an observer has was committed too.
+    let observers = find_observers(chosen.common);
+    let mut read = Vec::new();
+    for member in chosen.survivors.iter().copied().chain(observers) {
+        let files = chosen
+            .situation
+            .server_files
+            .get(&member.name)
+            .ok_or_else(|| refuse_unread(chosen.situation, member, None))?;
+        let files = files.known().ok_or_else(|| refuse_unread(chosen.situation, member, files.reason()))?;
+        check_log_is_known(member, files, chosen.situation.sites.get(&member.name))?;
+        read.push((rank_files(member, files)?, member));
+    }
+    read.sort_by_key(|(rank, _)| *rank);
+    let (_, survivor) = *read.last().ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
+    let survivor_site = chosen
+        .situation
+        .sites
+        .get(&survivor.name)
+        .ok_or_else(|| refuse_unread(chosen.situation, survivor, None))?;
+    for (member, site) in &chosen.joiners {
+        check_joiner(member, site, chosen.common)?;
+        check_like_survivor(member, site, survivor_site)?;
+        read.extend(rank_stopped_server(chosen.situation, member, site).map(|rank| (rank, *member)));
+    }
+    let highest =
+        read.iter().map(|(rank, _)| rank.accepted_epoch.max(rank.zxid >> 32)).max().unwrap_or_default();
+    let best = read
+        .into_iter()
+        .max_by_key(|(rank, member)| (rank.current_epoch, rank.zxid, member.reachable, rank.accepted_epoch));
+    let (best, source) = best.ok_or_else(|| refuse_undecided("no survivor's files were read"))?;
+    let source_site = chosen
+        .situation
+        .sites
+        .get(&source.name)
+        .ok_or_else(|| refuse_unread(chosen.situation, source, None))?;
+    let seen = chosen.situation.copies.get(&source.name).and_then(|copy| copy.position);
+    Ok(NewData::Zookeeper(CopiedData {
+        source,
+        site: source_site,
+        end: Position::from_zxid(best.zxid).max(seen.unwrap_or_default()),
+        position: format!("zxid {:#x}", best.zxid),
+        last_transactions: last_transactions(chosen.situation, source),
+        bytes: source_site.disk.known().and_then(Option::as_ref).map_or(0, |disk| disk.db_bytes),
+        accepted_epoch: highest
+            + chosen.situation.plan_jump(highest, ELECTIONS_PER_SECOND, EPOCH_JUMP).distance,
+        needs_lock_epoch: false,
+        backup: None,
+    }))
+}
+
+fn last_transactions(situation: &Situation, source: &Member) -> Vec<String> {
+    let files = situation.server_files.get(&source.name).and_then(Observed::known);
+    let last = files.and_then(|files| files.logs.iter().rfind(|log| log.transactions > 0));
+    last.map(|log| log.last_transactions.clone()).unwrap_or_default()
+}
+
+fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Result<NewData<'a>, Refusal> {
+    let FileFacts::Zookeeper(files) = &backup.files else {
+        return Err(refuse_undecided("the backup is not from ZooKeeper"));
+    };
+    let (source, site) = chosen.joiners[0];
+    for (member, site) in &chosen.joiners {
+        check_joiner(member, site, chosen.common)?;
+        check_reads_backup(member, site, files)?;
+    }
+    let position = backup.position();
+    let zxid = position.rsplit("0x").next().and_then(|hex| u64::from_str_radix(hex, 16).ok());
+    let end =
+        Position::from_zxid(zxid.ok_or_else(|| refuse_undecided("the last zxid of the backup is unknown"))?);
+    let epoch = end.term;
+    let accepted = files.epochs.and_then(|epochs| epochs.accepted).unwrap_or_default();
+    let jump = chosen.situation.plan_jump(accepted.max(epoch), ELECTIONS_PER_SECOND, EPOCH_JUMP);
+    let sizes = files.snapshots.iter().map(|file| file.size_bytes);
+    let sizes = sizes.chain(files.logs.iter().map(|file| file.size_bytes));
+    Ok(NewData::Zookeeper(CopiedData {
+        source,
+        site,
+        position,
+        end,
+        last_transactions: files.logs.last().map(|log| log.last_transactions.clone()).unwrap_or_default(),
+        bytes: sizes.sum(),
+        accepted_epoch: accepted.max(epoch) + jump.distance,
+        needs_lock_epoch: !jump.is_sufficient,
+        backup: Some(backup),
+    }))
+}
+
+/// As servers compare each other in an election.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct FilesRank {
+    current_epoch: u64,
+    zxid: u64,
+    accepted_epoch: u64,
+}
+
+/// `None` unless its log continues that of the survivors, and a copy of its files starts. A full disk leaves an empty epoch file.
+/// The copy then has no epoch files, and its server takes the epochs from the last transaction.
+fn rank_stopped_server(situation: &Situation, member: &Member, site: &Site) -> Option<FilesRank> {
+    let mut files = situation.server_files.get(&member.name)?.known()?.clone();
+    check_log_is_known(member, &files, Some(site)).ok()?;
+    let epochs = files.epochs.unwrap_or_default();
+    let has_no_number = |file: &str| {
+        file == "currentEpoch" && epochs.current.is_none()
+            || file == "acceptedEpoch" && epochs.accepted.is_none()
+    };
+    if files.damages.iter().any(|damage| has_no_number(&damage.at)) {
+        files.damages.retain(|damage| !damage.at.ends_with("Epoch"));
+        files.epochs = None;
+    }
+    rank_files(member, &files).ok()
+}
+
+fn rank_files(member: &Member, files: &ZookeeperFiles) -> Result<FilesRank, Refusal> {
+    let name = member.label();
+    if let Some(damage) = files.find_harmful_damage() {
+        return Err(Refusal::new(
+            RefusalRule::NoSurvivor,
+            format!("the files of {name} are damaged: {}: {}", damage.at, damage.what),
+            format!("`quorate inspect {}` shows what can still be read.", files.path),
+        ));
+    }
+    let start =
+        files.start.as_ref().ok_or_else(|| refuse_undecided(&format!("{name} has no data directory")))?;
+    let zxid = u64::from_str_radix(start.last_zxid.trim_start_matches("0x"), 16);
+    let zxid = zxid.map_err(|_| refuse_undecided(&format!("the last zxid of {name} is unknown")))?;
+    // Without the files, a server takes both epochs from the last transaction.
+    let epochs = files.epochs.as_ref();
+    let current_epoch = epochs.and_then(|epochs| epochs.current).unwrap_or(zxid >> 32);
+    let accepted_epoch = epochs.and_then(|epochs| epochs.accepted).unwrap_or(zxid >> 32);
+    Ok(FilesRank { current_epoch, zxid, accepted_epoch })
+}
+
+fn refuse_unread(situation: &Situation, member: &Member, why: Option<&str>) -> Refusal {
+    let why = why.map_or_else(|| situation.explain_no_site(&member.name), str::to_owned);
+    Refusal::new(
+        RefusalRule::NoSite,
+        format!("the files of {} were not read: {why}", member.label()),
+        situation.advise_to_declare(&member.name),
+    )
+}
+
+impl CopiedData<'_> {
+    pub(super) fn notes(&self, is_alone: bool) -> Vec<String> {
+        let name = self.source.label();
+        let position = &self.position;
+        let copy = match is_alone {
+            _ if self.backup.is_some() => {
+                format!("All servers start with the backup, which goes up to {position}.")
+            }
+            _ if !self.source.reachable => format!(
+                "{name} is stopped, and has newer data than the servers that are left. All members continue with a copy of \
+                 its files, which go up to {position}."
+            ),
+            true => format!("{name} continues with everything up to {position}."),
+            false => {
+                format!("The lost members get a copy of the files of {name}, which go up to {position}.")
+            }
+        };
+        let epoch = format!(
+            "The next epoch is {}: a lost server that returns loses every election. A majority of them can still serve old \
+             data: keep them off.",
+            self.accepted_epoch + 1
+        );
+        let counters = "If writes are lost, node versions and sequence numbers can repeat: tell the owners of clients such \
+                        as Kafka and HBase.";
+        vec![copy, epoch, counters.to_owned()]
+    }
+
+    pub(super) fn files(&self) -> MemberDirs {
+        let log_dir = self.site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
+        MemberDirs { host: self.site.host.clone(), dir: self.site.data_dir.clone(), wal_dir: log_dir }
+    }
+}
+
+impl ReseedSteps<'_> {
+    pub(super) fn copy_server_files(&mut self, data: &CopiedData<'_>) {
+        if let Some(backup) = data.backup {
+            return self.copy_backup(backup, data.source);
+        }
+        let c = self.chosen;
+        let to = self.copy_path();
+        let name = data.source.label();
+        let url = c.client_url(data.source);
+        let save = SaveBackup { endpoint: url, files: Some(data.files()), complete: false, to: to.clone() };
+        self.steps.add(&format!("copy-{name}"), Phase::Evidence, LOCAL_HOST, save, |step| {
+            step.what = format!("Copy the files of {name} to {}, and verify them", to.display());
+            step.why = match data.source.reachable {
+                true => "Its server runs on. Without a quorum, its files do not change.".into(),
+                false => "They have the newest data.".into(),
+            };
+            step.pre = c.still_as_planned();
+            step.pre.push(free_space(LOCAL_HOST, &c.situation.run_dir, data.bytes));
+            step.effect = vec![path_exists(LOCAL_HOST, &to)];
+        });
+    }
+
+    pub(super) fn seed_server(&mut self, member: &Member, site: &Site, data: &CopiedData<'_>) {
+        let name = member.label();
+        if matches!(site.identity.known(), Some(None)) {
+            let path = site.data_dir.join("myid");
+            let write = WriteFile {
+                host: site.host.clone(),
+                path: path.clone(),
+                text: format!("{}\n", member.id),
+                mode: 0o644,
+                owner: self.chosen.owner_at(site),
+            };
+            self.steps.add(&format!("identify-{name}"), Phase::Restore, &site.host, write, |step| {
+                step.what = format!("Write {}", path.display());
+                step.why = "The server reads its own id from this file.".into();
+                step.pre = vec![path_absent(&site.host, &path)];
+                step.effect = vec![path_exists(&site.host, &path)];
+            });
+        }
+        match site.wal_dir.clone() {
+            None => self.seed_directory(&name, site, data, SeededFiles::All, &site.data_part()),
+            Some(log) => {
+                self.seed_directory(&name, site, data, SeededFiles::Logs, &log);
+                self.seed_directory(&name, site, data, SeededFiles::AllButLogs, &site.data_part());
+            }
+        }
+    }
+
+    fn seed_directory(
+        &mut self,
+        name: &str,
+        site: &Site,
+        data: &CopiedData<'_>,
+        files: SeededFiles,
+        to: &Path,
+    ) {
+        let host = site.host.as_str();
+        let from = self.copy_path().join("version-2");
+        let seed = SeedServer {
+            host: host.into(),
+            from: from.clone(),
+            files,
+            to: to.to_owned(),
+            accepted_epoch: data.accepted_epoch,
+            owner: self.chosen.owner_at(site),
+        };
+        let seeded = ServerSeeded {
+            host: host.into(),
+            dir: to.to_owned(),
+            from: from.clone(),
+            files,
+            accepted_epoch: data.accepted_epoch,
+        };
+        let slug =
+            if files == SeededFiles::Logs { format!("seed-log-{name}") } else { format!("seed-{name}") };
+        let given_up = self.given_up_path(to);
+        let self_copy = data.backup.is_none() && *name == data.source.label();
+        self.steps.add(&slug, Phase::Restore, host, seed, |step| {
+            step.what = format!("Create {} from the copy, with epoch {}", to.display(), data.accepted_epoch);
+            step.why = match self_copy {
+                true => "The server changes its copy; a rollback gives it the old files.".into(),
+                false => "With the same data as the others, it can never win an election with less.".into(),
+            };
+            step.pre = site.unused_conditions();
+            step.pre.extend([path_absent(host, to), free_space(host, &site.data_dir, data.bytes)]);
+            step.effect = vec![seeded.into()];
+            step.undo = site.undo_rename(to, &given_up, path_absent(host, to));
+        });
+    }
+}

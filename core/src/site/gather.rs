@@ -1,0 +1,459 @@
+//! What a plan needs to know of the members' hosts. Looks only; what cannot be seen stays unknown, with its reason.
+
+mod layout;
+mod boot;
+mod consul;
+mod copies;
+mod launch;
+mod logs;
+mod installed;
+mod zookeeper_files;
+mod server;
+
+pub use consul::read_consul_members;
+pub use copies::read_copies;
+pub use logs::find_logs;
+pub use server::find_data_dirs;
+pub use zookeeper_files::{find_other_histories, read_server_files};
+
+use super::{MemberDisk, Site};
+use crate::facts::{BackendKind, Observed};
+use crate::host::container::ProgramFiles;
+use crate::host::local::LocalHost;
+use crate::host::{Host, HostError, HostSpec, Hosts, Process, trusted};
+use crate::offline::{self, EtcdFiles};
+use crate::plan::driver::free_space_near;
+use crate::plan::operation::fetch_files;
+use crate::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
+use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceState};
+use crate::target::DeclaredMember;
+use crate::transport::Deadline;
+use futures_util::future::join_all;
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStringExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Time for one host.
+const HOST_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Time for the files of one host to arrive: a database may have gigabytes, and what hangs is noticed much sooner.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Bytes that are left free where files of other hosts are put to be read.
+const FREE_SPACE_MARGIN: u64 = 64 << 20;
+
+/// Every declared member's place, by the member's name. `scratch` is a private directory: files of other hosts are
+/// copied there and read; without it they stay unread.
+pub async fn inspect_sites(
+    hosts: &Hosts,
+    backend: BackendKind,
+    declared: &BTreeMap<String, DeclaredMember>,
+    scratch: Option<&Path>,
+) -> BTreeMap<String, Site> {
+    let looks = declared.iter().enumerate().filter_map(|(at, (name, declared))| {
+        let host = declared.host.as_ref()?;
+        let service = declared.service.as_ref()?;
+        let dir = declared.data_dir.as_ref()?;
+        let scratch = scratch.map(|scratch| scratch.join(at.to_string()));
+        Some(async move {
+            (
+                name.clone(),
+                inspect_site(hosts, backend, declared, host, service, dir, scratch.as_deref()).await,
+            )
+        })
+    });
+    join_all(looks).await.into_iter().collect()
+}
+
+/// What keeps [`inspect_sites`] from a member whose host is known.
+pub fn list_missing_keys(declared: &BTreeMap<String, DeclaredMember>) -> BTreeMap<String, Vec<&'static str>> {
+    let list = |(name, member): (&String, &DeclaredMember)| {
+        let keys = [("data_dir", member.data_dir.is_none()), ("service", member.service.is_none())];
+        let keys: Vec<_> =
+            keys.into_iter().filter_map(|(key, is_missing)| is_missing.then_some(key)).collect();
+        (member.host.is_some() && !keys.is_empty()).then(|| (name.clone(), keys))
+    };
+    declared.iter().filter_map(list).collect()
+}
+
+/// The server's program on this machine: what replays a copy whose own host is another one.
+pub async fn find_local_program(sites: &BTreeMap<String, Site>) -> Observed<(PathBuf, String)> {
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    if let Some(program) = find_on_path(&LocalHost, "etcd", deadline).await {
+        return read_trusted_version(&LocalHost, &program, "--version", deadline).await;
+    }
+    let local = sites.values().filter(|site| site.spec == HostSpec::Local);
+    let found = local.map(|site| &site.program).find(|program| program.known().is_some());
+    found.cloned().unwrap_or_else(|| Observed::unknown("etcd is not on the PATH of this machine"))
+}
+
+/// Where a program is that a shell of the host finds by its name.
+async fn find_on_path(host: &dyn Host, name: &str, deadline: Deadline) -> Option<PathBuf> {
+    let argv: Vec<OsString> = ["sh", "-c", "command -v \"$1\"", "sh", name].map(Into::into).into();
+    let output = host.run_read_only(&argv, deadline).await.ok().filter(|output| output.code == 0)?;
+    let text = output.stdout.strip_suffix(b"\n").unwrap_or(&output.stdout).to_vec();
+    Some(PathBuf::from(OsString::from_vec(text))).filter(|program| program.is_absolute())
+}
+
+/// The version of a program that the config file does not declare: it is run only if no other user could have changed it.
+async fn read_trusted_version(
+    host: &dyn Host,
+    program: &Path,
+    ask: &str,
+    deadline: Deadline,
+) -> Observed<(PathBuf, String)> {
+    match trusted::resolve_program(host, program, deadline).await {
+        Ok(program) => read_version(host, program, ask, deadline).await,
+        Err(why) => Observed::unknown(why),
+    }
+}
+
+async fn read_version(
+    host: &dyn Host,
+    program: PathBuf,
+    ask: &str,
+    deadline: Deadline,
+) -> Observed<(PathBuf, String)> {
+    match ask_version(host, &program, ask, deadline).await {
+        Some(version) => Observed::Known((program, version)),
+        None => Observed::unknown(format!("{} does not report its version", program.display())),
+    }
+}
+
+async fn inspect_site(
+    hosts: &Hosts,
+    backend: BackendKind,
+    member: &DeclaredMember,
+    at: &HostSpec,
+    by: &ServiceManager,
+    data_dir: &Path,
+    scratch: Option<&Path>,
+) -> Site {
+    let spec = at.clone();
+    let host_name = match at {
+        HostSpec::Local => LOCAL_HOST.to_owned(),
+        HostSpec::Ssh(destination) => destination.clone(),
+    };
+    let manager = by.clone();
+    let program = if backend == BackendKind::Zookeeper { "java" } else { backend.name() };
+    let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
+    let mut site = Site {
+        backend,
+        host: host_name,
+        spec: spec.clone(),
+        service: ServiceSpec { manager, standing: ServiceState::Commands, trace },
+        running: Observed::unknown("its host was not queried"),
+        timed_out: None,
+        about_to_start_s: None,
+        locked_by: None,
+        process: None,
+        service_mismatch: None,
+        consul: Default::default(),
+        other_data_dir: None,
+        other_wal_dir: None,
+        foreign_entry: None,
+        is_in_use: Observed::unknown("its host was not queried"),
+        data_dir: data_dir.to_owned(),
+        part: PathBuf::new(),
+        wal_dir: None,
+        log_is_mount: false,
+        wal_is_there: false,
+        wal_unknown: None,
+        identity: Observed::unknown("it was not read"),
+        server_config: Observed::unknown("neither its process nor its unit shows it"),
+        disk: Observed::unknown("its host was not queried"),
+        server_user: None,
+        mount_owners: Vec::new(),
+        free: Observed::unknown("its host was not queried"),
+        program: Observed::unknown("its host was not queried"),
+        tool: Observed::unknown("its host was not queried"),
+        image: None,
+        liveness_probe: None,
+        image_programs: Vec::new(),
+    };
+    match hosts.open(&spec) {
+        Err(error) => site.running = Observed::unknown(error.to_string()),
+        Ok(host) if backend == BackendKind::Etcd => {
+            inspect_host(&mut site, member, host.as_ref(), scratch).await
+        }
+        Ok(host) => installed::inspect_server(&mut site, member, host.as_ref()).await,
+    }
+    site
+}
+
+/// Whether its host could be asked.
+async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline) -> bool {
+    let trace = site.service.trace.to_matcher();
+    let server = Service::new(host, &site.service.manager, Some(&trace));
+    let read = async { Ok((server.read_state(deadline).await?, server.status(deadline).await?)) };
+    let read: Result<_, ServiceError> = read.await;
+    match read {
+        Ok((standing, status)) => {
+            site.service.standing = standing;
+            site.running = match status {
+                RunStatus::Running | RunStatus::Starting => Observed::Known(true),
+                RunStatus::Stopped => Observed::Known(false),
+                RunStatus::Unknown(why) => Observed::unknown(why),
+            };
+        }
+        Err(error) => {
+            site.running = Observed::unknown(error.to_string());
+            match &error {
+                ServiceError::Host(error) if error.is_slow_answer() => {
+                    site.timed_out = Some(error.to_string())
+                }
+                ServiceError::Host(HostError::Unreachable { .. }) => {}
+                ServiceError::Host(_) => {
+                    site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await
+                }
+                _ => {}
+            }
+            return matches!(error, ServiceError::Missing { .. });
+        }
+    }
+    true
+}
+
+async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host, scratch: Option<&Path>) {
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    // Where there is no such service, another one may run the server.
+    if !read_service_state(site, host, deadline).await {
+        return;
+    }
+    let (process, dirs) = server::find_server(site, host, deadline).await;
+    site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
+    let wal_dir = match &member.wal_dir {
+        Some(declared) if process.is_none() => {
+            server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
+            Observed::Known(Some(declared.clone()))
+        }
+        _ => dirs.wal_dir,
+    };
+    site.wal_unknown = wal_dir.reason().map(str::to_owned);
+    let inside = site.data_dir.join("member/wal");
+    site.wal_dir = wal_dir.known().cloned().flatten().filter(|dir| *dir != inside);
+    site.disk = inspect_disk(site, host, scratch, deadline).await;
+    site.wal_is_there = layout::is_log_there(site, host, deadline).await;
+    site.mount_owners = layout::find_mount_owners(site, host, deadline).await;
+    site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    site.foreign_entry = layout::find_foreign_entry(site, host, deadline).await;
+    site.is_in_use = server::is_in_use(site, process.is_some(), host, deadline).await;
+    if site.running.known() == Some(&false) {
+        site.locked_by = find_lock_holder(site, host, deadline).await;
+    }
+    let data = site.data_part();
+    site.free = free_space_near(host, data.parent().unwrap_or(&data), deadline)
+        .await
+        .map_or_else(Observed::unknown, Observed::Known);
+    find_programs(site, member, process.as_ref(), host, deadline).await;
+}
+
+/// The server's program and the tool that restores a snapshot for it.
+async fn find_programs(
+    site: &mut Site,
+    member: &DeclaredMember,
+    process: Option<&Process>,
+    host: &dyn Host,
+    deadline: Deadline,
+) {
+    let files = match process {
+        Some(process) => ProgramFiles::find(host, process, deadline).await,
+        None => Ok(ProgramFiles::Host),
+    };
+    let (files, why_not) = match files {
+        Ok(files) => (files, None),
+        Err(why) => (ProgramFiles::Image(Vec::new()), Some(why)),
+    };
+    site.program = find_program(site, member, process, &files, host, deadline).await;
+    if let (None, Some(why)) = (site.program.known(), why_not) {
+        site.program = Observed::unknown(why);
+    }
+    site.tool = match site.program.known() {
+        Some((program, version)) => {
+            find_restore_tool(host, member.program.is_some(), program, version, &files, deadline).await
+        }
+        None => Observed::unknown(site.program.reason().unwrap_or("the server's program is unknown")),
+    };
+    // Copies would be beside the data directory, where no other user may be able to replace them.
+    let above = site.data_dir.parent().unwrap_or(&site.data_dir);
+    if trusted::resolve_program(host, above, deadline).await.is_ok() {
+        let found = [&site.program, &site.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
+        site.image_programs = found.filter(|program| files.contains(program)).cloned().collect();
+    }
+    if site.tool.known().is_none() {
+        site.image = launch::read_image(&site.service.manager, host, deadline).await;
+    }
+}
+
+/// The server's program: as it is declared, else of its process, else of its unit, else on the path.
+async fn find_program(
+    site: &Site,
+    member: &DeclaredMember,
+    process: Option<&Process>,
+    files: &ProgramFiles,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Observed<(PathBuf, String)> {
+    // The config file is trusted with commands, so with this one too.
+    if let Some(declared) = &member.program {
+        return read_version(host, declared.clone(), "--version", deadline).await;
+    }
+    let mut candidate = match process.and_then(Process::program_path) {
+        Some(program) => files.locate(host, &program, deadline).await,
+        None => None,
+    };
+    if candidate.is_none() {
+        candidate = site.service.manager.kind().find_program(host, deadline).await;
+    }
+    if candidate.is_none() {
+        candidate = find_on_path(host, "etcd", deadline).await;
+    }
+    match candidate {
+        Some(program) => read_trusted_version(host, &program, "--version", deadline).await,
+        None => Observed::unknown("etcd is not on the PATH of that host"),
+    }
+}
+
+/// What a program of etcd says of its version.
+async fn ask_version(host: &dyn Host, program: &Path, ask: &str, deadline: Deadline) -> Option<String> {
+    let argv: Vec<OsString> = vec![program.to_owned().into_os_string(), ask.into()];
+    let output = host.run_read_only(&argv, deadline).await.ok().filter(|output| output.code == 0)?;
+    let text = String::from_utf8_lossy(&output.stdout).to_ascii_lowercase();
+    let told = text.lines().find_map(|line| {
+        line.split_once("version:")
+            .or_else(|| line.split_once("consul v"))
+            .filter(|(before, _)| !before.contains("api"))
+            .map(|(_, v)| v.trim().to_owned())
+    });
+    told.filter(|version| version.starts_with(|c: char| c.is_ascii_digit()))
+}
+
+async fn inspect_disk(
+    site: &mut Site,
+    host: &dyn Host,
+    scratch: Option<&Path>,
+    deadline: Deadline,
+) -> Observed<Option<MemberDisk>> {
+    if let Err(why) = layout::find_movable_parts(site, host, deadline).await {
+        return Observed::unknown(why);
+    }
+    let found = match host.stat(&site.data_part(), deadline).await {
+        Ok(None) => return Observed::Known(None),
+        Ok(Some(found)) => found,
+        Err(error) => return Observed::unknown(error.to_string()),
+    };
+    let db = match host.stat(&site.data_dir.join("member/snap/db"), deadline).await {
+        Ok(db) => db,
+        Err(error) => return Observed::unknown(error.to_string()),
+    };
+    let copy = match (&db, &site.spec, scratch) {
+        (None, _, _) => Observed::unknown("it has no database"),
+        (_, HostSpec::Local, _) => match read_copy(&site.data_dir, site.wal_dir.as_deref()).await {
+            Ok(copy) => Observed::Known(Box::new(copy)),
+            Err(why) => Observed::unknown(why),
+        },
+        (_, HostSpec::Ssh(_), None) => Observed::unknown("its files are on another host and were not read"),
+        (_, HostSpec::Ssh(_), Some(scratch)) => match read_remote_copy(site, host, scratch).await {
+            Ok(copy) => Observed::Known(Box::new(copy)),
+            Err(why) => Observed::unknown(why),
+        },
+    };
+    Observed::Known(Some(MemberDisk {
+        db_bytes: db.map_or(0, |db| db.size),
+        owner: Ownership { uid: found.uid, gid: found.gid, mode: found.mode },
+        copy,
+    }))
+}
+
+/// Beside everything else that is waited for.
+async fn read_copy(dir: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles, String> {
+    let dir = dir.to_owned();
+    let wal_dir = wal_dir.map(Path::to_owned);
+    let read = tokio::task::spawn_blocking(move || offline::read_etcd_files(&dir, wal_dir.as_deref()));
+    read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+}
+
+/// What is in the directory of another host, read in a copy that is here. It is called what it is called there.
+async fn read_remote_copy(site: &Site, host: &dyn Host, scratch: &Path) -> Result<EtcdFiles, String> {
+    let deadline = Deadline::after(FETCH_TIMEOUT);
+    let member = scratch.join("data/member");
+    let log = scratch.join("log");
+    fetch_files(host, &site.data_dir.join("member"), &member, FREE_SPACE_MARGIN, deadline).await?;
+    if let Some(wal) = &site.wal_dir {
+        fetch_files(host, wal, &log, FREE_SPACE_MARGIN, deadline).await?;
+    }
+    let data = scratch.join("data");
+    let log = site.wal_dir.as_ref().map(|_| log);
+    let mut copy = read_copy(&data, log.as_deref()).await?;
+    let named = |path: &str| {
+        let path = Path::new(path);
+        let in_log = || Some(site.wal_dir.as_ref()?.join(path.strip_prefix(log.as_ref()?).ok()?));
+        let there = path.strip_prefix(&data).ok().map(|below| site.data_dir.join(below)).or_else(in_log);
+        there.unwrap_or_else(|| path.to_owned()).display().to_string()
+    };
+    copy.path = site.data_dir.display().to_string();
+    for damage in &mut copy.damage {
+        damage.file = named(&damage.file);
+    }
+    Ok(copy)
+}
+
+/// A server that its service does not know of shows by its locks.
+async fn find_lock_holder(site: &Site, host: &dyn Host, deadline: Deadline) -> Option<String> {
+    let copy = site.disk.known().and_then(Option::as_ref).and_then(|disk| disk.copy.known());
+    if let Some(holder) = copy.and_then(|copy| copy.holder.as_ref()) {
+        let process = holder.pid.map_or_else(|| "a process".to_owned(), |pid| format!("process {pid}"));
+        let command = holder.command.as_ref().map_or_else(String::new, |command| format!(" ({command})"));
+        return Some(process + &command);
+    }
+    match host.is_locked(&site.data_dir.join("member/snap/db"), deadline).await {
+        Ok(true) => Some("a process".to_owned()),
+        Ok(false) | Err(HostError::NotFound(_)) => None,
+        Err(error) => Some(format!("possibly a process that cannot be identified ({error})")),
+    }
+}
+
+/// The restore tool beside the server's program, else on the path. What is beside a program that the config file declares
+/// is trusted as that is.
+async fn find_restore_tool(
+    host: &dyn Host,
+    declared: bool,
+    server: &Path,
+    server_version: &str,
+    files: &ProgramFiles,
+    deadline: Deadline,
+) -> Observed<(PathBuf, String)> {
+    let names = restore_tool_names(server_version);
+    let mut refused = None;
+    for name in names {
+        let Some(beside) = files.locate_beside(host, server, name, deadline).await else { continue };
+        let found = match declared {
+            true => read_version(host, beside, "version", deadline).await,
+            false => read_trusted_version(host, &beside, "version", deadline).await,
+        };
+        if found.known().is_some() {
+            return found;
+        }
+        refused = refused.or(Some(found));
+    }
+    for name in names {
+        if let Some(program) = find_on_path(host, name, deadline).await {
+            return read_trusted_version(host, &program, "version", deadline).await;
+        }
+    }
+    refused.unwrap_or_else(|| {
+        Observed::unknown(format!("{} is neither next to the server program nor on the PATH", names[0]))
+    })
+}
+
+/// The best one first. Images of etcd 3.5 for Kubernetes have no etcdutl.
+pub fn restore_tool_names(server_version: &str) -> &'static [&'static str] {
+    match server_version.split('.').collect::<Vec<_>>().as_slice() {
+        ["3", "4", ..] => &["etcdctl"],
+        ["3", "5", ..] => &["etcdutl", "etcdctl"],
+        _ => &["etcdutl"],
+    }
+}

@@ -1,0 +1,88 @@
+//! The files of Consul servers that decide whether they can talk to each other, and that list them.
+
+use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
+use crate::backend::membership::ListedMembers;
+use crate::facts::ListedMember;
+use crate::format::bbolt::Database;
+use crate::format::consul::{META_FILE, SnapshotMeta, parse_meta, read_log_servers};
+use crate::host::Host;
+use crate::plan::server_logs::{find_consul_snapshot, open_consul_log};
+use crate::site::{KEYRING_FILE, Site};
+use crate::target::{DeclaredMember, Secret};
+use crate::transport::Deadline;
+use crate::trust::SETTINGS_LIMIT;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use std::collections::BTreeMap;
+
+pub(super) async fn inspect_consul(
+    site: &mut Site,
+    member: &DeclaredMember,
+    host: &dyn Host,
+    deadline: Deadline,
+) {
+    site.consul.raft_files = host.list_dir(&site.data_part(), deadline).await.unwrap_or_default();
+    if let Ok(text) = host.read_file(&site.data_dir.join(KEYRING_FILE), SETTINGS_LIMIT, deadline).await
+        && let Ok(keys) = serde_json::from_slice::<Vec<String>>(&text)
+    {
+        site.consul.keyring = Some(keys.into_iter().map(Secret::new).collect());
+    }
+    if let Some(file) = site.consul.setup.as_ref().and_then(|setup| setup.ca_file.as_ref())
+        && let Ok(pem) = host.read_file(file, SETTINGS_LIMIT, deadline).await
+    {
+        let certificates = CertificateDer::pem_slice_iter(&pem).map_while(Result::ok);
+        site.consul.authorities = certificates.map(|certificate| certificate.to_vec()).collect();
+    }
+    // A server that runs reports its version itself.
+    if site.running.known() == Some(&true) {
+        return;
+    }
+    if let Some(program) = member.program.clone() {
+        site.program = read_version(host, program, "version", deadline).await;
+    } else if let Some(program) = find_on_path(host, "consul", deadline).await {
+        site.program = read_trusted_version(host, &program, "version", deadline).await;
+    }
+}
+
+/// The members in the files of the running servers, if all of them have the same. With access control, a server that was restarted
+/// without a leader knows no token, and reports nothing.
+pub async fn read_consul_members(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Option<ListedMembers> {
+    let mut lists = Vec::new();
+    for site in sites.values().filter(|site| site.running.known() == Some(&true)) {
+        lists.push(read_stored_members(hosts, site).await?);
+    }
+    lists.dedup_by(|one, other| one.keys().eq(other.keys()));
+    let [mut members] = <[_; 1]>::try_from(lists).ok()?;
+    for (name, site) in sites {
+        if let Some(member) = site.identity.known().and_then(|id| members.get_mut(id.as_ref()?))
+            && member.name.is_empty()
+        {
+            member.name.clone_from(name);
+        }
+    }
+    Some(members).filter(|members| !members.is_empty())
+}
+
+async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers> {
+    let host = hosts.open(&site.spec).ok()?;
+    let mut snapshot = SnapshotMeta::default();
+    if let Some((_, dir)) = find_consul_snapshot(host.as_ref(), &site.data_part()).await.ok()? {
+        let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
+        snapshot = parse_meta(&meta.ok()?).ok()?;
+    }
+    let log = open_consul_log(host.as_ref(), &site.data_part()).await.ok()?;
+    let servers = read_log_servers(&Database::open(&log).ok()?, snapshot.index, snapshot.servers).ok()?;
+    let members = servers.into_iter().map(|server| {
+        let name = server.name.unwrap_or_default();
+        (
+            server.id,
+            ListedMember {
+                name,
+                voter: server.voter,
+                peer_urls: vec![server.address],
+                client_urls: Vec::new(),
+            },
+        )
+    });
+    Some(members.collect())
+}

@@ -1,0 +1,272 @@
+//! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
+
+use super::{HOST_TIMEOUT, boot, read_service_state, server};
+use crate::facts::{BackendKind, Observed};
+use crate::format::zookeeper::settings::parse_settings;
+use crate::host::launch::manifest::PodContainer;
+use crate::host::{FileKind, Host, HostError};
+use crate::inventory::{self, InstalledServer};
+use crate::service::Launch;
+
+use crate::plan::Ownership;
+use crate::plan::driver::free_space_near;
+use crate::service::ServiceManager;
+use crate::site::{MemberDisk, NEXT_DYNAMIC_SUFFIX, ServerConfig, ServiceMismatch, Site};
+use crate::target::DeclaredMember;
+use crate::transport::Deadline;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+/// Size limit of `myid` and `node-id` in bytes.
+const IDENTITY_LIMIT: u64 = 4096;
+/// The same of a `zoo.cfg`.
+const CONFIG_LIMIT: u64 = 1 << 20;
+
+/// What of a data directory makes a server the member that it was. The rest stays: its `myid`, its `node-id`.
+fn state_dir(backend: BackendKind) -> &'static str {
+    match backend {
+        BackendKind::Zookeeper => "version-2",
+        BackendKind::Consul => "raft",
+        BackendKind::Etcd => "member",
+    }
+}
+
+pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, host: &dyn Host) {
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    let servers = find_servers(site, host, deadline).await;
+    let found = find_server_of_data(site, &servers, host, deadline).await;
+    match &found {
+        Some(found) => {
+            site.service_mismatch = find_other_unit(site, found);
+            site.consul.setup = found.consul.clone();
+        }
+        None => site.other_data_dir = find_other_data_dir(site, member, &servers, host, deadline).await,
+    }
+    if let Some(path) = found.as_ref().and_then(|found| found.process_path.clone()) {
+        (site.service.trace.path, site.service.trace.data_dir) = (path, Some(site.data_dir.clone()));
+    }
+    let pod = read_server_container(site, host, deadline).await;
+    site.liveness_probe =
+        pod.clone().and_then(|(manifest, container)| Some((manifest, container.liveness_probe?)));
+    if !read_service_state(site, host, deadline).await {
+        return;
+    }
+    site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
+    site.part = state_dir(site.backend).into();
+    if found.is_none() && member.wal_dir.is_none() {
+        site.wal_unknown = Some("neither its process nor its unit shows it".to_owned());
+    }
+    let log = member.wal_dir.clone().or_else(|| found.as_ref()?.member.wal_dir.clone());
+    site.wal_dir = log.filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
+    site.disk = match inspect_data(site, host, deadline).await {
+        Ok(disk) => Observed::Known(disk),
+        Err(why) => Observed::unknown(why),
+    };
+    if let Some(log) = &site.wal_dir {
+        site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
+    }
+    site.identity = read_identity(site, host, deadline).await;
+    if let (BackendKind::Zookeeper, Some(found)) = (site.backend, &found) {
+        let config =
+            read_server_config(found, pod.as_ref().map(|(_, container)| container), host, deadline).await;
+        site.server_config = config.map_or_else(Observed::unknown, Observed::Known);
+    }
+    if site.backend == BackendKind::Consul {
+        super::consul::inspect_consul(site, member, host, deadline).await;
+    }
+    site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
+    let free = free_space_near(host, &site.data_dir, deadline).await;
+    site.free = free.map_or_else(Observed::unknown, Observed::Known);
+}
+
+/// The container of its static pod that sees the data directory, and where the manifest is now.
+async fn read_server_container(
+    site: &Site,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<(PathBuf, PodContainer)> {
+    let launch = site.service.manager.kind().read_launch(host, deadline).await;
+    let Ok(Launch::Containers(path, mut containers)) = launch else { return None };
+    // By a link, the directory may have another name in the manifest.
+    containers
+        .sort_by_key(|container| !container.paths.host_paths().any(|dir| site.data_dir.starts_with(dir)));
+    Some((path, containers.into_iter().next()?))
+}
+
+/// A `zoo.cfg` and the file with the member list.
+async fn read_server_config(
+    server: &InstalledServer,
+    pod: Option<&PodContainer>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<ServerConfig, String> {
+    let read = async |path: &Path| -> Result<String, String> {
+        let bytes = host.read_file(path, CONFIG_LIMIT, deadline).await.map_err(|error| error.to_string())?;
+        String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8 text", path.display()))
+    };
+    let stat = async |path: &Path| host.stat(path, deadline).await.map_err(|error| error.to_string());
+    let on_host = |path: &Path| {
+        let why = || format!("{} is a relative path, or only in its container", path.display());
+        server.paths.to_host(path).ok_or_else(why)
+    };
+    let given = server.process_path.as_deref().ok_or("its start command names no configuration")?;
+    let path = &on_host(given)?;
+    let found = stat(path).await?.filter(|found| found.kind == FileKind::File);
+    let found = found.ok_or_else(|| format!("{} is not a plain file", path.display()))?;
+    let text = read(path).await?;
+    let dynamic = match parse_settings(&text).get("dynamicConfigFile") {
+        Some(file) => Some(read(&on_host(Path::new(file))?).await?),
+        None => None,
+    };
+    let next = format!("{}{NEXT_DYNAMIC_SUFFIX}", path.display());
+    // zkServer.sh takes further properties from this file.
+    let dir = path.parent().unwrap_or(path);
+    let script = read(&dir.join("java.env")).await.unwrap_or_default();
+    let mut all = parse_java_properties(&script);
+    all.extend(server.java_properties.clone());
+    let dir_stat = stat(dir).await?.ok_or_else(|| format!("{} does not exist", dir.display()))?;
+    let mounted = pod.and_then(|pod| pod.paths.to_host(given.parent()?));
+    Ok(ServerConfig {
+        is_replaceable: path == given || mounted.as_deref() == Some(dir),
+        path: path.to_owned(),
+        text,
+        dynamic,
+        properties: all,
+        dir_owner: Ownership { uid: dir_stat.uid, gid: dir_stat.gid, mode: dir_stat.mode },
+        has_next: stat(Path::new(&next)).await?.is_some(),
+        owner: Ownership { uid: found.uid, gid: found.gid, mode: found.mode },
+    })
+}
+
+/// What a shell script sets with `-Dkey=value`.
+fn parse_java_properties(script: &str) -> BTreeMap<String, String> {
+    let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let words = lines.flat_map(|line| line.split(|c: char| c.is_whitespace() || c == '"' || c == '\''));
+    let properties = words.filter_map(|word| word.split_once("-D")?.1.split_once('='));
+    properties.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+}
+
+/// What gives a server its identity.
+async fn read_identity(site: &Site, host: &dyn Host, deadline: Deadline) -> Observed<Option<String>> {
+    let name = if site.backend == BackendKind::Consul { "node-id" } else { "myid" };
+    match host.read_file(&site.data_dir.join(name), IDENTITY_LIMIT, deadline).await {
+        Ok(text) => Observed::Known(Some(String::from_utf8_lossy(&text).trim().to_owned())),
+        Err(HostError::NotFound(_)) => Observed::Known(None),
+        Err(error) => Observed::unknown(error.to_string()),
+    }
+}
+
+/// The servers of this system on that host, as their processes or units show them.
+async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<InstalledServer> {
+    inventory::find_servers_of(&[site.backend], host, &site.spec, true, deadline)
+        .await
+        .unwrap_or_default()
+        .servers
+}
+
+/// The server that has the declared data directory, possibly by a link.
+async fn find_server_of_data(
+    site: &Site,
+    servers: &[InstalledServer],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<InstalledServer> {
+    for server in servers {
+        let Some(dir) = &server.member.data_dir else { continue };
+        if server::is_same_dir(host, dir, &site.data_dir, deadline).await.unwrap_or(false) {
+            return Some(server.clone());
+        }
+    }
+    None
+}
+
+/// The unit that starts the server, if the config file has another one.
+fn find_other_unit(site: &Site, found: &InstalledServer) -> Option<ServiceMismatch> {
+    let (Some(ServiceManager::Systemd(own)), ServiceManager::Systemd(declared)) =
+        (&found.member.service, &site.service.manager)
+    else {
+        return None;
+    };
+    (own.short_name() != declared.short_name()).then(|| ServiceMismatch::OtherUnit(own.0.clone()))
+}
+
+/// The directory of the server that the declared service or address belongs to, where no server has the declared one.
+async fn find_other_data_dir(
+    site: &Site,
+    member: &DeclaredMember,
+    servers: &[InstalledServer],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<PathBuf> {
+    let is_declared = |server: &&InstalledServer| {
+        let own = &server.member;
+        (own.service.is_some() && own.service == member.service)
+            || (own.endpoint.is_some() && own.endpoint == member.endpoint)
+    };
+    if let Some(own) = servers.iter().find(is_declared).and_then(|server| server.member.data_dir.clone()) {
+        return Some(own);
+    }
+    // A wrong path that is easily declared: the directory in which the server has its data.
+    let is_state = site.data_dir.file_name().is_some_and(|name| name == state_dir(site.backend));
+    let is_there = is_state && matches!(host.stat(&site.data_dir, deadline).await, Ok(Some(_)));
+    site.data_dir.parent().filter(|_| is_there).map(Path::to_owned)
+}
+
+/// `None` if there is no such directory.
+async fn inspect_data(
+    site: &Site,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<Option<MemberDisk>, String> {
+    let data = site.data_part();
+    let Some(found) = host.stat(&data, deadline).await.map_err(|error| error.to_string())? else {
+        return Ok(None);
+    };
+    let above = data.parent().unwrap_or(&data);
+    let is_movable = found.kind == FileKind::Directory
+        && host.same_filesystem(&data, above, deadline).await.map_err(|error| error.to_string())?;
+    if !is_movable {
+        return Err(format!(
+            "{} is a link or a mount point: quorate can only exchange data if the disk is mounted at {}",
+            data.display(),
+            site.data_dir.display()
+        ));
+    }
+    Ok(Some(MemberDisk {
+        db_bytes: directory_size(&data, host, deadline).await?,
+        owner: Ownership { uid: found.uid, gid: found.gid, mode: found.mode },
+        copy: Observed::unknown("its files are not checked while it is stopped"),
+    }))
+}
+
+/// Bytes of all files below a directory.
+async fn directory_size(dir: &Path, host: &dyn Host, deadline: Deadline) -> Result<u64, String> {
+    let mut bytes = 0;
+    let mut dirs = vec![dir.to_owned()];
+    while let Some(dir) = dirs.pop() {
+        for name in host.list_dir(&dir, deadline).await.map_err(|error| error.to_string())? {
+            let path = dir.join(name);
+            match host.stat(&path, deadline).await.map_err(|error| error.to_string())? {
+                Some(found) if found.kind == FileKind::Directory => dirs.push(path),
+                Some(found) => bytes += found.size,
+                None => {}
+            }
+        }
+    }
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_java_properties;
+
+    #[test]
+    fn properties_of_a_script_that_sets_the_options_of_java() {
+        let script = "#!/bin/sh\n# SERVER_JVMFLAGS=-Dold=1\nexport SERVER_JVMFLAGS=\"-Xmx1g -Djute.maxbuffer=4194304\"\n\
+                      JVMFLAGS='-Dzookeeper.digest.enabled=false'\n";
+        let found = parse_java_properties(script);
+        assert_eq!(found.len(), 2, "{found:?}");
+        assert_eq!(found["jute.maxbuffer"], "4194304");
+        assert_eq!(found["zookeeper.digest.enabled"], "false");
+    }
+}

@@ -1,0 +1,117 @@
+//! The files of ZooKeeper servers that a recovery can take its data from, read completely.
+
+use super::{FETCH_TIMEOUT, FREE_SPACE_MARGIN, Hosts, fetch_files};
+use crate::facts::{Member, Observed, ZookeeperFiles};
+use crate::host::HostSpec;
+use crate::offline::zookeeper::read_zookeeper_files;
+use crate::plan::SeenCopy;
+use crate::plan::position::{find_first_transaction, find_transaction};
+use crate::site::Site;
+use crate::transport::Deadline;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// By how much the clocks of two leaders may differ.
+const CLOCK_SKEW_MS: i64 = 60_000;
+
+/// Of members that answer, and of stopped ones whose log continues the newest of these. `scratch` is a private directory for
+/// copies from other hosts.
+pub async fn read_server_files(
+    hosts: &Hosts,
+    sites: &BTreeMap<String, Site>,
+    copies: &BTreeMap<String, SeenCopy>,
+    members: &[Member],
+    scratch: Option<&Path>,
+) -> BTreeMap<String, Observed<Box<ZookeeperFiles>>> {
+    let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
+    let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
+    let newest = answering.max_by_key(|(_, copy)| copy.position);
+    let mut all = BTreeMap::new();
+    for member in members {
+        let Some(site) = sites.get(&member.name) else { continue };
+        let is_wanted = match find_copy(member).zip(newest) {
+            _ if member.reachable => true,
+            Some((own, newest)) => continues_log(hosts, own, newest).await == Some(true),
+            None => false,
+        };
+        if is_wanted {
+            let scratch = scratch.map(|scratch| scratch.join(&member.id));
+            let read = read_site_files(hosts, site, scratch.as_deref()).await;
+            all.insert(member.name.clone(), read.map_or_else(Observed::unknown, Observed::Known));
+        }
+    }
+    all
+}
+
+/// Stopped members whose data is from before the ensemble began again: servers that start empty elect each other, and give the
+/// same zxids a second time.
+pub async fn find_other_histories(
+    hosts: &Hosts,
+    sites: &BTreeMap<String, Site>,
+    copies: &BTreeMap<String, SeenCopy>,
+    members: &[Member],
+) -> Vec<String> {
+    let find_copy = |member: &Member| sites.get(&member.name).zip(copies.get(&member.name));
+    let answering = members.iter().filter(|member| member.reachable).filter_map(find_copy);
+    let Some(newest) = answering.max_by_key(|(_, copy)| copy.position) else { return Vec::new() };
+    let mut found = Vec::new();
+    for stopped in members.iter().filter(|member| !member.reachable).filter_map(find_copy) {
+        if has_begun_after(hosts, newest, stopped).await == Some(true) {
+            found.push(stopped.1.member.clone());
+        }
+    }
+    found
+}
+
+/// In one history, a transaction with a lower zxid is not younger.
+async fn has_begun_after(
+    hosts: &Hosts,
+    running: (&Site, &SeenCopy),
+    stopped: (&Site, &SeenCopy),
+) -> Option<bool> {
+    let host = hosts.open(&stopped.0.spec).ok()?;
+    let last = find_transaction(host.as_ref(), &stopped.1.at, stopped.1.position?).await.ok()??;
+    let host = hosts.open(&running.0.spec).ok()?;
+    let first = find_first_transaction(host.as_ref(), &running.1.at).await.ok()??;
+    let skew = if first.zxid.0 >> 32 == last.zxid.0 >> 32 { 0 } else { CLOCK_SKEW_MS };
+    Some(first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew))
+}
+
+/// A higher zxid does not show it: servers that were started without data count from the beginning.
+async fn continues_log(
+    hosts: &Hosts,
+    later: (&Site, &SeenCopy),
+    earlier: (&Site, &SeenCopy),
+) -> Option<bool> {
+    let end = earlier.1.position.filter(|end| Some(*end) < later.1.position)?;
+    let mut found = Vec::new();
+    for (site, copy) in [later, earlier] {
+        found.push(find_transaction(hosts.open(&site.spec).ok()?.as_ref(), &copy.at, end).await.ok()??);
+    }
+    Some(found[0] == found[1])
+}
+
+async fn read_site_files(
+    hosts: &Hosts,
+    site: &Site,
+    scratch: Option<&Path>,
+) -> Result<Box<ZookeeperFiles>, String> {
+    let log_dir = site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
+    let (data_dir, log_dir) = match (&site.spec, scratch) {
+        (HostSpec::Local, _) => (site.data_dir.clone(), log_dir),
+        (HostSpec::Ssh(_), None) => return Err("its files are on another host".to_owned()),
+        (HostSpec::Ssh(_), Some(scratch)) => {
+            let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+            let data = scratch.join("data");
+            let log = scratch.join("log");
+            let deadline = Deadline::after(FETCH_TIMEOUT);
+            fetch_files(host.as_ref(), &site.data_dir, &data, FREE_SPACE_MARGIN, deadline).await?;
+            if let Some(from) = &log_dir {
+                fetch_files(host.as_ref(), from, &log, FREE_SPACE_MARGIN, deadline).await?;
+            }
+            (data, log_dir.map(|_| log))
+        }
+    };
+    let read = tokio::task::spawn_blocking(move || read_zookeeper_files(&data_dir, log_dir.as_deref()));
+    read.await.map_err(|error| error.to_string())?.map(Box::new).map_err(|error| error.to_string())
+}

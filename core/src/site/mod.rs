@@ -1,0 +1,158 @@
+//! A member's place: its host, its service and its directories, as they are found, and what steps do there.
+
+pub mod gather;
+pub(crate) mod planned_rename;
+pub(crate) mod steps;
+
+use crate::facts::{BackendKind, Observed};
+use crate::host::HostSpec;
+use crate::host::cgroup::ProcessOrigin;
+use crate::host::launch::manifest::Probe;
+use crate::inventory::ConsulSetup;
+use crate::offline::EtcdFiles;
+use crate::plan::{Ownership, ServiceSpec};
+use crate::service::ServiceManager;
+use crate::target::Secret;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+/// A member's place.
+#[derive(Debug, Clone)]
+pub struct Site {
+    pub backend: BackendKind,
+    /// What steps call its host.
+    pub host: String,
+    pub spec: HostSpec,
+    pub service: ServiceSpec,
+    pub consul: ConsulSite,
+    /// Whether the server runs; unknown when the host did not tell.
+    pub running: Observed<bool>,
+    /// What its host did not answer in time. Such a host may be slow, and is not taken for absent.
+    pub timed_out: Option<String>,
+    /// Seconds since its machine started, while its service may still be about to start its server by itself.
+    pub about_to_start_s: Option<u64>,
+    /// What holds its database though its service says that it does not run, as a phrase.
+    pub locked_by: Option<String>,
+    /// Its process and when it began, when it runs.
+    pub process: Option<(u32, u64)>,
+    /// Why the declared service is another one.
+    pub service_mismatch: Option<ServiceMismatch>,
+    /// The data directory that its service gives to the server, if that is another one.
+    pub other_data_dir: Option<PathBuf>,
+    /// The same of its log.
+    pub other_wal_dir: Option<PathBuf>,
+    /// Something in a declared directory that shows that it has no data of a member, and never had.
+    pub foreign_entry: Option<PathBuf>,
+    /// Whether a process has the database open.
+    pub is_in_use: Observed<bool>,
+    pub data_dir: PathBuf,
+    /// The part of the data directory that gets another name when new data takes its place: nothing for all of it,
+    /// `member` where the directory is a mount point.
+    pub part: PathBuf,
+    /// The directory of its log, where it is not in that part.
+    pub wal_dir: Option<PathBuf>,
+    /// Whether that is a mount point.
+    pub log_is_mount: bool,
+    /// Whether something is there; where `wal_dir` is `None`, in the data directory's own place for it.
+    pub wal_is_there: bool,
+    /// Why it is not known where its log is; then `wal_dir` is `None`.
+    pub wal_unknown: Option<String>,
+    /// The member that the files of the server say it is (`myid`, `node-id`); `None` if there is no such file.
+    pub identity: Observed<Option<String>>,
+    /// The `zoo.cfg` of a ZooKeeper server.
+    pub server_config: Observed<ServerConfig>,
+    /// What is in the data directory; `None` when nothing is at the path of its part.
+    pub disk: Observed<Option<MemberDisk>>,
+    /// Whom files of its server have to belong to, by its unit.
+    pub server_user: Option<Ownership>,
+    /// Mount points in which its server has to make files, and whom they belong to.
+    pub mount_owners: Vec<(PathBuf, Ownership)>,
+    /// Bytes that may be written beside it.
+    pub free: Observed<u64>,
+    /// The server's program there, with its version: of its process, else as it is declared or found.
+    pub program: Observed<(PathBuf, String)>,
+    /// `etcdutl` or `etcdctl` of the server's minor version there, with its version.
+    pub tool: Observed<(PathBuf, String)>,
+    /// The image of its static pod, if the tool was not found.
+    pub image: Option<String>,
+    /// ZooKeeper and Consul: that of its static pod, and where the manifest is now.
+    pub liveness_probe: Option<(PathBuf, Probe)>,
+    /// Those of the two programs that are in the image of its container, which may be deleted when the container is
+    /// stopped.
+    pub image_programs: Vec<PathBuf>,
+}
+
+/// Where a Consul server keeps its gossip keys, below its data directory.
+pub const KEYRING_FILE: &str = "serf/local.keyring";
+
+/// What only the place of a Consul server has. Each part is empty if it was not found.
+#[derive(Debug, Clone, Default)]
+pub struct ConsulSite {
+    /// From its process or its unit.
+    pub setup: Option<ConsulSetup>,
+    /// The primary key first.
+    pub keyring: Option<Vec<Secret>>,
+    /// Certificates in its CA file for RPC, as DER.
+    pub authorities: BTreeSet<Vec<u8>>,
+    /// Names in its directory `raft`.
+    pub raft_files: Vec<OsString>,
+}
+
+impl ConsulSite {
+    pub(crate) fn has_raft_file(&self, name: &str) -> bool {
+        self.raft_files.iter().any(|file| file == name)
+    }
+
+    /// A server reads `encrypt` only if it has no keyring. Empty without encryption; `None` if it is not known.
+    pub(crate) fn gossip_keys(&self) -> Option<&[Secret]> {
+        self.keyring.as_deref().or_else(|| Some(self.setup.as_ref()?.gossip_key.as_slice()))
+    }
+}
+
+/// What is added to the path of a `zoo.cfg` for a reconfiguration that is not committed yet.
+pub const NEXT_DYNAMIC_SUFFIX: &str = ".dynamic.next";
+
+/// A `zoo.cfg` with its member list.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServerConfig {
+    /// On the host.
+    pub path: PathBuf,
+    /// Whether the server would read a new file at that path after a restart. A container may get a new directory each time.
+    pub is_replaceable: bool,
+    pub text: String,
+    /// The text of its dynamic file; `None` if the list is in `text`.
+    pub dynamic: Option<String>,
+    /// System properties of the command line that starts the server, and of the `java.env` beside the file.
+    pub properties: BTreeMap<String, String>,
+    /// Of the directory in which it is.
+    pub dir_owner: Ownership,
+    /// Whether there is a `.dynamic.next` beside it.
+    pub has_next: bool,
+    pub owner: Ownership,
+}
+
+/// Why the declared service is not that of the server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ServiceMismatch {
+    /// Something else started the server's process.
+    StartedBy {
+        pid: u32,
+        origin: ProcessOrigin,
+        /// What to declare instead, where that is known.
+        manager: Option<ServiceManager>,
+    },
+    /// The server does not run, and the unit starts this program.
+    StartsOther(PathBuf),
+    /// This unit starts a server with the member's data.
+    OtherUnit(String),
+}
+
+/// A data directory.
+#[derive(Debug, Clone)]
+pub struct MemberDisk {
+    pub db_bytes: u64,
+    pub owner: Ownership,
+    /// What is in it; of another host, in a copy that was made to be read.
+    pub copy: Observed<Box<EtcdFiles>>,
+}

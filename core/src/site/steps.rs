@@ -1,0 +1,151 @@
+//! What steps do at a member's place, whatever system it belongs to.
+
+use super::Site;
+use crate::facts::BackendKind;
+use crate::plan::{
+    AnyCondition, CopyTree, FreeSpace, InUse, LOCAL_HOST, MakeDir, MemberDirs, Ownership, PathAbsent,
+    PathExists, ReleaseService, Rename, ServiceReleased, ServiceRunning, ServiceStopped, StartService,
+    StopService, Undo, Unlocked,
+};
+use crate::service::{ServiceManager, ServiceState};
+use std::path::{Path, PathBuf};
+
+impl Site {
+    pub(crate) fn start_service(&self) -> StartService {
+        StartService { host: self.host.clone(), service: self.service.clone() }
+    }
+
+    /// Seconds that the effect of a start may take.
+    pub(crate) fn start_limit(&self, usual: u32) -> u32 {
+        usual + self.service.manager.kind().start_delay().1.as_secs() as u32
+    }
+
+    pub(crate) fn is_static_pod(&self) -> bool {
+        matches!(self.service.manager, ServiceManager::StaticPod(_))
+    }
+
+    /// `record`: where it is noted how well it is held.
+    pub(crate) fn stop_service(&self, record: Option<PathBuf>) -> StopService {
+        StopService { host: self.host.clone(), service: self.service.clone(), record }
+    }
+
+    pub(crate) fn rename(&self, from: &Path, to: &Path) -> Rename {
+        Rename { host: self.host.clone(), from: from.to_owned(), to: to.to_owned() }
+    }
+
+    pub(crate) fn running_condition(&self) -> AnyCondition {
+        ServiceRunning { host: self.host.clone(), service: self.service.clone() }.into()
+    }
+
+    pub(crate) fn stopped_condition(&self) -> AnyCondition {
+        ServiceStopped { host: self.host.clone(), service: self.service.clone() }.into()
+    }
+
+    /// The file on which its server holds a lock; ZooKeeper has none.
+    fn locked_file(&self) -> Option<PathBuf> {
+        match self.backend {
+            BackendKind::Etcd => Some(self.data_dir.join("member/snap/db")),
+            BackendKind::Consul => Some(self.data_dir.join("raft/raft.db")),
+            BackendKind::Zookeeper => None,
+        }
+    }
+
+    /// No server runs on the data, however it was started.
+    pub(crate) fn unused_conditions(&self) -> Vec<AnyCondition> {
+        let unlocked = self.locked_file().map(|path| Unlocked { host: self.host.clone(), path }.into());
+        [self.stopped_condition()].into_iter().chain(unlocked).collect()
+    }
+
+    /// Its service runs again, and a server on the same data.
+    pub(crate) fn undo_stop(&self) -> Undo {
+        let mut effect = vec![self.running_condition()];
+        if let Some(path) = self.locked_file().filter(|_| self.is_in_use.known() == Some(&true)) {
+            effect.push(InUse { host: self.host.clone(), path }.into());
+        }
+        Undo::By { action: Box::new(self.start_service().into()), pre: Vec::new(), effect }
+    }
+
+    /// Of a server that did not run before it was held: it may start again, and is not started.
+    pub(crate) fn undo_hold(&self) -> Undo {
+        let host = self.host.clone();
+        let service = self.service.clone();
+        match &service.standing {
+            ServiceState::Unit(_)
+            | ServiceState::Manifest { in_place: true }
+            | ServiceState::WithoutKubelet => {
+                let released = ServiceReleased { host: host.clone(), service: service.clone() };
+                Undo::by(ReleaseService { host, service }, Vec::new(), released)
+            }
+            ServiceState::Held | ServiceState::Manifest { in_place: false } => {
+                Undo::NotNeeded("an earlier run of quorate had already disabled it".into())
+            }
+            ServiceState::Commands => {
+                Undo::NotNeeded("it was not running before, and it was not disabled".into())
+            }
+        }
+    }
+
+    /// `pre`: what shows that it is still the server that this run started.
+    pub(crate) fn undo_start(&self, pre: Vec<AnyCondition>) -> Undo {
+        Undo::by(self.stop_service(None), pre, self.stopped_condition())
+    }
+
+    /// Renames back, never while a server runs on what is renamed.
+    pub(crate) fn undo_rename(&self, from: &Path, to: &Path, effect: AnyCondition) -> Undo {
+        Undo::by(self.rename(from, to), self.unused_conditions(), effect)
+    }
+
+    /// Replaces a program of an image by the copy that is made for this run.
+    pub(crate) fn keep_program(&self, program: &mut PathBuf, run: &str) -> Option<CopyTree> {
+        let name = program.file_name().filter(|_| self.image_programs.contains(program))?;
+        let copy = with_suffix(&self.data_dir, &format!("quorate-{run}.{}", name.display()));
+        let from = std::mem::replace(program, copy.clone());
+        Some(CopyTree { host: self.host.clone(), from, to: copy, below: PathBuf::new() })
+    }
+
+    /// Whom its data belongs to, or will have to.
+    pub(crate) fn owner(&self) -> Option<Ownership> {
+        self.disk.known().and_then(|disk| disk.as_ref().map(|disk| disk.owner)).or(self.server_user)
+    }
+
+    /// The directory that a recovery renames, and that of the log.
+    pub(crate) fn copy_dirs(&self) -> MemberDirs {
+        let wal_dir = match self.backend {
+            BackendKind::Etcd => Some(self.dirs().log_dir()),
+            BackendKind::Zookeeper | BackendKind::Consul => self.wal_dir.clone(),
+        };
+        MemberDirs { host: self.host.clone(), dir: self.data_part(), wal_dir }
+    }
+
+    pub(crate) fn dirs(&self) -> MemberDirs {
+        MemberDirs { host: self.host.clone(), dir: self.data_dir.clone(), wal_dir: self.wal_dir.clone() }
+    }
+}
+
+pub(crate) fn make_local_dir(path: &Path) -> MakeDir {
+    MakeDir { host: LOCAL_HOST.into(), path: path.to_owned(), mode: 0o700 }
+}
+
+pub(crate) fn path_exists(host: &str, path: &Path) -> AnyCondition {
+    PathExists { host: host.into(), path: path.to_owned() }.into()
+}
+
+pub(crate) fn path_absent(host: &str, path: &Path) -> AnyCondition {
+    PathAbsent { host: host.into(), path: path.to_owned() }.into()
+}
+
+pub(crate) fn free_space(host: &str, path: &Path, bytes: u64) -> AnyCondition {
+    FreeSpace { host: host.into(), path: path.to_owned(), bytes }.into()
+}
+
+pub(crate) fn parent_dir(path: &Path) -> &Path {
+    path.parent().unwrap_or(path)
+}
+
+/// `/var/lib/etcd` → `/var/lib/etcd.SUFFIX`.
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(".");
+    name.push(suffix);
+    PathBuf::from(name)
+}
