@@ -6,16 +6,19 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 pub use quorate_core::{
-    address, backend, consent, facts, files, format, host, input, interrupt, inventory, lab, listener, lock,
-    offline, plan, policy, private, probe, quorum, quote, recover, service, site, snapshot, stored, target,
-    transport, trust, value,
+    address, backend, consent, facts, failure, files, format, host, input, interrupt, inventory, lab,
+    listener, lock, offline, plan, policy, private, probe, quorum, quote, recover, service, site, snapshot,
+    stored, suggest, target, transport, trust, value,
 };
 
 pub mod runbook;
 pub mod finding;
 pub mod checks;
+pub mod nearest;
+pub mod config;
 pub mod membership;
 pub mod report;
 pub mod drill;
+pub mod survey;
 pub mod render;
 pub mod cli;

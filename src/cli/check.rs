@@ -4,26 +4,25 @@ mod facts_file;
 mod gate;
 mod outputs;
 
-pub(super) use gate::{FailOn, check_selection, check_selector};
 pub(super) use outputs::is_plugin_run;
 
-use super::config::{Config, closest_match};
-use super::failure::{Failure, FailureKind};
 use super::files::write_failure;
 use super::inspect::read_all_files;
 use super::settings::{load_config, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
+use crate::config::Config;
+use crate::config::values::{FailOn, duration};
 use crate::facts::{Facts, FileFacts, FilesVerdict, Member};
+use crate::failure::{Failure, FailureKind};
 use crate::finding::Finding;
-use crate::inventory;
-use crate::quote;
-use crate::render;
+use crate::nearest::closest_match;
 use crate::report::waivers::note_expired_waivers;
 use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer};
-use crate::snapshot;
+use crate::survey::Survey;
 use crate::target::Target;
+use crate::{quote, render};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use facts_file::{read_facts, save_facts};
@@ -126,25 +125,6 @@ pub(super) struct CheckArgs {
     facts: Option<PathBuf>,
 }
 
-/// With a shorter limit, every result would be "unknown".
-const MIN_DURATION: Duration = Duration::from_millis(10);
-
-/// Far beyond any sensible wait, and far from overflowing the clock.
-const MAX_DURATION: Duration = Duration::from_secs(7 * 86_400);
-
-/// Reads a length of time that a flag takes; the error says what to write.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let duration = humantime::parse_duration(text)
-        .map_err(|error| format!("{error}: write a duration such as 500ms, 2s or 1m"))?;
-    match duration {
-        short if short < MIN_DURATION => {
-            Err("too short: write 10ms or more, such as 500ms, 2s or 1m".to_owned())
-        }
-        long if long > MAX_DURATION => Err("too long: write 7d or less, such as 2s, 1m or 1h".to_owned()),
-        duration => Ok(duration),
-    }
-}
-
 fn formats() -> PossibleValuesParser {
     PossibleValuesParser::new(render::FORMATS.iter().map(|f| PossibleValue::new(f.name).help(f.about)))
 }
@@ -220,7 +200,8 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
             (Err(failure), None) => return Err(failure),
         }
     }
-    let mut environments = inventory::environment::LocalEnvironments::start_listing(&targets)?;
+    let evidence_dir = super::drill::default_evidence_dir(context);
+    let mut survey = Survey::start(&targets, context.host_name(), evidence_dir, run.began)?;
     let options = ObserveOptions {
         timeout: gate::DEFAULT_TIMEOUT,
         deep: args.deep,
@@ -232,11 +213,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     observe_each_cluster(backends, &options, |index, mut facts| {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
-        inventory::data_dir::observe_data_dirs(target, &mut facts);
-        let cluster = crate::offline::ClusterOrigin::from_facts(&facts, &context.host_name());
-        facts.common.backups = snapshot::backups::observe_backups(target, &cluster, run.began);
-        facts.common.drills = super::drill::observe_drills(facts.common.backend, context);
-        environments.observe(&mut facts);
+        survey.complete(target, &mut facts);
         run.judge(places[index], facts, &config, Some(target))
     })
 }

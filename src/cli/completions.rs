@@ -1,7 +1,7 @@
 //! `quorate completions`: shell completions, generated from the clap definition.
 
-use super::failure::Failure;
 use super::{Context, files};
+use crate::failure::Failure;
 use clap::{Args, ValueEnum};
 use clap_complete::{Generator, Shell};
 use std::path::PathBuf;

@@ -1,10 +1,10 @@
 //! Everything the process receives from outside: environment, clock, terminal. It is passed as an argument, so that
 //! runs can be replayed and tests need no global state.
 
-use super::failure::Failure;
 use super::suggest::complete_commands;
 use super::{ColorChoice, GlobalArgs, OutputFormat};
 use crate::address::redact_urls;
+use crate::failure::Failure;
 use crate::render::{Page, Style, escape_lines};
 use crate::target::Target;
 use jiff::Timestamp;

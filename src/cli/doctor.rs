@@ -1,11 +1,10 @@
 //! `quorate doctor`: what this machine has. Read-only; for each missing program it shows how to install it.
 
-use super::failure::Failure;
 use super::{Context, OutputFormat, block_on};
-use crate::lab;
+use crate::failure::Failure;
 use crate::lab::servers::{ProgramOrigin, ServerCandidate, ServerProgram, ServerSearch, Unusable};
 use crate::render::{Page, escape};
-use crate::trust;
+use crate::{lab, trust};
 use clap::Args;
 use futures_util::future::join_all;
 use rustix::fs::{Access, access};

@@ -1,14 +1,14 @@
 //! `quorate explain`: what a check tests, its thresholds and their sources, and how to fix a finding.
 
-use super::failure::Failure;
-use super::nearest::closest_match;
 use super::{Context, OutputFormat, settings};
 use crate::checks;
+use crate::config::values::format_limit;
 use crate::facts::BackendKind;
-use crate::finding::{Check, Value};
+use crate::failure::Failure;
+use crate::finding::Check;
+use crate::nearest::closest_match;
 use crate::policy::{Limit, Policy, Threshold};
 use crate::render::{self, Page};
-use crate::value::format_count;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -187,19 +187,6 @@ fn unit_name(limit: Limit) -> &'static str {
         Limit::Bytes(_) => "bytes",
         Limit::Count(_) => "count",
         Limit::PerSecond(_) => "per-second",
-    }
-}
-
-/// A limit with its unit, for people.
-pub(in crate::cli) fn format_limit(limit: Limit) -> String {
-    match limit {
-        Limit::Millis(ms) => Value::Millis(ms).to_text(),
-        Limit::Days(days) => format_count(Value::Number(days).to_text(), "day"),
-        Limit::Percent(percent) => Value::Percent(percent).to_text(),
-        Limit::Bytes(bytes) => Value::Bytes(bytes).to_text(),
-        // As it is: a threshold of 0.05 must not read 0.1.
-        Limit::Count(count) => count.to_string(),
-        Limit::PerSecond(rate) => format!("{rate} per second"),
     }
 }
 

@@ -1,7 +1,7 @@
 //! `quorate fence`: what makes a resource refuse writers that have lost their lock.
 
 use super::Context;
-use super::failure::Failure;
+use crate::failure::Failure;
 use crate::lock::POSTGRES_FENCE;
 use clap::{Args, Subcommand, ValueEnum};
 

@@ -1,7 +1,7 @@
 //! Files at paths that the user names. Others read them while we write: they are replaced in one step, never half written.
 
 use super::Context;
-use super::failure::Failure;
+use crate::failure::Failure;
 use crate::trust::Destination;
 use std::io;
 use std::path::Path;

@@ -1,10 +1,10 @@
 //! Queries many clusters, and ends whatever they answer.
 
 use super::block_on;
-use super::failure::{Failure, FailureKind};
 use crate::backend::fleet::{max_observations, observe_fleet};
 use crate::backend::{Backend, ObserveOptions};
 use crate::facts::Facts;
+use crate::failure::{Failure, FailureKind};
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::mpsc;

@@ -2,12 +2,12 @@
 
 mod zookeeper;
 
-use super::failure::{Failure, FailureKind};
 use super::{Context, OutputFormat};
 use crate::facts::{BackendKind, FileFacts, FilesVerdict};
+use crate::failure::{Failure, FailureKind};
 use crate::offline::{
-    self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, RankError, ReadOptions, SurvivorsReport,
-    Unrecognised, describe_entry, rank_copies, read_etcd_files, read_files, writes_prefix,
+    self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, ReadOptions, SurvivorsReport,
+    describe_entry, rank_copies, read_etcd_files, read_files, writes_prefix,
 };
 use crate::render::{self, FilesDetail, Page, escape};
 use clap::Args;
@@ -289,44 +289,4 @@ fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     } else {
         0
     })
-}
-
-impl From<Unrecognised> for Failure {
-    fn from(error: Unrecognised) -> Self {
-        match &error {
-            Unrecognised::Absent(_) => Failure::usage(error.to_string()),
-            Unrecognised::Unreadable { error: cause, .. } => {
-                let failure =
-                    Failure { kind: FailureKind::Undecided, message: error.to_string(), hints: Vec::new() };
-                match cause.kind() {
-                    io::ErrorKind::PermissionDenied => {
-                        failure.hint("run it as root, or as the user that the server runs as")
-                    }
-                    _ => failure,
-                }
-            }
-            Unrecognised::Other { instead, .. } => {
-                let failure = Failure::usage(error.to_string());
-                match instead {
-                    Some(instead) => failure.hint(format!("give {instead}")),
-                    None => failure.hint(
-                        "give a data directory, a directory of etcd's log files, a snapshot, or a database file",
-                    ),
-                }
-            }
-        }
-    }
-}
-
-impl From<RankError> for Failure {
-    fn from(error: RankError) -> Self {
-        match &error {
-            RankError::Nothing | RankError::DifferentClusters(_) => {
-                Failure::usage(error.to_string()).hint("give copies of one cluster only")
-            }
-            RankError::Contradiction { .. } => Failure::failed(error.to_string()).hint(
-                "two clusters were made with one token and the same members; find out which one clients used",
-            ),
-        }
-    }
 }

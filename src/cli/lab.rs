@@ -2,14 +2,14 @@
 
 mod progress;
 
-use super::check::duration;
-use super::failure::Failure;
 use super::{Context, OutputFormat, block_on};
+use crate::config::values::duration;
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::lab::state::{Lab, MemberState};
 use crate::lab::{self, ActionOutcome, LabControl, LabEntry, LabError, LabHome, TlsRequest, UpRequest};
-use crate::quote;
-use crate::render::{self, lab::LabsReport};
+use crate::render::lab::LabsReport;
+use crate::{quote, render};
 use clap::{Args, Subcommand};
 use progress::ProgressDisplay;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,8 @@
 //! `quorate man`: manual pages, generated from the clap definition.
 
-use super::failure::Failure;
-use super::nearest::closest_match;
 use super::{Context, files};
+use crate::failure::Failure;
+use crate::nearest::closest_match;
 use clap::{Args, Command};
 use clap_mangen::Man;
 use std::io;

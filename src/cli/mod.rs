@@ -2,12 +2,12 @@
 
 mod check;
 mod completions;
-pub mod config;
+mod config;
 mod doctor;
 mod drill;
 mod elect;
 mod explain;
-pub mod failure;
+
 mod fence;
 mod files;
 mod fleet;
@@ -17,7 +17,7 @@ mod lab;
 mod lock;
 mod man;
 mod member;
-mod nearest;
+
 mod probe;
 mod recover;
 mod runbook;
@@ -35,9 +35,9 @@ pub use context::Context;
 pub use settings::TargetArgs;
 
 use crate::address::{redact_argument, redact_credentials, redact_urls};
+use crate::failure::{Failure, FailureKind};
 use clap::error::ContextValue;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
-use failure::{Failure, FailureKind};
 use fleet::observe_each_cluster;
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -123,7 +123,7 @@ enum Command {
     Drill(drill::DrillCommand),
     /// Write, show and check the config file
     #[command(subcommand)]
-    Config(config::commands::ConfigCommand),
+    Config(config::ConfigCommand),
     /// Built-in runbooks for on-call
     #[command(subcommand)]
     Runbook(runbook::RunbookCommand),
@@ -256,7 +256,7 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Elect(verb) => elect::run(verb, context),
         Command::Fence(verb) => fence::run(verb, context),
         Command::Drill(verb) => drill::run(verb, context),
-        Command::Config(verb) => config::commands::run(verb, context),
+        Command::Config(verb) => config::run(verb, context),
         Command::Explain(args) => explain::run(args, context),
         Command::Size(args) => size::run(args, context),
         Command::Schema(args) => schema::run(args, context),

@@ -1,14 +1,13 @@
 //! `quorate runbook`: the pages to follow, and their commands one after the other.
 
-use super::failure::Failure;
-use super::nearest::closest_match;
 use super::settings::{load_config, parse_backend};
 use super::{Context, OutputFormat};
-use crate::checks;
 use crate::facts::BackendKind;
-use crate::quote;
+use crate::failure::Failure;
+use crate::nearest::closest_match;
 use crate::render::{self, escape};
 use crate::runbook::{BlockKind, CommandBlock, PAGES, Page, find_runbook};
+use crate::{checks, quote};
 use clap::{Args, Subcommand};
 use schemars::JsonSchema;
 use serde::Serialize;

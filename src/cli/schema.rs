@@ -1,10 +1,11 @@
 //! `quorate schema`: JSON schemas of the outputs and of the config file.
 
-use super::failure::Failure;
-use super::nearest::closest_match;
 use super::probe::TlsReport;
-use super::{Context, config, doctor, drill, elect, explain, lock, recover, runbook, size, snapshot};
+use super::{Context, doctor, drill, elect, explain, lock, recover, runbook, size, snapshot};
+use crate::config;
+use crate::failure::Failure;
 use crate::lab::state::Lab;
+use crate::nearest::closest_match;
 use crate::offline::zookeeper::ZookeeperLogLine;
 use crate::offline::{
     ConsulFilesReport, InspectReport, LogLine, SnapshotReport, SurvivorsReport, ZookeeperFilesReport,
@@ -127,12 +128,12 @@ const SCHEMAS: &[KnownSchema] = &[
     KnownSchema {
         name: "config-show",
         about: "quorate config show -o json",
-        make: || schema_for!(config::commands::ConfigShowReport),
+        make: || schema_for!(super::config::ConfigShowReport),
     },
     KnownSchema {
         name: "config-check",
         about: "quorate config check -o json",
-        make: || schema_for!(config::commands::ConfigCheckReport),
+        make: || schema_for!(super::config::ConfigCheckReport),
     },
     KnownSchema {
         name: "plan",

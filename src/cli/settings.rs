@@ -4,15 +4,17 @@ mod credentials;
 mod local;
 
 use super::Context;
-use super::config::{self, ClusterConfig, Config, closest_match};
-use super::failure::Failure;
-use crate::address::{Address, redact_argument, redact_credentials};
+use crate::address::{redact_argument, redact_credentials};
 use crate::backend::{self, Backend, OpenError};
+use crate::config::values::parse_endpoint;
+use crate::config::{self, ClusterConfig, Config};
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::lock::{self, LockService};
+use crate::nearest::closest_match;
 use crate::quote;
+use crate::suggest::ad_hoc_name;
 use crate::target::{Target, TlsFiles};
-use crate::transport::four_letter;
 use crate::transport::tls::TlsFileError;
 use clap::builder::Resettable;
 use clap::{Arg, Args};
@@ -397,27 +399,6 @@ fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Fai
             .map_err(|reason| Failure::usage(format!("endpoint `{endpoint}`: {reason}")))?;
     }
     Ok(())
-}
-
-/// Reads an endpoint as its backend's users write it; the error says what to write instead.
-pub(super) fn parse_endpoint(backend: BackendKind, endpoint: &str) -> Result<Address, String> {
-    if endpoint.contains('?') {
-        return Err("a URL must not have a query; give a token with --token-file FILE".to_owned());
-    }
-    match backend {
-        BackendKind::Zookeeper => four_letter::parse_server_address(endpoint, false),
-        BackendKind::Etcd | BackendKind::Consul => Address::parse_endpoint(endpoint, false, 1),
-    }
-}
-
-/// What an ad-hoc target is called: its first endpoint without the scheme.
-pub(super) fn ad_hoc_name(endpoints: &[String]) -> String {
-    let first = endpoints.first().map(String::as_str).unwrap_or_default();
-    let bare = first.split_once("://").map_or(first, |(_, rest)| rest).trim_end_matches('/');
-    match endpoints.len() {
-        0 | 1 => bare.to_owned(),
-        n => format!("{bare}+{}", n - 1),
-    }
 }
 
 fn declared_target(name: &str, cluster: &ClusterConfig, args: &TargetArgs) -> Result<Target, Failure> {

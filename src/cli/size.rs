@@ -1,7 +1,7 @@
 //! `quorate size N…`: quorum arithmetic.
 
-use super::failure::Failure;
 use super::{Context, OutputFormat};
+use crate::failure::Failure;
 use crate::quorum::{failure_tolerance, majority_size};
 use crate::render::Page;
 use clap::Args;

@@ -2,75 +2,12 @@
 //! neither how the user names the cluster nor the config file: both are added here, by what the command line takes.
 
 use super::command_tree;
-use super::settings::ad_hoc_name;
-use crate::address::redact_user;
 use crate::facts::BackendKind;
 use crate::quote;
-use crate::target::{Auth, Target};
+use crate::suggest::name_target;
+use crate::target::Target;
 use std::path::Path;
 use std::sync::OnceLock;
-
-/// A command to suggest about a cluster, as the user can type it: with its name in the config file, else with its URL and
-/// the connection options that were given.
-pub(super) fn suggest_command(verb: &str, target: &Target, operands: &[&str]) -> String {
-    let (options, name) = name_target(target);
-    let start = std::iter::once(format!("quorate {verb}")).chain(options).collect::<Vec<_>>().join(" ");
-    let name = name.iter().map(String::as_str);
-    quote::command_line(&start, &name.chain(operands.iter().copied()).collect::<Vec<_>>())
-}
-
-/// The options, quoted, and the TARGET by which the user can name a cluster; none for that of this machine.
-fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
-    if target.found_here {
-        return (Vec::new(), None);
-    }
-    if target.name != ad_hoc_name(&target.endpoints) {
-        return (Vec::new(), Some(target.name.clone()));
-    }
-    let options = connection_options(target).into_iter().map(|option| quote::shell_join(&[option])).collect();
-    (options, Some(target_url(target.backend, &target.endpoints)))
-}
-
-/// Without a secret: only the file that has it is named.
-fn connection_options(target: &Target) -> Vec<String> {
-    let tls = &target.tls;
-    let (user, password, token) = match &target.auth {
-        Some(Auth::Password { user, file, .. }) => {
-            (Some(redact_user(user).into_owned()), file.as_ref(), None)
-        }
-        Some(Auth::Token { file, .. }) => (None, None, file.as_ref()),
-        None => (None, None, None),
-    };
-    let files = [
-        ("--cacert", tls.ca.as_ref()),
-        ("--cert", tls.cert.as_ref()),
-        ("--key", tls.key.as_ref()),
-        ("--password-file", password),
-        ("--token-file", token),
-    ];
-    let files = files.into_iter().filter_map(|(flag, file)| Some(format!("{flag}={}", file?.display())));
-    let names = [("--server-name", tls.server_name.as_ref()), ("--user", user.as_ref())];
-    let names = names.into_iter().filter_map(|(flag, name)| Some(format!("{flag}={}", name?)));
-    let unverified = tls.insecure_skip_verify.then(|| "--insecure-skip-tls-verify".to_owned());
-    files.chain(names).chain(unverified).collect()
-}
-
-/// The endpoints as one TARGET.
-fn target_url(backend: BackendKind, endpoints: &[String]) -> String {
-    let scheme = match backend {
-        BackendKind::Etcd => "etcd",
-        BackendKind::Zookeeper => "zk",
-        BackendKind::Consul => "consul",
-    };
-    for (prefix, transport) in [("https://", "+https"), ("http://", ""), ("zk+tls://", "+tls"), ("zk://", "")]
-    {
-        let bare: Option<Vec<&str>> = endpoints.iter().map(|url| url.strip_prefix(prefix)).collect();
-        if let Some(bare) = bare {
-            return format!("{scheme}{transport}://{}", bare.join(","));
-        }
-    }
-    format!("{scheme}://{}", endpoints.join(","))
-}
 
 /// The text with every command between backticks completed: the cluster where a command takes one and names none, and the
 /// config file that was given.
@@ -176,7 +113,7 @@ fn takes_value(command: &clap::Command, option: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::target::Secret;
+    use crate::target::{Auth, Secret};
 
     fn make_target(name: &str) -> Target {
         let endpoints = vec!["https://10.0.0.1:2379".to_owned()];

@@ -20,6 +20,7 @@ pub(crate) mod raft_db_head;
 pub mod refusal;
 pub mod rehearse;
 pub mod run_files;
+pub mod runs;
 pub(crate) mod server_logs;
 mod service;
 pub mod shell;
@@ -33,8 +34,7 @@ pub use copies::{Position, RecoveryStart, SeenCopy};
 pub use operation::*;
 
 use crate::host::HostSpec;
-use crate::service::ServiceManager;
-use crate::service::ServiceState;
+use crate::service::{ServiceManager, ServiceState};
 use crate::stored::StoredFormat;
 use crate::value::format_hex;
 use jiff::Timestamp;

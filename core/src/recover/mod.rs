@@ -6,12 +6,15 @@ mod check_declarations;
 mod duration;
 pub mod etcd;
 
+mod given_backup;
 pub mod identity;
 mod jump;
 mod marks;
 pub mod earlier_runs;
 mod lost_members;
+mod observe;
 mod planner;
+pub mod planning;
 mod position_guards;
 pub mod reseed;
 pub mod situation;

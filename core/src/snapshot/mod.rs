@@ -9,6 +9,7 @@ mod placement;
 mod receive;
 mod repair_fuzzy;
 mod retention;
+pub mod save;
 mod server_files;
 mod store;
 mod stream;

@@ -1,34 +1,11 @@
 //! Which checks run on a cluster, and what makes the exit code: an option wins over the config file.
 
-use super::{CheckArgs, Config, Failure, closest_match};
-use crate::checks::{self, ClusterVerdict, Selection};
-use crate::finding::Severity;
-use clap::ValueEnum;
+use super::{CheckArgs, Config, Failure};
+use crate::checks::{ClusterVerdict, Selection};
+use crate::config::values::{FailOn, check_selection, check_selector};
 use std::time::Duration;
 
 pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// What makes the exit code non-zero.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(in crate::cli) enum FailOn {
-    Warning,
-    Critical,
-    Never,
-}
-
-impl FailOn {
-    pub(super) fn severity(self) -> Severity {
-        if self == FailOn::Warning { Severity::Warning } else { Severity::Critical }
-    }
-
-    pub(super) fn is_reached_by(self, verdict: ClusterVerdict) -> bool {
-        match self {
-            FailOn::Warning => verdict >= ClusterVerdict::Warning,
-            FailOn::Critical => verdict > ClusterVerdict::Warning,
-            FailOn::Never => false,
-        }
-    }
-}
 
 /// The settings in force for one cluster.
 pub(super) struct Gate {
@@ -63,27 +40,6 @@ pub(super) fn check_options(args: &CheckArgs) -> Result<(), Failure> {
     args.only.iter().try_for_each(|word| check_selector(word, "--only"))?;
     args.skip.iter().try_for_each(|word| check_selector(word, "--skip"))?;
     check_selection(&Selection { only: args.only.clone(), skip: args.skip.clone() }, "--skip")
-}
-
-/// `place` is the option or key that has the word.
-pub(in crate::cli) fn check_selector(word: &str, place: &str) -> Result<(), Failure> {
-    if checks::list_selectors().any(|known| known == word) {
-        return Ok(());
-    }
-    let failure = Failure::usage(format!("{place}: there is no check `{word}`, and no such family or group"));
-    Err(match closest_match(word, checks::list_selectors()) {
-        Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
-        None => failure.hint("see `quorate explain --list`"),
-    })
-}
-
-pub(in crate::cli) fn check_selection(selection: &Selection, place: &str) -> Result<(), Failure> {
-    if checks::catalogue().any(|check| selection.includes(check)) {
-        return Ok(());
-    }
-    let which = if selection.only.is_empty() { "" } else { " that are selected" };
-    Err(Failure::usage(format!("no check is left: {place} names all checks{which}"))
-        .hint("skip fewer checks, or select one that is not skipped"))
 }
 
 /// Of the worst cluster that fails by its own setting.

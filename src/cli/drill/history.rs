@@ -2,7 +2,6 @@
 
 use super::run::find_format;
 use super::{EvidenceArgs, backends, formats, list_formats};
-use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::{Context, OutputFormat};
 use crate::drill::chain::BrokenEvidence;
 use crate::drill::due::{self, DrillState, DueQuery, DueReport};
@@ -11,6 +10,7 @@ use crate::drill::newer::NewerDrill;
 use crate::drill::report::DrillVerdict;
 use crate::drill::scenarios::SCENARIOS;
 use crate::facts::BackendKind;
+use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
 use crate::report::format_rfc3339;
 use crate::value::format_count;

@@ -7,12 +7,10 @@ mod history;
 pub(crate) use history::{DrillDueDocument, DrillListDocument};
 
 use super::Context;
-use super::failure::Failure;
 use crate::drill::DrillError;
-use crate::drill::due;
-use crate::drill::evidence::{DrillRecord, EvidenceStore};
-use crate::drill::report::DrillVerdict;
-use crate::facts::{BackendKind, DrillFacts, LastDrill, Observed};
+use crate::drill::evidence::EvidenceStore;
+use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::lab::LabError;
 use crate::render;
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -57,48 +55,9 @@ fn backends() -> PossibleValuesParser {
 }
 
 /// Where evidence is kept when no flag says so.
-fn default_evidence_dir(context: &Context) -> Option<PathBuf> {
+pub(super) fn default_evidence_dir(context: &Context) -> Option<PathBuf> {
     let named = context.var("QUORATE_EVIDENCE").map(|dir| context.cwd.join(dir));
     named.or_else(|| context.state_dir().map(|dir| dir.join("drills")))
-}
-
-/// The drills of one system in this machine's evidence, for `check`; `None` if there is no evidence.
-pub(super) fn observe_drills(backend: BackendKind, context: &Context) -> Option<Observed<DrillFacts>> {
-    let dir = default_evidence_dir(context)?;
-    let read = EvidenceStore::new(dir.clone()).read_drills(false).map(|shelved| {
-        let of = |record: &&DrillRecord| record.report.backend == backend.name();
-        let judged = |record: &&DrillRecord| {
-            record.report.scenario == due::DEFAULT_SCENARIO && record.report.verdict != DrillVerdict::Invalid
-        };
-        let last = shelved.records.iter().filter(of).rfind(judged).and_then(|record| {
-            let passed = record.report.verdict == DrillVerdict::Pass;
-            let began_at = record.report.began_at.parse().ok()?;
-            Some(LastDrill { id: record.report.id.clone(), passed, began_at })
-        });
-        let broken = shelved.breaks.first().map(|broken| match &broken.drill {
-            Some(drill) => format!("{drill}: {}", broken.what),
-            None => broken.what.clone(),
-        });
-        let last_id = last.as_ref().map(|last| last.id.as_str());
-        if let (None, Some(newer)) =
-            (&broken, shelved.find_newer(due::DEFAULT_SCENARIO, backend.name(), last_id))
-        {
-            return Some(Observed::unknown(newer.describe()));
-        }
-        let any = broken.is_some() || shelved.records.iter().any(|record| of(&record));
-        any.then(|| {
-            Observed::Known(DrillFacts {
-                dir: dir.display().to_string(),
-                scenario: due::DEFAULT_SCENARIO.into(),
-                last,
-                broken,
-            })
-        })
-    });
-    match read {
-        Ok(found) => found,
-        Err(error) => Some(Observed::unknown(error.to_string())),
-    }
 }
 
 pub(super) fn run(verb: &DrillCommand, context: &Context) -> Result<u8, Failure> {

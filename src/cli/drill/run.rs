@@ -2,17 +2,16 @@
 
 use super::progress::ProgressDisplay;
 use super::{EvidenceArgs, backends, formats, list_formats};
-use crate::cli::check::duration;
-use crate::cli::failure::{Failure, FailureKind};
-use crate::cli::recover::{self, OperatorInput, RunDirs};
 use crate::cli::settings::{find_config_file, parse_backend, read_target};
-use crate::cli::{Context, block_on, files};
+use crate::cli::{Context, block_on, files, recover};
+use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
 use crate::drill::evidence::{DrillRecord, Evidence};
 use crate::drill::report::{DrillReport, DrillVerdict};
 use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
 use crate::drill::{self, DrillEnvironment, DrillRequest, RecoveryCommand};
 use crate::facts::{BackendKind, Observed};
+use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
 use crate::offline::{self, ClusterOrigin};
@@ -20,6 +19,8 @@ use crate::plan::Plan;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::Driver;
 use crate::plan::journal::{self, JOURNAL_FILE};
+use crate::plan::runs::RunDirs;
+use crate::recover::planning::{OperatorInput, plan_recovery};
 use crate::render::{self, Page, Style};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
@@ -327,7 +328,8 @@ impl RecoveryCommand for TypedRecovery<'_> {
     async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String> {
         let places = RunDirs::new(runs.to_owned());
         let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
-        let plan = recover::plan_recovery(target, operator, &places, self.context).await;
+        let here = recover::read_surroundings(target, self.context);
+        let plan = plan_recovery(target, operator, &places, &here).await;
         plan.map_err(|error| error.to_string())
     }
 

@@ -7,7 +7,7 @@ mod show;
 pub(super) use show::ElectShowReport;
 
 use super::Context;
-use super::failure::Failure;
+use crate::failure::Failure;
 use clap::Subcommand;
 
 /// The verbs of `quorate elect`.

@@ -1,8 +1,6 @@
 //! `quorate elect run`.
 
 use super::record::{RECORD_FORMAT, RunRecord};
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::lock::errors::{describe_error, diagnose_error};
 use crate::cli::lock::session::{
     LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals,
@@ -10,6 +8,8 @@ use crate::cli::lock::session::{
 use crate::cli::lock::{KubernetesArgs, LockCluster, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs};
+use crate::config::values::duration;
+use crate::failure::Failure;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
 use crate::lock::clock::{BootTimer, boot_time};
 use crate::lock::held::{CommandEnd, HeldLock};

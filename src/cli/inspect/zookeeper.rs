@@ -1,8 +1,8 @@
 //! `quorate inspect --log` on files of ZooKeeper.
 
 use super::{InspectArgs, OUTPUT_CHUNK_BYTES};
-use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::{Context, OutputFormat};
+use crate::failure::{Failure, FailureKind};
 use crate::offline::zookeeper::{describe_record, is_on_prefix, play_back_logs};
 use crate::render::{self, Page, escape};
 use std::io;

@@ -3,8 +3,8 @@
 use super::LockCluster;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::cli::Context;
-use crate::cli::failure::Failure;
 use crate::facts::{Trouble, TroubleKind};
+use crate::failure::Failure;
 use crate::lock::LockError;
 use std::time::Duration;
 

@@ -3,10 +3,10 @@
 use super::errors::diagnose_error;
 use super::session::{LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals};
 use super::{KubernetesArgs, LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, report_failure};
+use crate::config::values::duration;
+use crate::failure::Failure;
 use crate::lock::LockRequest;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
 use crate::lock::signals::{CaughtSignals, signal_exit_code};

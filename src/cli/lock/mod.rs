@@ -8,13 +8,13 @@ mod show;
 
 pub(super) use show::{ClientReport, LockShowReport};
 
-use super::failure::{Failure, check_hint};
 use super::settings::load_settings;
-use super::suggest::suggest_command;
 use super::{Context, TargetArgs};
+use crate::failure::Failure;
 use crate::lock::kubernetes::{KubernetesAccess, KubernetesLocks};
 use crate::lock::{LockName, LockService};
 use crate::quote;
+use crate::suggest::{check_hint, suggest_command};
 use crate::target::Target;
 use clap::builder::Resettable;
 use clap::{Arg, Args, Subcommand};

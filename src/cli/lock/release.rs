@@ -2,10 +2,10 @@
 
 use super::errors::{describe_error, diagnose_error};
 use super::{KubernetesArgs, LockCluster, lock_operand, open_cluster, parse_name};
-use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::consent::{Consent, ConsentRequest};
+use crate::failure::Failure;
 use crate::lock::{LockName, QueueEntry};
 use crate::render::escape;
 use crate::transport::Deadline;

@@ -1,9 +1,9 @@
 //! What `lock exec` and `elect run` have in common: how a lock is asked for, what a command learns of it, and what its loss means.
 
 use super::{LOCK_LOST, LockCluster, NOT_STARTED};
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::{Context, block_on, report_failure};
+use crate::config::values::duration;
+use crate::failure::Failure;
 use crate::lock::deadline::check_timing;
 use crate::lock::guard::GuardedCommand;
 use crate::lock::held::{CommandEnd, HeldLock, LockEnd};

@@ -2,9 +2,9 @@
 
 use super::errors::diagnose_error;
 use super::{KubernetesArgs, LockCluster, open_cluster, parse_name};
-use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, load_config};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::failure::Failure;
 use crate::lock::{LockError, LockName, QueueEntry};
 use crate::render::{Page, escape};
 use crate::transport::Deadline;

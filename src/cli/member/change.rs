@@ -2,11 +2,11 @@
 
 use super::execute::{ChangeRequest, RETRY_INTERVAL, execute_changes};
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::config::values::duration;
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
 use crate::transport::address::Address;

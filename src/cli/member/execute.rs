@@ -8,17 +8,16 @@ use super::wait_notice::WaitNotice;
 use super::{OBSERVE_TIMEOUT, ObservedCluster, observe_options};
 use crate::backend::choose_voter;
 use crate::backend::membership::{JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember};
-use crate::cli::failure::{Failure, FailureKind};
-use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Role, Trouble, TroubleKind};
-use crate::interrupt;
+use crate::failure::{Failure, FailureKind};
 use crate::membership::{self, ChangeVerdict, MembershipChange};
-use crate::quote;
 use crate::render::{self, escape};
 use crate::report::membership::{ChangeOutcome, ChangeReport, ChangeStepReport, StartReport};
+use crate::suggest::suggest_command;
 use crate::transport::Deadline;
+use crate::{interrupt, quote};
 use std::time::Duration;
 
 /// What the user ordered.

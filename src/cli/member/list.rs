@@ -1,9 +1,9 @@
 //! `quorate member list`.
 
 use super::ObservedCluster;
-use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::settings::hide_argument;
 use crate::cli::{Context, OutputFormat, TargetArgs};
+use crate::failure::{Failure, FailureKind};
 use crate::render;
 use crate::report::membership::MemberListReport;
 use clap::Args;

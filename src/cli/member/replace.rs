@@ -4,12 +4,12 @@
 use super::change::{ChangeOptions, check_peer_urls};
 use super::execute::{ChangeRequest, execute_changes};
 use super::{ObservedCluster, member_operand, split_member};
-use crate::cli::failure::Failure;
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
-use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, TargetArgs};
 use crate::facts::{BackendKind, Member};
+use crate::failure::Failure;
 use crate::membership::MembershipChange;
+use crate::suggest::suggest_command;
 use clap::Args;
 
 /// Replace a dead member

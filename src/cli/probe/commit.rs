@@ -2,18 +2,19 @@
 
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
-use crate::cli::check::duration;
-use crate::cli::failure::{Failure, FailureKind, check_hint};
 use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
-use crate::consent::{Consent, ConsentError, ConsentRequest};
+use crate::config::values::duration;
+use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Member, Trouble, TroubleKind};
+use crate::failure::{Failure, FailureKind};
 use crate::finding::format_millis;
 use crate::interrupt;
 use crate::probe::commit::{self, CommitPlan, CommitReport, CommitStopReason, VALUE_BYTES};
 use crate::quorum::{self, QuorumState};
 use crate::render::{self, Page, escape};
 use crate::report::format_rfc3339;
+use crate::suggest::check_hint;
 use crate::target::Target;
 use crate::transport::Deadline;
 use clap::Args;
@@ -205,16 +206,6 @@ fn scratch_failure(held_by: &str, target: &Target, trouble: Trouble) -> Failure 
             failure.hint("log in with --user and --password-file, or give a client certificate")
         }
         _ => failure,
-    }
-}
-
-impl From<ConsentError> for Failure {
-    fn from(denied: ConsentError) -> Self {
-        let failure = Failure::refused(denied.to_string());
-        match denied {
-            ConsentError::NoTerminal => failure.hint("check with --dry-run first, then pass --yes"),
-            ConsentError::NotConfirmed | ConsentError::Unreadable(_) => failure,
-        }
     }
 }
 

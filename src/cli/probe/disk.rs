@@ -1,13 +1,13 @@
 //! `quorate probe disk`: is this disk fast enough for a write-ahead log?
 
-use crate::cli::check::duration;
-use crate::cli::config::parse_bytes;
-use crate::cli::failure::Failure;
 use crate::cli::{Context, OutputFormat, block_on, settings};
+use crate::config::parse_bytes;
+use crate::config::values::duration;
+use crate::failure::Failure;
 use crate::finding::format_millis;
 use crate::interrupt;
 use crate::probe::disk::{
-    self, DiskError, DiskMeasurement, DiskPlan, DiskReport, DiskStopReason, DiskVerdict, FSYNC_P99_WARN,
+    self, DiskMeasurement, DiskPlan, DiskReport, DiskStopReason, DiskVerdict, FSYNC_P99_WARN,
 };
 use crate::render::{self, Page, escape};
 use clap::{Args, ValueEnum};
@@ -172,19 +172,6 @@ fn progress_bar(plan: &DiskPlan, context: &Context) -> ProgressBar {
     match ProgressStyle::with_template("{bar:40} {pos}/{len} fdatasyncs, {per_sec}, {eta} left") {
         Ok(style) => bar.with_style(style),
         Err(_) => bar,
-    }
-}
-
-impl From<DiskError> for Failure {
-    fn from(error: DiskError) -> Self {
-        match &error {
-            DiskError::Directory { .. } => {
-                Failure::usage(error.to_string()).hint("give a writable directory on the disk to measure")
-            }
-            DiskError::NoSpace { .. } => Failure::failed(error.to_string())
-                .hint("free some disk space, or use a smaller --size (1MiB gives 455 samples)"),
-            DiskError::Call { .. } => Failure::failed(error.to_string()),
-        }
     }
 }
 

@@ -7,7 +7,7 @@ mod tls;
 pub(crate) use tls::TlsReport;
 
 use super::Context;
-use super::failure::Failure;
+use crate::failure::Failure;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]

@@ -1,9 +1,9 @@
 //! `quorate probe tls HOST:PORT`: the TLS settings of a listener, as seen without credentials.
 
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::{Context, OutputFormat, block_on};
+use crate::config::values::duration;
 use crate::facts::{Certificate, Observed};
+use crate::failure::Failure;
 use crate::listener::survey::{ClientCertificatePolicy, TlsSurvey, survey_tls};
 use crate::render::{Page, escape};
 use crate::report::format_rfc3339;

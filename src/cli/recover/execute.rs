@@ -1,19 +1,19 @@
 //! Carrying a plan out, going on with one, going back.
 
 use super::planning::{PlannedRecovery, open_driver, resolve_target};
-use super::run_dirs::RunDirs;
 use super::{ResumeArgs, RunArgs, next_command};
-use crate::cli::failure::{Failure, FailureKind};
-use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentError, ConsentRequest};
+use crate::failure::{Failure, FailureKind};
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::{CheckResult, Driver, ExecutionError, Executor, StepEvent};
 use crate::plan::journal::{
     self, JOURNAL_FILE, Journal, JournalError, JournalFile, JournalRecord, recorded_plan,
 };
+use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Phase, Plan};
 use crate::render::{self, Page, Style};
+use crate::suggest::suggest_command;
 use crate::target::Target;
 use crate::{interrupt, private, quote};
 
@@ -62,7 +62,7 @@ pub(super) fn execute_new_run(
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
     let target = resolve_target(&args.target, context)?;
-    let run_dirs = RunDirs::in_state_dir(context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let run = match &args.run {
         Some(run) => run.clone(),
         None => find_unfinished_run(&run_dirs, &target)?,

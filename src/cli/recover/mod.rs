@@ -1,28 +1,29 @@
 //! `quorate recover`: a stuck cluster back to full size.
 
-mod backup;
 mod commands;
 mod execute;
-mod observe;
+
 mod planning;
 mod replacement;
-mod run_dirs;
+
 mod scripts;
 mod status;
 
-use super::check::duration;
-use super::failure::Failure;
+use crate::plan::runs::RunDirs;
+
 use super::settings::hide_argument;
-use super::suggest::suggest_command;
 use super::{Context, TargetArgs, block_on};
+use crate::config::values::duration;
+use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
 use crate::plan::{Plan, rehearse};
+use crate::suggest::suggest_command;
 use crate::target::Target;
 use crate::{quote, render};
 use clap::{Args, Subcommand, ValueEnum};
 use planning::PlanPurpose;
-pub(super) use planning::{OperatorInput, open_driver, plan_recovery};
-pub(super) use run_dirs::RunDirs;
+pub(super) use planning::{open_driver, read_surroundings};
+
 pub(super) use status::RunsReport;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -263,7 +264,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
     let target = planning::resolve_target(&args.what.target, context)?;
     let purpose =
         if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
-    let run_dirs = RunDirs::in_state_dir(context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     refuse_newer_run(&run_dirs, &target.name, None)?;
     let made = planning::make_plan(target, &args.what, purpose, context)?;
     refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
@@ -280,7 +281,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
 }
 
 fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
-    let run_dirs = RunDirs::in_state_dir(context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     // Read once: a password on standard input is not there a second time.
     let target = planning::resolve_target(&args.what.target, context)?;
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
@@ -357,7 +358,9 @@ fn warn_about_damaged_run(
 ) -> Result<(), Failure> {
     let unfinished = run_dirs.find_unfinished()?;
     if let Some(unreadable) = unfinished.find_unreadable(&made.target.name, Some(&made.plan.cluster_id)) {
-        unreadable.print_warning(context);
+        let refusal = unreadable.to_failure();
+        context.notify(&format!("warning: {}", refusal.message));
+        refusal.hints.iter().for_each(|hint| context.notify(&format!("  hint: {hint}")));
     }
     Ok(())
 }

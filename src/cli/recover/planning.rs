@@ -1,32 +1,27 @@
-//! A plan made of what is seen now.
+//! From the options of a command to a plan, with the questions to the operator.
 
-use super::backup::ReadBackup;
-use super::observe::observe_situation;
-use super::run_dirs::RunDirs;
 use super::{PlanningArgs, commands};
-use crate::backend::{ObserveOptions, last_run, open_backend};
-use crate::cli::failure::Failure;
+use crate::backend::{ObserveOptions, last_run};
 use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::host::local::LocalHost;
-use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::inventory::{self, InstalledServer};
+use crate::plan::Plan;
 use crate::plan::driver::{LiveDriver, Timeouts};
-use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{Plan, Resource};
-use crate::recover::situation::{Replacement, Situation};
-use crate::{offline, quote, recover};
+use crate::plan::refusal::Refusal;
+use crate::plan::runs::RunDirs;
+use crate::recover::planning::{
+    self, OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, leave_to_distribution, plan_recovery,
+};
+use crate::{offline, quote};
 
 use crate::host::HostSpec;
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use std::path::Path;
-use std::time::Duration;
-
-/// Time for one look at the cluster: what is slow must not be taken for lost.
-pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A plan and what it is for.
 pub(super) struct PlannedRecovery {
@@ -103,7 +98,7 @@ pub(super) fn make_plan(
     purpose: PlanPurpose,
     context: &Context,
 ) -> Result<PlannedRecovery, Failure> {
-    let run_dirs = RunDirs::in_state_dir(context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     check_options(args, target.backend)?;
     refuse_newer_files(&target, args.snapshot.as_deref(), context)?;
     for replacement in &args.replace {
@@ -124,7 +119,7 @@ pub(super) fn make_plan(
             for_scripts: purpose == PlanPurpose::Scripts,
             host_timeout: Some(args.hosts.host_timeout),
         };
-        block_on(plan_recovery(&target, operator, &run_dirs, context))
+        block_on(plan_recovery(&target, operator, &run_dirs, &read_surroundings(&target, context)))
     };
     let planned = match plan(&dead)? {
         Err(PlanningError::Refused(refusal))
@@ -178,31 +173,6 @@ fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Contex
         .hint(format!("or recover without what it says: {rename}")))
 }
 
-/// k3s and RKE2 run etcd inside their own server, and decide how it starts: only they can recover it.
-fn leave_to_distribution(
-    planned: Result<Plan, PlanningError>,
-    target: &Target,
-) -> Result<Plan, PlanningError> {
-    let mut data_dirs = target.members.values().filter_map(|member| member.data_dir.as_deref());
-    let Some(dir) = data_dirs.find(|dir| dir.ends_with("server/db/etcd")) else { return planned };
-    if matches!(&planned, Err(PlanningError::Refused(refusal)) if refusal.rule == RefusalRule::HasQuorum) {
-        return planned;
-    }
-    let name = if dir.iter().any(|part| part == "rke2") { "rke2" } else { "k3s" };
-    let unit = if name == "rke2" { "rke2-server" } else { name };
-    Err(PlanningError::Refused(Refusal::new(
-        RefusalRule::Unsupported,
-        format!("this etcd belongs to {name}, which has its own way to recover it"),
-        format!(
-            "First start the lost servers if they still have their disks: that loses nothing. If they are lost for good: \
-             on the server with the newest data, run `systemctl stop {unit}`, then `{name} server --cluster-reset` with \
-             the options of its unit, then `systemctl start {unit}`. After an earlier reset, delete {db}/reset-flag \
-             first. On the other servers, stop {unit}, move {db} away, and start it again.",
-            db = dir.parent().unwrap_or(dir).display()
-        ),
-    )))
-}
-
 /// Refuses options that the recovery of this system does not have.
 fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failure> {
     match backend {
@@ -233,113 +203,18 @@ fn confirm_dead_members(refusal: &Refusal, context: &Context) -> Result<bool, Fa
     Ok(context.prompt(&question)?.is_some_and(|typed| typed.replace(", ", " ").replace(',', " ") == names))
 }
 
-/// Why there is no plan.
-#[derive(Debug)]
-pub(in crate::cli) enum PlanningError {
-    Refused(Refusal),
-    Failed(Failure),
-}
-
-impl From<Failure> for PlanningError {
-    fn from(failure: Failure) -> PlanningError {
-        PlanningError::Failed(failure)
-    }
-}
-
-impl std::fmt::Display for PlanningError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            PlanningError::Refused(refusal) => write!(f, "{}", refusal.why),
-            PlanningError::Failed(failure) => write!(f, "{failure}"),
-        }
-    }
-}
-
-/// What the operator adds to what can be seen.
-#[derive(Debug, Clone, Copy, Default)]
-pub(in crate::cli) struct OperatorInput<'a> {
-    /// Members that are dead.
-    pub(in crate::cli) dead: &'a [String],
-    pub(in crate::cli) assume_no_jobs: bool,
-    /// A snapshot to be used instead of what is left.
-    pub(in crate::cli) snapshot: Option<&'a Path>,
-    pub(in crate::cli) allow_foreign_snapshot: bool,
-    pub(in crate::cli) replacements: &'a [Replacement],
-    pub(in crate::cli) alone: bool,
-    pub(in crate::cli) restart_survivor: Option<bool>,
-    pub(in crate::cli) for_scripts: bool,
-    pub(in crate::cli) host_timeout: Option<Duration>,
-}
-
-/// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
-pub(in crate::cli) async fn plan_recovery(
-    target: &Target,
-    operator: OperatorInput<'_>,
-    run_dirs: &RunDirs,
-    context: &Context,
-) -> Result<Plan, PlanningError> {
-    let backup = match operator.snapshot {
-        Some(path) => ReadBackup::read(path, target.backend, operator.allow_foreign_snapshot, context)?,
-        None => ReadBackup::default(),
-    };
-    let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
-    let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
-
-    let mut planned = recover::plan_recovery(&situation);
-    // A leader that has just lost its followers still appends entries.
-    let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
-    if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
-        situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, context).await?);
-
-        planned = recover::plan_recovery(&situation);
-    }
-    let plan = planned.map_err(|refusal| {
-        // The planner knows a run only by its marker.
-        let mut marked =
-            situation.earlier_runs.unfinished.iter().filter(|_| refusal.rule == RefusalRule::Unfinished);
-        match marked.find_map(|marked| run_dirs.explain_marked_run(&marked.run)) {
-            Some(failure) => PlanningError::Failed(failure),
-            None => PlanningError::Refused(refusal),
-        }
-    })?;
-    check_credentials(&plan, target)?;
-    Ok(plan)
-}
-
-/// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.
-fn may_change_soon(refusal: &Refusal, situation: &Situation) -> bool {
-    let is_silent = situation.facts.common.members.iter().all(|member| !member.reachable)
-        && situation.sites.values().any(|site| site.running.known() == Some(&true));
-    refusal.rule == RefusalRule::RunsSilent || refusal.rule == RefusalRule::Undecided && is_silent
-}
-
-/// Refuses a plan that would need a login where none is sent: that must not show after the old cluster was stopped.
-fn check_credentials(plan: &Plan, target: &Target) -> Result<(), Failure> {
-    let backend = open_backend(target)?;
-    let resources = plan.steps.iter().flat_map(|step| step.action.operation().resources());
-    let mut members = resources.filter_map(|resource| match resource {
-        Resource::Member(url) => Some(url),
-        Resource::Path(..) | Resource::BuiltPath(..) | Resource::Servers(_) => None,
-    });
-    match members.find(|url| !backend.sends_credentials_to(url)) {
-        None => Ok(()),
-        Some(url) => Err(Failure::refused(format!(
-            "the recovery must log in at {url}, but credentials are not sent to an address that only a member \
-             reports"
-        ))
-        .hint("add it to the config file as the endpoint of its member")),
+pub(in crate::cli) fn read_surroundings<'a>(target: &Target, context: &'a Context) -> Surroundings<'a> {
+    Surroundings {
+        clock: Box::new(|| context.now()),
+        cwd: context.cwd.clone(),
+        machine: context.host_name(),
+        state_dir: context.state_dir(),
+        etcdctl: commands::build_etcdctl_call(target, context),
     }
 }
 
 pub(super) fn observe_options(context: &Context) -> ObserveOptions {
-    ObserveOptions {
-        timeout: QUERY_TIMEOUT,
-        deep: false,
-        keyring: false,
-        window: None,
-        state_dir: context.state_dir(),
-        now: context.now(),
-    }
+    planning::observe_options(context.state_dir(), context.now())
 }
 
 /// What carries the plan out.

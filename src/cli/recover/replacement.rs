@@ -1,7 +1,7 @@
 //! `--replace OLD=NAME,URL`: a new machine takes the place of a lost one.
 
-use crate::cli::failure::Failure;
 use crate::facts::Member;
+use crate::failure::Failure;
 use crate::host::{HostSpec, open_host};
 use crate::inventory;
 use crate::recover::situation;

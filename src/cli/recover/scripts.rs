@@ -2,12 +2,12 @@
 
 use super::planning::PlannedRecovery;
 use crate::cli::Context;
-use crate::cli::failure::Failure;
-use crate::cli::suggest::suggest_command;
+use crate::failure::Failure;
 use crate::plan::MemberOutcome;
 use crate::private;
 use crate::render::script::{EtcdctlAccess, Script, render_order, render_scripts};
 use crate::render::{self, Page, Style, escape};
+use crate::suggest::suggest_command;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;

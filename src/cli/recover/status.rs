@@ -1,10 +1,10 @@
 //! Runs that were begun, and how far they came.
 
-use super::run_dirs::{RunDirs, UnreadableRun};
 use super::{StatusArgs, StatusFormat, planning};
-use crate::cli::failure::Failure;
 use crate::cli::{Context, TargetArgs, block_on, settings};
+use crate::failure::Failure;
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, JournalRecord, StepProgress, recorded_plan};
+use crate::plan::runs::{RunDirs, UnreadableRun};
 use crate::plan::{MemberOutcome, Plan};
 use crate::recover::old_members::{self, OldMember, OldMemberState};
 use crate::render::{self, Page, escape};
@@ -59,7 +59,7 @@ struct StepReport {
 }
 
 pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
-    let run_dirs = RunDirs::in_state_dir(context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let known = run_dirs.list_runs()?;
     // A run is shown with its steps, a cluster by its runs.
     let one = args.of.as_ref().is_some_and(|of| known.contains(of));

@@ -4,9 +4,9 @@
 use super::TargetArgs;
 use crate::address::redact_user;
 use crate::cli::Context;
-use crate::cli::config::ClusterConfig;
-use crate::cli::failure::Failure;
+use crate::config::ClusterConfig;
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::input::{self, InputPurpose};
 use crate::target::{Auth, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;

@@ -1,12 +1,12 @@
 //! The target without a target: the server of this machine.
 
-use super::{TargetArgs, ad_hoc_name, credentials, no_target_hint};
-use crate::cli::failure::Failure;
-use crate::cli::suggest::suggest_command;
+use super::{TargetArgs, credentials, no_target_hint};
 use crate::cli::{Context, block_on};
+use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
 use crate::inventory::{self, InstalledServer};
+use crate::suggest::{ad_hoc_name, suggest_command};
 use crate::target::{Target, TlsFiles};
 use crate::transport::Deadline;
 use std::time::Duration;

@@ -2,11 +2,11 @@
 
 use super::diff::ComparedData;
 use crate::cli::Context;
-use crate::cli::failure::Failure;
 use crate::facts::{
     BackendKind, ConsulFiles, ConsulFilesKind, EtcdDatabase, EtcdFiles, FileFacts, FilesVerdict,
     ZookeeperFiles,
 };
+use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::offline::{ReadOptions, SnapshotContent, read_files};
 use crate::quote;

@@ -1,19 +1,19 @@
 //! `quorate snapshot diff`: a file against another, or against a running cluster.
 
-use super::choose::{SnapshotCandidate, rank_candidates};
 use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
-use crate::cli::check::duration;
-use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::settings::{Settings, hide_argument, load_settings};
-use crate::cli::suggest::suggest_command;
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
+use crate::config::values::duration;
 use crate::facts::{BackendKind, EtcdAuth, EtcdDatabase, Role, Trouble};
+use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::Database;
 use crate::format::etcd::compute_hash_kv;
 use crate::render::{self, Page};
+use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
+use crate::suggest::suggest_command;
 use crate::transport::Deadline;
 use crate::value::format_count;
 use clap::Args;

@@ -1,15 +1,16 @@
 //! `quorate snapshot`: backups, from the stream of a member to the last one that may be deleted.
 
-mod choose;
+#[cfg(test)]
+mod choice_tests;
 mod compared;
 mod diff;
-mod failures;
+
 mod progress;
 mod save;
-mod server_files;
+
 mod split;
 mod store;
-mod transfer;
+
 mod verify;
 
 pub(crate) use diff::DiffReport;
@@ -17,7 +18,7 @@ pub(crate) use save::SaveReport;
 pub(crate) use store::{ListReport, PruneReport};
 
 use super::Context;
-use super::failure::Failure;
+use crate::failure::Failure;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]

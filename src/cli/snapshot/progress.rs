@@ -1,15 +1,76 @@
 //! Progress of a stream on stderr: a bar on a terminal, else a line every few seconds.
 
 use crate::cli::Context;
+use crate::render::escape;
+use crate::snapshot::save::{SaveEvent, SaveWatcher};
 use crate::transport::Deadline;
 use crate::value::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
+use std::cell::RefCell;
 use std::time::Duration;
 
 /// Between two lines.
 const LINE_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(super) struct Progress<'w> {
+/// Shows the saving of snapshots on stderr.
+pub(super) struct SaveDisplay<'w> {
+    context: &'w Context,
+    /// Of the latest stream.
+    progress: RefCell<Option<Progress<'w>>>,
+}
+
+impl<'w> SaveDisplay<'w> {
+    pub(super) fn new(context: &'w Context) -> SaveDisplay<'w> {
+        SaveDisplay { context, progress: RefCell::default() }
+    }
+}
+
+impl SaveWatcher for SaveDisplay<'_> {
+    fn now(&self) -> jiff::Timestamp {
+        self.context.now()
+    }
+
+    fn show(&self, event: SaveEvent<'_>) {
+        let context = self.context;
+        let mut progress = self.progress.borrow_mut();
+        match event {
+            SaveEvent::Skipped { why, next } => context.notify(&escape(&format!("{why}; trying {next}"))),
+            SaveEvent::Began { member, announced_bytes } => {
+                *progress = Some(Progress::new(context));
+                if !context.stderr_terminal {
+                    let size = announced_bytes
+                        .map_or_else(String::new, |bytes| format!(", {}", format_bytes(bytes)));
+                    let (label, role) = (&member.label, member.role.name());
+                    context.notify(&escape(&format!(
+                        "saving from {label} ({role}) at {}{size}",
+                        member.endpoint
+                    )));
+                }
+            }
+            SaveEvent::Received { bytes, of } => {
+                progress.iter_mut().for_each(|shown| shown.update(bytes, of))
+            }
+            SaveEvent::Ended => progress.iter().for_each(Progress::finish),
+            SaveEvent::Verified { bytes } => {
+                if let Some(shown) = progress.as_ref().filter(|_| !context.stderr_terminal) {
+                    context.notify(&format!(
+                        "saved and verified {}, {}",
+                        format_bytes(bytes),
+                        shown.format_rate(bytes)
+                    ));
+                }
+            }
+            SaveEvent::Fell(fall) => {
+                context.notify(&escape(&format!("warning: the cluster may have lost data: {fall}")));
+                context.notify(
+                    "hint: keep the earlier snapshot; `quorate runbook show take-snapshots` says what to do",
+                );
+            }
+        }
+    }
+}
+
+struct Progress<'w> {
     context: &'w Context,
     bar: Option<ProgressBar>,
     began: Deadline,
@@ -17,7 +78,7 @@ pub(super) struct Progress<'w> {
 }
 
 impl<'w> Progress<'w> {
-    pub(super) fn new(context: &'w Context) -> Progress<'w> {
+    fn new(context: &'w Context) -> Progress<'w> {
         let bar = context.stderr_terminal.then(|| {
             let bar = ProgressBar::new(0);
             let template = "{bar:30} {bytes}/{total_bytes}, {bytes_per_sec}, {eta} left {msg}";
@@ -35,7 +96,7 @@ impl<'w> Progress<'w> {
     }
 
     /// Shows the number of received bytes, out of a total if it is known.
-    pub(super) fn update(&mut self, bytes: u64, of: Option<u64>) {
+    fn update(&mut self, bytes: u64, of: Option<u64>) {
         if let Some(bar) = &self.bar {
             bar.set_length(of.unwrap_or(bytes).max(bytes));
             bar.set_position(bytes);
@@ -47,13 +108,13 @@ impl<'w> Progress<'w> {
     }
 
     /// Bytes a second since it began.
-    pub(super) fn format_rate(&self, bytes: u64) -> String {
+    fn format_rate(&self, bytes: u64) -> String {
         let seconds = (self.began.elapsed_ms() / 1000.0).max(0.001);
         format!("{}/s", format_bytes((bytes as f64 / seconds) as u64))
     }
 
     /// Takes the bar away.
-    pub(super) fn finish(&self) {
+    fn finish(&self) {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
         }

@@ -1,17 +1,18 @@
 //! `quorate snapshot save`: a member's state into a file that is proven before it has its name.
 
-use super::transfer::SaveRun;
+use super::progress::SaveDisplay;
+use super::split::check_one_cluster;
 use crate::backend::{self, ObserveOptions};
-use crate::cli::check::duration;
-use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
-use crate::interrupt;
-use crate::offline::{ClusterOrigin, SnapshotManifest};
-use crate::quorum;
+use crate::config::values::duration;
+use crate::failure::Failure;
+use crate::offline::ClusterOrigin;
 use crate::render::{self, Page};
+use crate::snapshot::save::{SaveOptions, SaveRun, SavedSnapshot};
 use crate::snapshot::{SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files};
 use crate::value::format_bytes;
+use crate::{interrupt, quorum};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -47,29 +48,29 @@ use std::time::Duration;
 )]
 pub(in crate::cli) struct SaveArgs {
     #[command(flatten)]
-    pub(super) target: TargetArgs,
+    target: TargetArgs,
     /// Output file or directory, instead of the second argument
     #[arg(long, value_name = "FILE|DIR", hide_short_help = true)]
-    pub(super) to: Option<PathBuf>,
+    to: Option<PathBuf>,
     /// Member to save from
     ///
     /// Give its name, id or address. Default: the most recent one that is not the leader.
     #[arg(long, value_name = "MEMBER")]
-    pub(super) from: Option<String>,
+    from: Option<String>,
     /// Save one snapshot per member to DIR
     #[arg(long, conflicts_with = "from")]
-    pub(super) all_members: bool,
+    all_members: bool,
     /// Rename an existing FILE, then save
     ///
     /// Its manifest is renamed too. Nothing is deleted.
     #[arg(long)]
-    pub(super) force: bool,
+    force: bool,
     /// Time limit to start the stream
     #[arg(long, default_value = "5s", value_parser = duration, value_name = "DURATION")]
-    pub(super) timeout: Duration,
+    timeout: Duration,
     /// Maximum pause of the stream
     #[arg(long, default_value = "30s", value_parser = duration, value_name = "DURATION")]
-    pub(super) idle: Duration,
+    idle: Duration,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
@@ -84,21 +85,6 @@ pub(crate) struct SaveReport {
     pub(crate) snapshots: Vec<SavedSnapshot>,
     /// What killed runs had left in the directory and was removed.
     pub(crate) swept: Vec<String>,
-}
-
-/// One saved snapshot.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct SavedSnapshot {
-    /// Where it is.
-    pub(crate) path: String,
-    /// Where its manifest is.
-    pub(crate) manifest_path: String,
-    /// What was there before, under its new name.
-    pub(crate) set_aside: Option<String>,
-    /// What fell sharply since the previous snapshot in the directory: revision, keys or size; `null` if nothing did.
-    pub(crate) fall: Option<String>,
-    /// The manifest.
-    pub(crate) manifest: SnapshotManifest,
 }
 
 pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure> {
@@ -137,8 +123,26 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
         let quorum = quorum::assess_quorum(&facts.common);
         let origin = ClusterOrigin::from_facts(&facts, &context.host_name());
         let backend = backend.as_ref();
-        let run =
-            SaveRun { args, context, target, backend, api, facts: &facts, quorum, origin, earlier: &earlier };
+        let options = SaveOptions {
+            from: args.from.as_deref(),
+            all_members: args.all_members,
+            force: args.force,
+            timeout: args.timeout,
+            idle: args.idle,
+        };
+        let watcher = &SaveDisplay::new(context);
+        let run = SaveRun {
+            options,
+            watcher,
+            target,
+            backend,
+            api,
+            facts: &facts,
+            quorum,
+            origin,
+            earlier: &earlier,
+        };
+        check_one_cluster(&run, context)?;
         tokio::select! {
             saved = run.save_snapshots(&place, &mut report.snapshots) => saved,
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed("interrupted: nothing was saved")),

@@ -1,45 +1,42 @@
 //! In a split brain, a snapshot has the data of one side only.
 
-use super::transfer::SaveRun;
 use crate::checks::{self, Selection};
-use crate::cli::failure::{Failure, check_hint};
+use crate::cli::Context;
+use crate::failure::Failure;
 use crate::finding::Status;
 use crate::policy::Policy;
 use crate::render::escape;
+use crate::snapshot::save::SaveRun;
+use crate::suggest::check_hint;
 
-impl SaveRun<'_> {
-    /// Refuses unless the user has chosen a side, by one endpoint or by `--from`; then it warns.
-    pub(super) fn check_one_cluster(&self) -> Result<(), Failure> {
-        // That is a usage error, which the choice of a member reports.
-        if self.facts.common.cluster_ids.len() > 1 {
-            return Ok(());
-        }
-        let selection = Selection {
-            only: vec!["split-brain".into(), "revision-divergence".into()],
-            ..Selection::default()
-        };
-        let findings = checks::evaluate_checks(self.facts, &Policy::default(), &[], &selection);
-        let find_failed =
-            |slug| findings.iter().find(|one| one.status == Status::Fail && one.check.slug == slug);
-        let Some(split) = find_failed("split-brain") else {
-            if let Some(diverged) = find_failed("revision-divergence") {
-                let why = &diverged.summary;
-                self.context.notify(&escape(&format!(
+/// Refuses unless the user has chosen a side, by one endpoint or by `--from`; then it warns.
+pub(super) fn check_one_cluster(run: &SaveRun<'_>, context: &Context) -> Result<(), Failure> {
+    // That is a usage error, which the choice of a member reports.
+    if run.facts.common.cluster_ids.len() > 1 {
+        return Ok(());
+    }
+    let selection =
+        Selection { only: vec!["split-brain".into(), "revision-divergence".into()], ..Selection::default() };
+    let findings = checks::evaluate_checks(run.facts, &Policy::default(), &[], &selection);
+    let find_failed = |slug| findings.iter().find(|one| one.status == Status::Fail && one.check.slug == slug);
+    let Some(split) = find_failed("split-brain") else {
+        if let Some(diverged) = find_failed("revision-divergence") {
+            let why = &diverged.summary;
+            context.notify(&escape(&format!(
                     "warning: the members have different data: {why}. Keep the older snapshots, and save each member with --from."
                 )));
-            }
-            return Ok(());
-        };
-        let what = match &split.member {
-            Some(member) => format!("split brain: {member}: {}", split.summary),
-            None => format!("split brain: {}", split.summary),
-        };
-        if self.args.from.is_some() || self.target.endpoints.len() == 1 {
-            self.context.notify(&escape(&format!("warning: the snapshot has only one side of a {what}")));
-            return Ok(());
         }
-        Err(Failure::refused(what)
-            .hint("nothing was saved; save each side to a file of its own, with only one of its endpoints as TARGET")
-            .hint(check_hint(self.target)))
+        return Ok(());
+    };
+    let what = match &split.member {
+        Some(member) => format!("split brain: {member}: {}", split.summary),
+        None => format!("split brain: {}", split.summary),
+    };
+    if run.options.from.is_some() || run.target.endpoints.len() == 1 {
+        context.notify(&escape(&format!("warning: the snapshot has only one side of a {what}")));
+        return Ok(());
     }
+    Err(Failure::refused(what)
+            .hint("nothing was saved; save each side to a file of its own, with only one of its endpoints as TARGET")
+            .hint(check_hint(run.target)))
 }

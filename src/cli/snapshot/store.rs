@@ -1,9 +1,9 @@
 //! `quorate snapshot list` and `prune`: the snapshots in a directory, and which of them may be deleted.
 
-use crate::cli::failure::{Failure, FailureKind};
 use crate::cli::settings::load_config;
 use crate::cli::{Context, OutputFormat};
 use crate::consent::{Consent, ConsentRequest};
+use crate::failure::{Failure, FailureKind};
 use crate::render::{self, Page, escape};
 use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, plan_prune, read_store};
 use clap::Args;

@@ -1,9 +1,9 @@
 //! `quorate snapshot verify` and `inspect`: files of any system, read completely.
 
-use crate::cli::failure::Failure;
 use crate::cli::inspect::{print_files, read_all_files, verdict_exit_code};
 use crate::cli::{Context, OutputFormat};
 use crate::facts::FileFacts;
+use crate::failure::Failure;
 use crate::offline::{FilesReport, SnapshotReport};
 use crate::render::FilesDetail;
 use clap::Args;

@@ -1,10 +1,11 @@
 //! What the config file says about checks: which to run, when they fail, and their thresholds.
 
 use super::raw::RawCluster;
-use super::{ConfigSource, closest_match, validate};
+use super::values::{FailOn, check_selection, check_selector, duration};
+use super::{ConfigSource, validate};
 use crate::checks::{self, Selection};
-use crate::cli::check::{FailOn, check_selection, check_selector, duration};
-use crate::cli::failure::Failure;
+use crate::failure::Failure;
+use crate::nearest::closest_match;
 use crate::policy::{Limit, Policy, Threshold};
 use clap::ValueEnum;
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ use toml::Spanned;
 #[derive(Debug)]
 pub struct ClusterGate {
     pub selection: Selection,
-    pub(in crate::cli) fail_on: Option<FailOn>,
+    pub fail_on: Option<FailOn>,
     pub timeout: Option<Duration>,
     /// With those of `[policy]`; `None` if it has none of its own.
     pub policy: Option<Policy>,

@@ -1,11 +1,12 @@
 //! What to do when no snapshot was saved.
 
+use super::SaveRun;
 use super::choose::{ChooseError, MemberChoice};
-use super::transfer::SaveRun;
-use crate::cli::failure::{Failure, FailureKind, check_hint};
 use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::failure::{Failure, FailureKind};
 use crate::quorum::QuorumState;
 use crate::snapshot::SaveError;
+use crate::suggest::check_hint;
 
 impl SaveRun<'_> {
     pub(super) fn choose_failure(&self, error: ChooseError) -> Failure {
@@ -83,32 +84,4 @@ impl SaveRun<'_> {
 
 pub(super) fn is_login_trouble(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
-}
-
-impl From<SaveError> for Failure {
-    fn from(error: SaveError) -> Self {
-        let failure = Failure::failed(error.to_string());
-        match error {
-            SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
-                .hint("give another name, or pass --force to rename the existing file"),
-            SaveError::NewerManifest(..) => {
-                Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
-            }
-            SaveError::Link(_) => Failure { kind: FailureKind::Refused, ..failure }
-                .hint("give the path that the link points to"),
-            SaveError::Strange(_) => Failure { kind: FailureKind::Usage, ..failure },
-            SaveError::NoSpace { .. } => failure.hint("free some space, or give a directory on another disk"),
-            SaveError::Cut { .. }
-            | SaveError::Digest(_)
-            | SaveError::Incomplete(_)
-            | SaveError::TooLong { .. }
-            | SaveError::TooSlow { .. } => {
-                failure.hint("nothing was saved; try again, or another member with --from")
-            }
-            SaveError::Damaged(_) => failure
-                .hint("nothing was saved; save from another member with --from, and check this one's disk")
-                .hint("to keep what it has as evidence, stop it and copy DATA-DIR/member"),
-            SaveError::Trouble(_) | SaveError::Host(_) | SaveError::File { .. } => failure,
-        }
-    }
 }

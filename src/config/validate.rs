@@ -1,8 +1,8 @@
 //! What is wrong with a config file that reads well, or that the TOML reader describes without naming the key.
 
+use super::values::format_limit;
 use crate::checks;
-use crate::cli::explain::format_limit;
-use crate::cli::failure::Failure;
+use crate::failure::Failure;
 use crate::policy::{Policy, Threshold};
 use std::ops::Range;
 

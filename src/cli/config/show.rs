@@ -2,13 +2,12 @@
 
 use super::toml_text::quote_string;
 use crate::address::{redact_urls, redact_user};
-use crate::checks;
-use crate::cli::explain::format_limit;
-use crate::cli::failure::Failure;
 use crate::cli::settings::{find_config_file, load_config, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
+use crate::config::values::format_limit;
+use crate::failure::Failure;
 use crate::render::escape;
-use crate::trust;
+use crate::{checks, trust};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -10,7 +10,7 @@ const MAX_ENTRIES_IN_FLIGHT: u64 = 100;
 
 /// A member that can be asked.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct SnapshotCandidate {
+pub struct SnapshotCandidate {
     pub label: String,
     /// Hex id.
     pub id: String,
@@ -28,7 +28,7 @@ pub(super) struct SnapshotCandidate {
 
 /// The member to ask.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct MemberChoice {
+pub struct MemberChoice {
     pub member: SnapshotCandidate,
     /// Why, as a sentence fragment.
     pub why: String,
@@ -36,7 +36,7 @@ pub(super) struct MemberChoice {
 
 /// Why there is none.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(super) enum ChooseError {
+pub enum ChooseError {
     /// No member answers. The reason of each, as `endpoint: trouble`.
     #[error("no member answers: {}", .0.join("; "))]
     NoMemberAnswers(Vec<String>),
@@ -53,7 +53,7 @@ pub(super) enum ChooseError {
 }
 
 /// Members of the cluster that answered, the best to ask first.
-pub(super) fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseError> {
+pub fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseError> {
     if facts.common.cluster_ids.len() > 1 {
         return Err(ChooseError::SeveralClusters(facts.common.cluster_ids.clone()));
     }
@@ -156,7 +156,7 @@ fn role_preference(backend: BackendKind, role: Role) -> u8 {
 }
 
 /// The member to ask: the one that `from` names (by name, id or address), else the best.
-pub(super) fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberChoice, ChooseError> {
+pub fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberChoice, ChooseError> {
     let found = rank_candidates(facts)?;
     let newest = found.iter().map(|candidate| candidate.applied).max().unwrap_or(0);
     if let Some(wanted) = from {
@@ -186,56 +186,4 @@ pub(super) fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberC
         (_, _) => format!("{} behind the newest member", format_count(behind, "entry")),
     };
     Ok(MemberChoice { member, why })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::checks::testing::etcd_cluster;
-    use crate::facts::{EtcdStatus, Observed};
-
-    /// Applied indices by member, changed before choosing.
-    fn choose_with_indices(applied: [u64; 3], leader: &str, change: impl FnOnce(&mut Facts)) -> MemberChoice {
-        let mut facts = etcd_cluster(3).0;
-        let etcd = facts.native.etcd_mut().expect("etcd");
-        for (member, index) in etcd.members.iter_mut().zip(applied) {
-            let leader = leader.to_owned();
-            member.status = member.status.map(|status| EtcdStatus {
-                raft_applied: index,
-                leader: Some(leader).filter(|l| !l.is_empty()),
-                ..status.clone()
-            });
-        }
-        change(&mut facts);
-        choose_member(&facts, None).expect("a member answers")
-    }
-
-    #[test]
-    fn a_fresh_follower_before_the_leader() {
-        assert_eq!(choose_with_indices([1000, 990, 995], "1", |_| {}).member.id, "2");
-        assert_eq!(
-            choose_with_indices([1000, 500, 400], "1", |_| {}).member.id,
-            "1",
-            "the others are behind"
-        );
-    }
-
-    #[test]
-    fn without_a_quorum_every_entry_counts() {
-        let stuck = |facts: &mut Facts| {
-            facts.common.members.iter_mut().for_each(|member| {
-                member.leader = Observed::Known(None);
-                member.quorum_read = Observed::unknown("a test");
-            });
-        };
-        assert_eq!(choose_with_indices([1000, 1001, 999], "", stuck).member.id, "2");
-    }
-
-    #[test]
-    fn a_named_member_must_answer() {
-        let facts = etcd_cluster(3).0;
-        assert_eq!(choose_member(&facts, Some("n3")).expect("is there").member.id, "3");
-        let error = choose_member(&facts, Some("n9")).expect_err("n9 is no member");
-        assert!(matches!(error, ChooseError::NotThere { there, .. } if there.len() == 3));
-    }
 }

@@ -1,95 +1,15 @@
-//! How a command fails: a kind (which is the exit code), what happened, why, and what to type next. Errors of other
-//! modules become failures here, and hints are written here.
+//! Errors of other modules as failures: their exit code, and what to do next.
 
-use super::suggest::suggest_command;
 use crate::backend::OpenError;
+use crate::consent::ConsentError;
+use crate::failure::{Failure, FailureKind};
 use crate::lab::LabError;
+use crate::offline::{RankError, Unrecognised};
+use crate::probe::disk::DiskError;
 use crate::quote;
-use crate::target::Target;
+use crate::snapshot::SaveError;
 use crate::transport::tls::TlsFileError;
-use std::fmt;
 use std::io;
-
-/// Decides the exit code.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FailureKind {
-    Failed,
-    /// Not enough could be seen to decide.
-    Undecided,
-    /// A safety guard said no.
-    Refused,
-    /// Wrong arguments or configuration.
-    Usage,
-    /// Interrupted or incomplete, and can be resumed.
-    Resumable,
-    /// The reader of our output went away: not a failure.
-    BrokenPipe,
-}
-
-impl FailureKind {
-    /// The exit code of the contract.
-    pub fn exit_code(self) -> u8 {
-        match self {
-            FailureKind::Failed => 2,
-            FailureKind::Undecided => 3,
-            FailureKind::Refused => 4,
-            FailureKind::Usage => 64,
-            FailureKind::Resumable => 75,
-            FailureKind::BrokenPipe => 0,
-        }
-    }
-}
-
-/// A failed command.
-#[derive(Debug)]
-pub struct Failure {
-    pub kind: FailureKind,
-    /// What happened and why, lower-case, one line.
-    pub message: String,
-    /// What to do or type next, one sentence each.
-    pub hints: Vec<String>,
-}
-
-impl Failure {
-    /// Wrong arguments or configuration.
-    pub fn usage(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Usage, message: message.into(), hints: Vec::new() }
-    }
-
-    /// The operation failed.
-    pub fn failed(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Failed, message: message.into(), hints: Vec::new() }
-    }
-
-    /// A guard said no.
-    pub fn refused(message: impl Into<String>) -> Self {
-        Failure { kind: FailureKind::Refused, message: message.into(), hints: Vec::new() }
-    }
-
-    /// Adds what to do next.
-    #[must_use]
-    pub fn hint(mut self, hint: impl Into<String>) -> Self {
-        self.hints.push(hint.into());
-        self
-    }
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl From<io::Error> for Failure {
-    fn from(error: io::Error) -> Self {
-        let kind = if error.kind() == io::ErrorKind::BrokenPipe {
-            FailureKind::BrokenPipe
-        } else {
-            FailureKind::Failed
-        };
-        Failure { kind, message: error.to_string(), hints: Vec::new() }
-    }
-}
 
 impl From<TlsFileError> for Failure {
     fn from(error: TlsFileError) -> Self {
@@ -153,11 +73,6 @@ impl From<LabError> for Failure {
     }
 }
 
-/// What to type to see the state of a cluster.
-pub(super) fn check_hint(target: &Target) -> String {
-    format!("find the problem: `{}`", suggest_command("check", target, &[]))
-}
-
 fn lab_hint(error: &LabError) -> Option<String> {
     let known = |what: &str, known: &[String]| {
         Some(if known.is_empty() {
@@ -198,5 +113,96 @@ fn lab_hint(error: &LabError) -> Option<String> {
         | LabError::Interrupted
         | LabError::Certificates(_)
         | LabError::Io { .. } => None,
+    }
+}
+
+impl From<SaveError> for Failure {
+    fn from(error: SaveError) -> Self {
+        let failure = Failure::failed(error.to_string());
+        match error {
+            SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
+                .hint("give another name, or pass --force to rename the existing file"),
+            SaveError::NewerManifest(..) => {
+                Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
+            }
+            SaveError::Link(_) => Failure { kind: FailureKind::Refused, ..failure }
+                .hint("give the path that the link points to"),
+            SaveError::Strange(_) => Failure { kind: FailureKind::Usage, ..failure },
+            SaveError::NoSpace { .. } => failure.hint("free some space, or give a directory on another disk"),
+            SaveError::Cut { .. }
+            | SaveError::Digest(_)
+            | SaveError::Incomplete(_)
+            | SaveError::TooLong { .. }
+            | SaveError::TooSlow { .. } => {
+                failure.hint("nothing was saved; try again, or another member with --from")
+            }
+            SaveError::Damaged(_) => failure
+                .hint("nothing was saved; save from another member with --from, and check this one's disk")
+                .hint("to keep what it has as evidence, stop it and copy DATA-DIR/member"),
+            SaveError::Trouble(_) | SaveError::Host(_) | SaveError::File { .. } => failure,
+        }
+    }
+}
+
+impl From<DiskError> for Failure {
+    fn from(error: DiskError) -> Self {
+        match &error {
+            DiskError::Directory { .. } => {
+                Failure::usage(error.to_string()).hint("give a writable directory on the disk to measure")
+            }
+            DiskError::NoSpace { .. } => Failure::failed(error.to_string())
+                .hint("free some disk space, or use a smaller --size (1MiB gives 455 samples)"),
+            DiskError::Call { .. } => Failure::failed(error.to_string()),
+        }
+    }
+}
+
+impl From<ConsentError> for Failure {
+    fn from(denied: ConsentError) -> Self {
+        let failure = Failure::refused(denied.to_string());
+        match denied {
+            ConsentError::NoTerminal => failure.hint("check with --dry-run first, then pass --yes"),
+            ConsentError::NotConfirmed | ConsentError::Unreadable(_) => failure,
+        }
+    }
+}
+
+impl From<Unrecognised> for Failure {
+    fn from(error: Unrecognised) -> Self {
+        match &error {
+            Unrecognised::Absent(_) => Failure::usage(error.to_string()),
+            Unrecognised::Unreadable { error: cause, .. } => {
+                let failure =
+                    Failure { kind: FailureKind::Undecided, message: error.to_string(), hints: Vec::new() };
+                match cause.kind() {
+                    io::ErrorKind::PermissionDenied => {
+                        failure.hint("run it as root, or as the user that the server runs as")
+                    }
+                    _ => failure,
+                }
+            }
+            Unrecognised::Other { instead, .. } => {
+                let failure = Failure::usage(error.to_string());
+                match instead {
+                    Some(instead) => failure.hint(format!("give {instead}")),
+                    None => failure.hint(
+                        "give a data directory, a directory of etcd's log files, a snapshot, or a database file",
+                    ),
+                }
+            }
+        }
+    }
+}
+
+impl From<RankError> for Failure {
+    fn from(error: RankError) -> Self {
+        match &error {
+            RankError::Nothing | RankError::DifferentClusters(_) => {
+                Failure::usage(error.to_string()).hint("give copies of one cluster only")
+            }
+            RankError::Contradiction { .. } => Failure::failed(error.to_string()).hint(
+                "two clusters were made with one token and the same members; find out which one clients used",
+            ),
+        }
     }
 }

@@ -23,7 +23,7 @@ fn paths_are_relative_to_the_file() {
 /// They are copied in an outage.
 #[test]
 fn examples_in_texts_load() {
-    let readme = ("README", include_str!("../../../README.md"));
+    let readme = ("README", include_str!("../../README.md"));
     let pages = crate::runbook::PAGES.iter().map(|page| (page.name, page.text));
     let mut examples = 0;
     for (name, text) in pages.chain([readme]) {

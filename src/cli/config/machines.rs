@@ -1,9 +1,9 @@
 //! The members of a cluster with what is found on their machines.
 
 use crate::backend::{Backend, ObserveOptions};
-use crate::cli::failure::Failure;
 use crate::cli::{Context, block_on};
 use crate::facts::{BackendKind, Facts, Member};
+use crate::failure::Failure;
 use crate::host::{Host, HostSpec, open_host};
 use crate::inventory::{self, InstalledServer, Inventory};
 use crate::service::{RunStatus, Service, ServiceManager};

@@ -1,11 +1,10 @@
 //! Where runs are kept: `$XDG_STATE_HOME/quorate/recover/<run>/`.
 
-use crate::cli::Context;
-use crate::cli::failure::Failure;
-use crate::plan::Plan;
-use crate::plan::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
-use crate::plan::outline::RunOutline;
-use crate::render::escape_lines;
+use super::Plan;
+use super::journal::{self, JOURNAL_FILE, JournalError, recorded_plan};
+use super::outline::RunOutline;
+use crate::failure::Failure;
+
 use crate::{private, quote, trust};
 use std::fs::{File, TryLockError};
 use std::io::Write;
@@ -13,30 +12,30 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 /// The directory of all runs.
-pub(in crate::cli) struct RunDirs {
+pub struct RunDirs {
     dir: PathBuf,
 }
 
 impl RunDirs {
     /// In this directory: a drill's own.
-    pub(in crate::cli) fn new(dir: PathBuf) -> RunDirs {
+    pub fn new(dir: PathBuf) -> RunDirs {
         RunDirs { dir }
     }
 
-    pub(super) fn in_state_dir(context: &Context) -> Result<RunDirs, Failure> {
-        let state = context.state_dir().ok_or_else(|| {
+    pub fn in_state_dir(state: Option<PathBuf>) -> Result<RunDirs, Failure> {
+        let state = state.ok_or_else(|| {
             Failure::usage("no directory for the journal is known").hint("set HOME, or XDG_STATE_HOME")
         })?;
         Ok(RunDirs { dir: state.join("recover") })
     }
 
     /// The directory of one run.
-    pub(super) fn run_dir(&self, run: &str) -> PathBuf {
+    pub fn run_dir(&self, run: &str) -> PathBuf {
         self.dir.join(run)
     }
 
     /// A directory for copies that are only read while a plan is made. What a killed process left of one goes with it.
-    pub(super) fn create_scratch_dir(&self) -> Result<ScratchDir, Failure> {
+    pub fn create_scratch_dir(&self) -> Result<ScratchDir, Failure> {
         private::create_private_dir(&self.dir)?;
         for entry in std::fs::read_dir(&self.dir)?.flatten() {
             let old = entry.file_name().to_string_lossy().starts_with(SCRATCH_PREFIX);
@@ -51,7 +50,7 @@ impl RunDirs {
     }
 
     /// One process at a time may recover a cluster.
-    pub(super) fn lock_cluster(&self, cluster_id: &str) -> Result<File, Failure> {
+    pub fn lock_cluster(&self, cluster_id: &str) -> Result<File, Failure> {
         private::create_private_dir(&self.dir)?;
         let name: String = cluster_id.chars().filter(char::is_ascii_alphanumeric).collect();
         let path = self.dir.join(format!("{name}.lock"));
@@ -72,7 +71,7 @@ impl RunDirs {
     }
 
     /// That another process works on this run; `None` when none does.
-    pub(super) fn find_busy_process(&self, run: &str, plan: &Plan, target: &str) -> Option<Failure> {
+    pub fn find_busy_process(&self, run: &str, plan: &Plan, target: &str) -> Option<Failure> {
         let journal = trust::open_regular(&self.run_dir(run).join(JOURNAL_FILE)).ok()?;
         if !matches!(journal.try_lock_shared(), Err(TryLockError::WouldBlock)) {
             return None;
@@ -90,7 +89,7 @@ impl RunDirs {
     }
 
     /// Every run, oldest first.
-    pub(super) fn list_runs(&self) -> Result<Vec<String>, Failure> {
+    pub fn list_runs(&self) -> Result<Vec<String>, Failure> {
         let entries = match std::fs::read_dir(&self.dir) {
             Ok(entries) => entries,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -106,7 +105,7 @@ impl RunDirs {
     }
 
     /// Whether the journal of this run is here and says that the run is over.
-    pub(super) fn is_run_over(&self, run: &str) -> bool {
+    pub fn is_run_over(&self, run: &str) -> bool {
         let journal = self.run_dir(run).join(JOURNAL_FILE);
         match journal::read_journal(&journal) {
             Ok(lines) => journal::is_over(&lines),
@@ -116,7 +115,7 @@ impl RunDirs {
     }
 
     /// Runs that are not finished, and runs whose state is not known.
-    pub(super) fn find_unfinished(&self) -> Result<UnfinishedRuns, Failure> {
+    pub fn find_unfinished(&self) -> Result<UnfinishedRuns, Failure> {
         let mut found = UnfinishedRuns::default();
         for run in self.list_runs()? {
             match journal::read_journal(&self.run_dir(&run).join(JOURNAL_FILE)) {
@@ -131,7 +130,7 @@ impl RunDirs {
 
     /// The refusal for a run that left a marker on a member and is unfinished; `None` if no usable journal of it is here. Its
     /// cluster may have another name and another id by now.
-    pub(super) fn explain_marked_run(&self, run: &str) -> Option<Failure> {
+    pub fn explain_marked_run(&self, run: &str) -> Option<Failure> {
         let unfinished = self.find_unfinished().ok()?;
         if let Some(newer) = unfinished.unreadable.iter().find(|other| other.run == run && other.is_newer) {
             return Some(newer.to_failure());
@@ -148,7 +147,7 @@ impl RunDirs {
     }
 
     /// A run whose journal cannot be read for this reason.
-    pub(super) fn describe_unreadable_run(&self, run: String, error: &JournalError) -> UnreadableRun {
+    pub fn describe_unreadable_run(&self, run: String, error: &JournalError) -> UnreadableRun {
         let dir = self.run_dir(&run);
         UnreadableRun {
             run,
@@ -162,33 +161,33 @@ impl RunDirs {
 
 /// Runs that are not over.
 #[derive(Default)]
-pub(super) struct UnfinishedRuns {
-    pub(super) intact: Vec<(String, Plan)>,
+pub struct UnfinishedRuns {
+    pub intact: Vec<(String, Plan)>,
     /// It is not known how far they came.
-    pub(super) unreadable: Vec<UnreadableRun>,
+    pub unreadable: Vec<UnreadableRun>,
 }
 
 impl UnfinishedRuns {
     /// An unreadable run that may be of this cluster. One of a newer quorate comes first: it refuses more commands.
-    pub(super) fn find_unreadable(&self, name: &str, cluster_id: Option<&str>) -> Option<&UnreadableRun> {
+    pub fn find_unreadable(&self, name: &str, cluster_id: Option<&str>) -> Option<&UnreadableRun> {
         let runs = self.unreadable.iter().filter(|run| run.outline.may_belong_to(name, cluster_id));
         runs.min_by_key(|run| !run.is_newer)
     }
 }
 
 /// A run whose journal cannot be read.
-pub(super) struct UnreadableRun {
-    pub(super) run: String,
-    pub(super) why: String,
+pub struct UnreadableRun {
+    pub run: String,
+    pub why: String,
     /// A newer quorate wrote it; otherwise it is damaged.
-    pub(super) is_newer: bool,
-    pub(super) outline: RunOutline,
+    pub is_newer: bool,
+    pub outline: RunOutline,
     journal: PathBuf,
 }
 
 impl UnreadableRun {
     /// Why nothing is changed while it is there, and what to type.
-    pub(super) fn to_failure(&self) -> Failure {
+    pub fn to_failure(&self) -> Failure {
         let of = match &self.outline.cluster {
             Some((name, _)) => format!("of cluster {name}"),
             None => "of an unknown cluster, which may be this one,".to_owned(),
@@ -216,15 +215,8 @@ impl UnreadableRun {
     }
 
     /// Whether this is its id, or its cluster's name or id.
-    pub(super) fn matches_name(&self, of: &str) -> bool {
+    pub fn matches_name(&self, of: &str) -> bool {
         self.run == of || self.outline.cluster.as_ref().is_some_and(|(name, id)| name == of || id == of)
-    }
-
-    /// For commands that change nothing.
-    pub(super) fn print_warning(&self, context: &Context) {
-        let refusal = self.to_failure();
-        context.notify(&escape_lines(&format!("warning: {}", refusal.message)));
-        refusal.hints.iter().for_each(|hint| context.notify(&escape_lines(&format!("  hint: {hint}"))));
     }
 }
 
@@ -232,14 +224,14 @@ impl UnreadableRun {
 const SCRATCH_PREFIX: &str = ".looking-";
 
 /// A directory for copies; it goes with this value.
-pub(super) struct ScratchDir {
+pub struct ScratchDir {
     dir: TempDir,
     /// Says that a process is at work in it.
     _lock: File,
 }
 
 impl ScratchDir {
-    pub(super) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         self.dir.path()
     }
 }

@@ -2,10 +2,10 @@
 
 use super::init::draw_service;
 use super::machines::{MachineAnswer, inspect_machines, observe_cluster};
-use crate::cli::failure::Failure;
 use crate::cli::settings::{Settings, find_config_file, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs};
 use crate::facts::{Facts, Member, Role};
+use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::render::escape;
 use crate::service::ServiceManager;

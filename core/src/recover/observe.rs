@@ -1,20 +1,18 @@
 //! What a plan is made from.
 
-use super::commands;
-use super::planning::{OperatorInput, QUERY_TIMEOUT, observe_options};
-use super::run_dirs::{RunDirs, ScratchDir};
+use super::earlier_runs::find_earlier_runs;
+use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
+use super::reseed;
+use super::situation::Situation;
 use crate::backend::consul::{Consul, LockUse};
 use crate::backend::open_backend;
-use crate::cli::Context;
-use crate::cli::failure::Failure;
 use crate::facts::{BackendKind, Facts, Observed};
+use crate::failure::Failure;
 use crate::host::local::LocalHost;
 use crate::host::{HostSpec, Hosts};
 use crate::plan::driver::free_space_near;
+use crate::plan::runs::{RunDirs, ScratchDir};
 use crate::quorum::{self, QuorumState};
-use crate::recover::earlier_runs::find_earlier_runs;
-use crate::recover::reseed;
-use crate::recover::situation::Situation;
 use crate::site::gather;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -31,11 +29,11 @@ pub(super) async fn observe_situation(
     operator: OperatorInput<'_>,
     hosts: &Hosts,
     run_dirs: &RunDirs,
-    context: &Context,
+    here: &Surroundings<'_>,
 ) -> Result<Situation, Failure> {
     let backend = open_backend(target)?;
-    let now = context.now();
-    let ask = observe_options(context);
+    let now = (here.clock)();
+    let ask = observe_options(here.state_dir.clone(), now);
     let mut random = [0u8; 12];
     aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
     let hex = format_hex(&random);
@@ -102,7 +100,7 @@ pub(super) async fn observe_situation(
         now,
         quorate: env!("CARGO_PKG_VERSION").to_owned(),
         cluster: target.name.clone(),
-        machine: context.host_name(),
+        machine: here.machine.clone(),
         earlier_runs,
         run_dir,
         run_dir_free: free.map_or_else(Observed::unknown, Observed::Known),
@@ -116,7 +114,7 @@ pub(super) async fn observe_situation(
         stored_lock_epoch: lock_use.epoch,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         has_certificate: target.tls.cert.is_some(),
-        etcdctl: commands::build_etcdctl_call(target, context),
+        etcdctl: here.etcdctl.clone(),
         sites,
         missing_keys: gather::list_missing_keys(&target.members),
         copies,

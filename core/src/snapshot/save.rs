@@ -1,29 +1,30 @@
 //! Takes a snapshot of one or several members, and describes each in its manifest.
 
-use super::choose::{MemberChoice, SnapshotCandidate, choose_member, has_quorum, rank_candidates};
-use super::failures::is_login_trouble;
-use super::progress::Progress;
-use super::save::{SaveArgs, SavedSnapshot};
-use super::server_files::{find_server_files, require_snapshot_command};
+mod choose;
+mod failures;
+mod own_files;
+
+pub use choose::{ChooseError, MemberChoice, SnapshotCandidate, choose_member, rank_candidates};
+
+use super::{
+    SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot, copy_server_files,
+    describe_fall, find_previous, receive_archive, receive_server_snapshot, receive_snapshot,
+};
 use crate::backend::Backend;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
-use crate::cli::Context;
-use crate::cli::failure::Failure;
 use crate::facts::{BackendKind, Facts, Trouble, TroubleKind};
+use crate::failure::Failure;
 use crate::host::{Host, open_host};
 use crate::offline::{
     ClusterOrigin, MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotManifest, manifest_path,
 };
 use crate::quorum::Quorum;
-use crate::render::escape;
-use crate::snapshot::{
-    SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot, copy_server_files,
-    describe_fall, find_previous, receive_archive, receive_server_snapshot, receive_snapshot,
-};
 use crate::target::Target;
 use crate::transport::Deadline;
-use crate::value::format_bytes;
+use choose::has_quorum;
+use failures::is_login_trouble;
 use jiff::Timestamp;
+use own_files::{find_server_files, require_snapshot_command};
 use std::path::Path;
 use std::time::Duration;
 
@@ -49,28 +50,83 @@ impl OpenedSource {
     }
 }
 
-pub(super) struct SaveRun<'r> {
-    pub(super) args: &'r SaveArgs,
-    pub(super) context: &'r Context,
-    pub(super) target: &'r Target,
-    pub(super) backend: &'r dyn Backend,
-    pub(super) api: &'r dyn Snapshots,
-    pub(super) facts: &'r Facts,
-    pub(super) quorum: Quorum,
-    pub(super) origin: ClusterOrigin,
+pub struct SaveOptions<'a> {
+    /// Name, id or address of the member; else the best one.
+    pub from: Option<&'a str>,
+    pub all_members: bool,
+    /// Whether a file that has the name is renamed.
+    pub force: bool,
+    /// Until the stream begins.
+    pub timeout: Duration,
+    /// Longest pause of the stream.
+    pub idle: Duration,
+}
+
+/// What happens while a snapshot is saved. Text from servers is raw.
+pub enum SaveEvent<'a> {
+    /// A member gave no snapshot, and the next one is asked.
+    Skipped {
+        why: &'a str,
+        next: &'a str,
+    },
+    Began {
+        member: &'a SnapshotCandidate,
+        announced_bytes: Option<u64>,
+    },
+    Received {
+        bytes: u64,
+        of: Option<u64>,
+    },
+    /// The stream has ended, whole or not.
+    Ended,
+    Verified {
+        bytes: u64,
+    },
+    /// What fell sharply since the previous snapshot.
+    Fell(&'a str),
+}
+
+pub trait SaveWatcher {
+    fn now(&self) -> Timestamp;
+    fn show(&self, event: SaveEvent<'_>);
+}
+
+/// One saved snapshot.
+#[derive(Debug, serde::Serialize, schemars::JsonSchema)]
+pub struct SavedSnapshot {
+    /// Where it is.
+    pub path: String,
+    /// Where its manifest is.
+    pub manifest_path: String,
+    /// What was there before, under its new name.
+    pub set_aside: Option<String>,
+    /// What fell sharply since the previous snapshot in the directory: revision, keys or size; `null` if nothing did.
+    pub fall: Option<String>,
+    /// The manifest.
+    pub manifest: SnapshotManifest,
+}
+
+pub struct SaveRun<'r> {
+    pub options: SaveOptions<'r>,
+    pub watcher: &'r dyn SaveWatcher,
+    pub target: &'r Target,
+    pub backend: &'r dyn Backend,
+    pub api: &'r dyn Snapshots,
+    pub facts: &'r Facts,
+    pub quorum: Quorum,
+    pub origin: ClusterOrigin,
     /// The snapshots that were in the directory before this run, the newest first.
-    pub(super) earlier: &'r [StoredSnapshot],
+    pub earlier: &'r [StoredSnapshot],
 }
 
 impl SaveRun<'_> {
-    pub(super) async fn save_snapshots(
+    pub async fn save_snapshots(
         &self,
         place: &SnapshotDestination,
         saved: &mut Vec<SavedSnapshot>,
     ) -> Result<(), Failure> {
-        self.check_one_cluster()?;
         let ranked = rank_candidates(self.facts).map_err(|error| self.choose_failure(error))?;
-        if self.args.all_members {
+        if self.options.all_members {
             for member in ranked {
                 let place = add_member_to_name(place, &member.label);
                 let choice = MemberChoice { member, why: "asked for with --all-members".into() };
@@ -82,8 +138,8 @@ impl SaveRun<'_> {
             }
             return Ok(());
         }
-        let best = choose_member(self.facts, self.args.from.as_deref())
-            .map_err(|error| self.choose_failure(error))?;
+        let best =
+            choose_member(self.facts, self.options.from).map_err(|error| self.choose_failure(error))?;
         let best = self.prefer_login(best, &ranked);
         let (choice, source) = self.open_first_source(best, ranked).await?;
         saved.push(self.save_member(&choice, source, place).await?);
@@ -93,7 +149,7 @@ impl SaveRun<'_> {
     /// A snapshot may need a login: a member that receives no credentials is used only if it was named.
     fn prefer_login(&self, best: MemberChoice, ranked: &[SnapshotCandidate]) -> MemberChoice {
         let logs_in = |member: &&SnapshotCandidate| self.backend.sends_credentials_to(&member.endpoint);
-        if self.args.from.is_some() || logs_in(&&best.member) {
+        if self.options.from.is_some() || logs_in(&&best.member) {
             return best;
         }
         match ranked.iter().find(logs_in) {
@@ -117,13 +173,13 @@ impl SaveRun<'_> {
         let mut first: Option<Failure> = None;
         for choice in std::iter::once(best.clone()).chain(others) {
             if let Some(failure) = &first {
-                self.context.notify(&format!("{}; trying {}", escape(&failure.message), choice.member.label));
+                self.watcher.show(SaveEvent::Skipped { why: &failure.message, next: &choice.member.label });
             }
             match self.open_source(&choice).await {
                 Ok(source) => return Ok((choice, source)),
                 Err(trouble) => {
                     let failure = self.stream_failure(&choice, &trouble);
-                    if self.args.from.is_some() || is_login_trouble(&trouble) {
+                    if self.options.from.is_some() || is_login_trouble(&trouble) {
                         return Err(failure);
                     }
                     first.get_or_insert(failure);
@@ -146,14 +202,14 @@ impl SaveRun<'_> {
     }
 
     async fn open_stream(&self, choice: &MemberChoice) -> Result<Box<dyn SnapshotStream>, Trouble> {
-        let connect = Deadline::after(self.args.timeout);
+        let connect = Deadline::after(self.options.timeout);
         let source = if self.wants_own_data() { SnapshotSource::Member } else { SnapshotSource::Cluster };
-        self.api.open_stream(&choice.member.endpoint, source, connect, self.args.idle).await
+        self.api.open_stream(&choice.member.endpoint, source, connect, self.options.idle).await
     }
 
     /// Whether the data of one member is asked for, or there is no leader that could give more.
     fn wants_own_data(&self) -> bool {
-        self.args.from.is_some() || self.args.all_members || !has_quorum(&self.quorum)
+        self.options.from.is_some() || self.options.all_members || !has_quorum(&self.quorum)
     }
 
     async fn receive(
@@ -185,35 +241,22 @@ impl SaveRun<'_> {
         mut source: OpenedSource,
         place: &SnapshotDestination,
     ) -> Result<SavedSnapshot, Failure> {
-        let taken_at = self.context.now();
+        let taken_at = self.watcher.now();
         let began = Deadline::after(Duration::ZERO);
-        let mut progress = Progress::new(self.context);
-        let size =
-            source.announced_bytes().map_or_else(String::new, |bytes| format!(", {}", format_bytes(bytes)));
-        let member = &choice.member.label;
-        let role = choice.member.role.name();
-        if !self.context.stderr_terminal {
-            let line = format!("saving from {member} ({role}) at {}{size}", choice.member.endpoint);
-            self.context.notify(&escape(&line));
-        }
-        let mut update = |bytes, of| progress.update(bytes, of);
+        self.watcher
+            .show(SaveEvent::Began { member: &choice.member, announced_bytes: source.announced_bytes() });
+        let mut update = |bytes, of| self.watcher.show(SaveEvent::Received { bytes, of });
         let received = self.receive(&mut source, place.directory(), &mut update).await;
-        progress.finish();
+        self.watcher.show(SaveEvent::Ended);
         let received = received.map_err(|error| self.save_failure(choice, error))?;
         let bytes = received.content.size_bytes;
         let mut manifest = None;
-        let stored = received.save_with_manifest(place, taken_at, self.args.force, |content, name| {
+        let stored = received.save_with_manifest(place, taken_at, self.options.force, |content, name| {
             let made = self.build_manifest(choice, content, name, taken_at, began.elapsed_ms() as u64);
             manifest = Some(made.clone());
             made
         })?;
-        if !self.context.stderr_terminal {
-            self.context.notify(&format!(
-                "saved and verified {}, {}",
-                format_bytes(bytes),
-                progress.format_rate(bytes)
-            ));
-        }
+        self.watcher.show(SaveEvent::Verified { bytes });
         let manifest = manifest.ok_or_else(|| Failure::failed("no manifest was made"))?;
         let shown = |path: &Path| path.display().to_string();
         Ok(SavedSnapshot {
@@ -228,9 +271,7 @@ impl SaveRun<'_> {
     fn report_fall(&self, manifest: &SnapshotManifest) -> Option<String> {
         let (file, previous) = find_previous(self.earlier, &self.origin)?;
         let fall = format!("{} since {file}", describe_fall(previous, manifest)?);
-        self.context.notify(&escape(&format!("warning: the cluster may have lost data: {fall}")));
-        self.context
-            .notify("hint: keep the earlier snapshot; `quorate runbook show take-snapshots` says what to do");
+        self.watcher.show(SaveEvent::Fell(&fall));
         Some(fall)
     }
 

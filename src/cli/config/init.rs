@@ -5,12 +5,13 @@ use super::machines::{
 };
 use super::toml_text::{quote_key, quote_path, quote_string};
 use crate::address::redact_user;
-use crate::cli::config::parse_config;
-use crate::cli::failure::Failure;
 use crate::cli::files::check_destination;
-use crate::cli::settings::{hide_argument, load_settings, parse_endpoint};
+use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, TargetArgs};
+use crate::config::parse_config;
+use crate::config::values::parse_endpoint;
 use crate::facts::{Facts, Member};
+use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::render::escape;
 use crate::service::ServiceManager;

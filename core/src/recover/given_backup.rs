@@ -1,13 +1,13 @@
 //! The backup that `--snapshot` names.
 
-use crate::cli::Context;
-use crate::cli::failure::Failure;
+use super::backup_origin::BackupOrigin;
+use super::etcd;
+use super::planning::Surroundings;
+use super::situation::{GivenBackup, Situation};
 use crate::facts::{BackendKind, FileFacts, FilesVerdict};
+use crate::failure::Failure;
 use crate::offline::{self, ClusterOrigin};
 use crate::quote;
-use crate::recover::backup_origin::BackupOrigin;
-use crate::recover::etcd;
-use crate::recover::situation::{GivenBackup, Situation};
 use std::path::Path;
 
 #[derive(Default)]
@@ -22,14 +22,14 @@ impl ReadBackup {
         path: &Path,
         backend: BackendKind,
         may_be_foreign: bool,
-        context: &Context,
+        here: &Surroundings<'_>,
     ) -> Result<ReadBackup, Failure> {
         let mut backup = ReadBackup::default();
         let (path, files) = if backend == BackendKind::Etcd {
-            let given = backup.etcd.insert(read_backup(path, context)?);
+            let given = backup.etcd.insert(read_backup(path, here)?);
             (&given.path, &FileFacts::Etcd(Box::new(given.copy.clone())))
         } else {
-            let given = backup.files.insert(read_files_backup(path, backend, context)?);
+            let given = backup.files.insert(read_files_backup(path, backend, here)?);
             (&given.path, &given.files)
         };
         // The manifest is beside the directory that contains `version-2`.
@@ -63,9 +63,9 @@ fn find_last_time(files: &FileFacts) -> Option<String> {
 }
 
 /// The snapshot that is given, read down to every record, with what the manifest beside it says.
-fn read_backup(path: &Path, context: &Context) -> Result<etcd::GivenSnapshot, Failure> {
+fn read_backup(path: &Path, here: &Surroundings<'_>) -> Result<etcd::GivenSnapshot, Failure> {
     let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let path = context.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
+    let path = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
     let copy = offline::read_etcd_files(&path, None).map_err(|error| refused(error.to_string()))?;
     // A manifest that cannot be read says nothing; the snapshot itself is what counts.
     let manifest = offline::read_manifest(&path).ok().flatten();
@@ -73,10 +73,14 @@ fn read_backup(path: &Path, context: &Context) -> Result<etcd::GivenSnapshot, Fa
 }
 
 /// A backup of ZooKeeper or Consul, read completely.
-fn read_files_backup(path: &Path, backend: BackendKind, context: &Context) -> Result<GivenBackup, Failure> {
+fn read_files_backup(
+    path: &Path,
+    backend: BackendKind,
+    here: &Surroundings<'_>,
+) -> Result<GivenBackup, Failure> {
     let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let full = context.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
-    let options = offline::ReadOptions { log_dir: None, now: context.now() };
+    let full = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
+    let options = offline::ReadOptions { log_dir: None, now: (here.clock)() };
     let files = offline::read_files(&full, options).map_err(|error| refused(error.to_string()))?;
     let is_its = matches!(
         (&files, backend),

@@ -1,0 +1,84 @@
+//! How a command fails: a kind (which is the exit code), what happened, why, and what to type next.
+
+use std::{fmt, io};
+
+/// Decides the exit code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FailureKind {
+    Failed,
+    /// Not enough could be seen to decide.
+    Undecided,
+    /// A safety guard said no.
+    Refused,
+    /// Wrong arguments or configuration.
+    Usage,
+    /// Interrupted or incomplete, and can be resumed.
+    Resumable,
+    /// The reader of our output went away: not a failure.
+    BrokenPipe,
+}
+
+impl FailureKind {
+    /// The exit code of the contract.
+    pub fn exit_code(self) -> u8 {
+        match self {
+            FailureKind::Failed => 2,
+            FailureKind::Undecided => 3,
+            FailureKind::Refused => 4,
+            FailureKind::Usage => 64,
+            FailureKind::Resumable => 75,
+            FailureKind::BrokenPipe => 0,
+        }
+    }
+}
+
+/// A failed command.
+#[derive(Debug)]
+pub struct Failure {
+    pub kind: FailureKind,
+    /// What happened and why, lower-case, one line.
+    pub message: String,
+    /// What to do or type next, one sentence each.
+    pub hints: Vec<String>,
+}
+
+impl Failure {
+    /// Wrong arguments or configuration.
+    pub fn usage(message: impl Into<String>) -> Self {
+        Failure { kind: FailureKind::Usage, message: message.into(), hints: Vec::new() }
+    }
+
+    /// The operation failed.
+    pub fn failed(message: impl Into<String>) -> Self {
+        Failure { kind: FailureKind::Failed, message: message.into(), hints: Vec::new() }
+    }
+
+    /// A guard said no.
+    pub fn refused(message: impl Into<String>) -> Self {
+        Failure { kind: FailureKind::Refused, message: message.into(), hints: Vec::new() }
+    }
+
+    /// Adds what to do next.
+    #[must_use]
+    pub fn hint(mut self, hint: impl Into<String>) -> Self {
+        self.hints.push(hint.into());
+        self
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        let kind = if error.kind() == io::ErrorKind::BrokenPipe {
+            FailureKind::BrokenPipe
+        } else {
+            FailureKind::Failed
+        };
+        Failure { kind, message: error.to_string(), hints: Vec::new() }
+    }
+}

@@ -1,0 +1,155 @@
+//! A plan made of what is seen now.
+
+use super::given_backup::ReadBackup;
+use super::observe::observe_situation;
+use super::situation::{Replacement, Situation};
+use crate::backend::{ObserveOptions, open_backend};
+use crate::failure::Failure;
+use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::runs::RunDirs;
+use crate::plan::{Plan, Resource};
+use crate::target::Target;
+use jiff::Timestamp;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Where and when quorate runs.
+pub struct Surroundings<'a> {
+    pub clock: Box<dyn Fn() -> Timestamp + 'a>,
+    pub cwd: PathBuf,
+    pub machine: String,
+    pub state_dir: Option<PathBuf>,
+    /// How the operator calls `etcdctl` for this cluster.
+    pub etcdctl: Vec<String>,
+}
+
+pub fn observe_options(state_dir: Option<PathBuf>, now: Timestamp) -> ObserveOptions {
+    ObserveOptions { timeout: QUERY_TIMEOUT, deep: false, keyring: false, window: None, state_dir, now }
+}
+
+/// Time for one look at the cluster: what is slow must not be taken for lost.
+pub const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Why there is no plan.
+#[derive(Debug)]
+pub enum PlanningError {
+    Refused(Refusal),
+    Failed(Failure),
+}
+
+impl From<Failure> for PlanningError {
+    fn from(failure: Failure) -> PlanningError {
+        PlanningError::Failed(failure)
+    }
+}
+
+impl std::fmt::Display for PlanningError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            PlanningError::Refused(refusal) => write!(f, "{}", refusal.why),
+            PlanningError::Failed(failure) => write!(f, "{failure}"),
+        }
+    }
+}
+
+/// What the operator adds to what can be seen.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct OperatorInput<'a> {
+    /// Members that are dead.
+    pub dead: &'a [String],
+    pub assume_no_jobs: bool,
+    /// A snapshot to be used instead of what is left.
+    pub snapshot: Option<&'a Path>,
+    pub allow_foreign_snapshot: bool,
+    pub replacements: &'a [Replacement],
+    pub alone: bool,
+    pub restart_survivor: Option<bool>,
+    pub for_scripts: bool,
+    pub host_timeout: Option<Duration>,
+}
+
+/// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
+pub async fn plan_recovery(
+    target: &Target,
+    operator: OperatorInput<'_>,
+    run_dirs: &RunDirs,
+    here: &Surroundings<'_>,
+) -> Result<Plan, PlanningError> {
+    let backup = match operator.snapshot {
+        Some(path) => ReadBackup::read(path, target.backend, operator.allow_foreign_snapshot, here)?,
+        None => ReadBackup::default(),
+    };
+    let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
+    let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
+
+    let mut planned = super::plan_recovery(&situation);
+    // A leader that has just lost its followers still appends entries.
+    let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
+    if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
+        situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
+
+        planned = super::plan_recovery(&situation);
+    }
+    let plan = planned.map_err(|refusal| {
+        // The planner knows a run only by its marker.
+        let mut marked =
+            situation.earlier_runs.unfinished.iter().filter(|_| refusal.rule == RefusalRule::Unfinished);
+        match marked.find_map(|marked| run_dirs.explain_marked_run(&marked.run)) {
+            Some(failure) => PlanningError::Failed(failure),
+            None => PlanningError::Refused(refusal),
+        }
+    })?;
+    check_credentials(&plan, target)?;
+    Ok(plan)
+}
+
+/// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.
+fn may_change_soon(refusal: &Refusal, situation: &Situation) -> bool {
+    let is_silent = situation.facts.common.members.iter().all(|member| !member.reachable)
+        && situation.sites.values().any(|site| site.running.known() == Some(&true));
+    refusal.rule == RefusalRule::RunsSilent || refusal.rule == RefusalRule::Undecided && is_silent
+}
+
+/// Refuses a plan that would need a login where none is sent: that must not show after the old cluster was stopped.
+fn check_credentials(plan: &Plan, target: &Target) -> Result<(), Failure> {
+    let backend = open_backend(target)?;
+    let resources = plan.steps.iter().flat_map(|step| step.action.operation().resources());
+    let mut members = resources.filter_map(|resource| match resource {
+        Resource::Member(url) => Some(url),
+        Resource::Path(..) | Resource::BuiltPath(..) | Resource::Servers(_) => None,
+    });
+    match members.find(|url| !backend.sends_credentials_to(url)) {
+        None => Ok(()),
+        Some(url) => Err(Failure::refused(format!(
+            "the recovery must log in at {url}, but credentials are not sent to an address that only a member \
+             reports"
+        ))
+        .hint("add it to the config file as the endpoint of its member")),
+    }
+}
+
+/// k3s and RKE2 run etcd inside their own server, and decide how it starts: only they can recover it.
+pub fn leave_to_distribution(
+    planned: Result<Plan, PlanningError>,
+    target: &Target,
+) -> Result<Plan, PlanningError> {
+    let mut data_dirs = target.members.values().filter_map(|member| member.data_dir.as_deref());
+    let Some(dir) = data_dirs.find(|dir| dir.ends_with("server/db/etcd")) else { return planned };
+    if matches!(&planned, Err(PlanningError::Refused(refusal)) if refusal.rule == RefusalRule::HasQuorum) {
+        return planned;
+    }
+    let name = if dir.iter().any(|part| part == "rke2") { "rke2" } else { "k3s" };
+    let unit = if name == "rke2" { "rke2-server" } else { name };
+    Err(PlanningError::Refused(Refusal::new(
+        RefusalRule::Unsupported,
+        format!("this etcd belongs to {name}, which has its own way to recover it"),
+        format!(
+            "First start the lost servers if they still have their disks: that loses nothing. If they are lost for good: \
+             on the server with the newest data, run `systemctl stop {unit}`, then `{name} server --cluster-reset` with \
+             the options of its unit, then `systemctl start {unit}`. After an earlier reset, delete {db}/reset-flag \
+             first. On the other servers, stop {unit}, move {db} away, and start it again.",
+            db = dir.parent().unwrap_or(dir).display()
+        ),
+    )))
+}
