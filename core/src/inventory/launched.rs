@@ -1,7 +1,5 @@
 //! A server whose start is known: what it is called, and what its files say.
 
-use super::units::unit_name;
-use super::{InstalledServer, consul, etcd, zookeeper};
 use crate::facts::BackendKind;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::LaunchCommand;
@@ -51,18 +49,6 @@ impl LaunchedServer {
         }
     }
 
-    pub(super) async fn describe(
-        &self,
-        host: &dyn Host,
-        deadline: Deadline,
-    ) -> Result<InstalledServer, String> {
-        match self.backend {
-            BackendKind::Etcd => etcd::describe_server(self, host, deadline).await,
-            BackendKind::Zookeeper => zookeeper::describe_server(self, host, deadline).await,
-            BackendKind::Consul => consul::describe_server(self, host, deadline).await,
-        }
-    }
-
     pub(super) fn found_as(&self) -> String {
         match (&self.service, self.pid) {
             (Some(service), _) => service.kind().describe(),
@@ -86,4 +72,9 @@ impl LaunchedServer {
         let bytes = host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())?;
         String::from_utf8(bytes).map_err(|_| format!("{} is not a text file", path.display()))
     }
+}
+
+/// `etcd` of `etcd.service`.
+pub(super) fn unit_name(unit: &str) -> &str {
+    unit.strip_suffix(".service").unwrap_or(unit)
 }

@@ -127,7 +127,7 @@ impl Inventory {
         host: &dyn Host,
         deadline: Deadline,
     ) -> Option<InstalledServer> {
-        let why = match server.describe(host, deadline).await {
+        let why = match describe_server(server, host, deadline).await {
             Ok(server) => return Some(server),
             Err(why) => format!("{} ({}): {why}", server.backend.name(), server.found_as()),
         };
@@ -174,5 +174,17 @@ fn recognise_server(command: &LaunchCommand) -> Option<BackendKind> {
         Some(BackendKind::Zookeeper)
     } else {
         None
+    }
+}
+
+async fn describe_server(
+    server: &LaunchedServer,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<InstalledServer, String> {
+    match server.backend {
+        BackendKind::Etcd => etcd::describe_server(server, host, deadline).await,
+        BackendKind::Zookeeper => zookeeper::describe_server(server, host, deadline).await,
+        BackendKind::Consul => consul::describe_server(server, host, deadline).await,
     }
 }

@@ -1,6 +1,7 @@
 //! Who started a process: its cgroup says it, and a user cannot change that.
 
-use super::units::{read_unit_command, unit_name};
+use super::launched::unit_name;
+use super::units::read_unit_command;
 use super::{find_server_command, recognise_server};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;

@@ -1,7 +1,7 @@
 //! Units of systemd that start a server, whether it runs or not.
 
 use super::find_server_command;
-use super::launched::LaunchedServer;
+use super::launched::{LaunchedServer, unit_name};
 use crate::facts::BackendKind;
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::path_map::PathMap;
@@ -26,11 +26,6 @@ const UNIT_DIRS: [&str; 7] = [
     "/usr/local/lib/systemd/system",
     "/lib/systemd/system",
 ];
-
-/// `etcd` of `etcd.service`.
-pub(super) fn unit_name(unit: &str) -> &str {
-    unit.strip_suffix(".service").unwrap_or(unit)
-}
 
 /// Every unit whose command is a server of these systems, also those that are disabled. None without systemd.
 pub(super) async fn find_unit_servers(

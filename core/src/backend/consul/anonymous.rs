@@ -1,7 +1,6 @@
 //! What a client without a token may read.
 
-use super::connect::{self, ServerApi};
-use super::query::percent_encode;
+use super::connect::{self, ServerApi, percent_encode};
 use crate::facts::{AnonymousAccess, Trouble};
 use crate::transport::Deadline;
 

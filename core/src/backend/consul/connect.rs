@@ -10,6 +10,7 @@ use crate::transport::diagnose::{is_over_connection_limit, over_connection_limit
 use crate::transport::exchange::GO_TLS_REQUIRED;
 use crate::transport::http::{HttpClient, HttpResponse, HttpStream};
 use crate::transport::{Credentials, Deadline};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 
 #[derive(Debug, Clone, Copy)]
@@ -187,4 +188,9 @@ pub(crate) fn is_consul_response(answer: &HttpResponse) -> bool {
 /// A gateway in front of Consul can answer 404 too, which says nothing about the key.
 pub(crate) fn is_missing_key(answer: &HttpResponse) -> bool {
     answer.status == 404 && answer.body.is_empty() && is_consul_response(answer)
+}
+
+pub(super) fn percent_encode(name: &str) -> String {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(name, RESERVED).to_string()
 }

@@ -4,10 +4,10 @@
 //! else on the port that was given, at the host of their RPC address.
 
 use super::main_cluster::{MainCluster, choose_main_cluster};
-use super::merge::{self, Responses};
-use super::query::{self, MemberStatus};
+use super::response::MemberStatus;
+use super::responses::Responses;
 use super::shared_queries::SharedQueries;
-use super::{Consul, listeners, local, parse_address, rpc_port};
+use super::{Consul, listeners, local, merge, parse_address, query, rpc_port};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};

@@ -1,6 +1,6 @@
 //! Servers that wait for the first leader of a new cluster.
 
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, FormingCluster, GossipServer, MembershipSource};
 use std::collections::BTreeSet;

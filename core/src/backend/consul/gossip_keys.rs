@@ -1,7 +1,7 @@
 //! Gossip keys, compared without being kept.
 
-use super::merge::{Responses, first_known};
-use super::query::MemberStatus;
+use super::response::MemberStatus;
+use super::responses::{Responses, first_known};
 use super::shared_queries::SharedQueries;
 use crate::facts::{GossipKeys, GossipServer, Observed};
 use crate::value::version_numbers;

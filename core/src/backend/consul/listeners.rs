@@ -2,7 +2,7 @@
 //! plaintext HTTP socket beside one with TLS is visible only there.
 
 use super::grpc_ports;
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::facts::{ConsulSettings, Listener, ListenerKind};
 use crate::listener::anonymous::{Socket, probe_socket};
 use crate::transport::Deadline;

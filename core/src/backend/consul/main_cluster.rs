@@ -1,6 +1,6 @@
 //! Which cluster counts, if the servers that answer belong to several.
 
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::facts::RaftServer;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

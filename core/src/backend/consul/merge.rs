@@ -2,9 +2,9 @@
 
 use super::agent::Agent;
 use super::connect::is_token_refusal;
-use super::local::LocalFacts;
 use super::main_cluster::{MainCluster, choose_main_cluster};
-use super::query::{MemberDetails, MemberStatus};
+use super::response::{MemberDetails, MemberStatus};
+use super::responses::{Responses, first_known};
 use super::rpc_port::{self, RpcPort};
 use super::{Consul, forming, gossip_keys, leader, metrics, parse_address, shared_address};
 use crate::backend::ObserveOptions;
@@ -15,19 +15,6 @@ use crate::facts::*;
 use crate::transport::address::Address;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-
-#[derive(Default)]
-pub(super) struct Responses {
-    pub(super) statuses: Vec<Rc<MemberStatus>>,
-    /// By URL of the address.
-    pub(super) details: BTreeMap<String, MemberDetails>,
-    /// By RPC address in raft's configuration.
-    pub(super) rpc_ports: BTreeMap<String, RpcPort>,
-    /// Client sockets, by URL of the address that answered.
-    pub(super) listeners: BTreeMap<String, Vec<Listener>>,
-    /// By URL of the address.
-    pub(super) local: BTreeMap<String, LocalFacts>,
-}
 
 pub(super) fn merge_facts(
     consul: &Consul,
@@ -415,10 +402,6 @@ fn to_consul_facts(consul: &Consul, options: &ObserveOptions, responses: &Respon
         zones: first_known(details().filter_map(|details| details.zones.clone())),
         token: consul.connection.credentials.has_login(),
     }
-}
-
-pub(super) fn first_known<T>(reported: impl Iterator<Item = Observed<T>>) -> Observed<T> {
-    Observed::first_known(reported, "no server answered")
 }
 
 fn to_consul_member(status: &MemberStatus, responses: &Responses) -> ConsulMember {

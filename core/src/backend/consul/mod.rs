@@ -20,6 +20,8 @@ mod metrics;
 mod parse;
 mod query;
 mod recovery;
+mod response;
+mod responses;
 mod rpc_port;
 mod shared_address;
 mod shared_queries;

@@ -2,8 +2,9 @@
 
 use super::agent::Agent;
 use super::anonymous::query_anonymous_access;
-use super::connect::{self, ServerApi, is_consul_response, is_token_refusal};
+use super::connect::{self, ServerApi, is_consul_response, is_token_refusal, percent_encode};
 use super::parse::{self, CaRoots};
+use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
 use super::{Consul, gossip_keys, metrics, zones};
@@ -15,8 +16,7 @@ use crate::transport::address::Address;
 use crate::transport::diagnose::CONSUL;
 use crate::transport::http::HttpClient;
 use jiff::Timestamp;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -31,118 +31,6 @@ const LEADER_HOLD_MS: f64 = 7000.0;
 /// A read that needs a quorum. No node has this name, so the answer is small; and it is never refused, because Consul leaves out
 /// what a token may not see.
 const QUORUM_READ: &str = "catalog/node/quorate-check?consistent";
-
-/// The first answers of one address.
-pub(super) struct MemberStatus {
-    pub(super) address: Address,
-    pub(super) origin: EndpointOrigin,
-    pub(super) ms: f64,
-    /// `/v1/agent/self`.
-    pub(super) agent: Result<Agent, Trouble>,
-    /// Whether Consul answers there, even if it refuses to identify itself.
-    pub(super) is_consul: bool,
-    pub(super) clock: Observed<ClockOffset>,
-    pub(super) leader_address: Observed<Option<String>>,
-    pub(super) configuration: Result<Vec<RaftServer>, Trouble>,
-    pub(super) gossip: Result<Vec<GossipServer>, Trouble>,
-    pub(super) roots: Result<CaRoots, Trouble>,
-    /// Why this address was queried without the token that it requires.
-    pub(super) withheld: Option<Trouble>,
-    /// Node ids of the servers that answer there, if there are several.
-    pub(super) shared_by: Vec<String>,
-}
-
-/// Everything else that one address reports.
-#[derive(Default)]
-pub(super) struct MemberDetails {
-    pub(super) read: Observed<QuorumRead>,
-    /// The agent's second answer, after a read that took long.
-    pub(super) agent_again: Option<Agent>,
-    pub(super) metrics: Observed<ConsulMetrics>,
-    pub(super) catalog: Observed<CatalogView>,
-    pub(super) anonymous: Observed<AnonymousAccess>,
-    pub(super) autopilot: Observed<AutopilotConfig>,
-    /// `None` if another server was asked.
-    pub(super) health: Option<Observed<AutopilotHealth>>,
-    pub(super) keyring: Option<Observed<Vec<GossipKeys>>>,
-    /// The keys themselves, to compare the servers. They never leave the backend.
-    pub(super) gossip_keys: BTreeSet<String>,
-    pub(super) zones: Option<Observed<RedundancyZones>>,
-    pub(super) denied: BTreeMap<String, String>,
-}
-
-impl MemberStatus {
-    pub(super) fn failed(
-        address: Address,
-        origin: EndpointOrigin,
-        ms: f64,
-        trouble: Trouble,
-    ) -> MemberStatus {
-        MemberStatus {
-            address,
-            origin,
-            ms,
-            agent: Err(trouble.clone()),
-            is_consul: false,
-            clock: Observed::unknown(trouble.to_string()),
-            leader_address: Observed::unknown(trouble.to_string()),
-            configuration: Err(trouble.clone()),
-            gossip: Err(trouble.clone()),
-            roots: Err(trouble),
-            withheld: None,
-            shared_by: Vec::new(),
-        }
-    }
-
-    pub(super) fn is_shared(&self) -> bool {
-        !self.shared_by.is_empty()
-    }
-
-    pub(super) fn node_id(&self) -> Option<&str> {
-        self.agent.as_ref().ok().map(|agent| agent.config.node_id.as_str())
-    }
-
-    /// A cluster's own id is the trust domain of its first certificate authority; without service mesh it has none.
-    pub(super) fn cluster_id(&self) -> Option<String> {
-        self.roots.as_ref().ok()?.cluster_id()
-    }
-
-    /// Whether it may belong to the cluster with this id: not every server has one.
-    pub(super) fn is_in_cluster(&self, id: Option<&String>) -> bool {
-        self.cluster_id().is_none_or(|own| id == Some(&own))
-    }
-
-    /// Where the other servers reach it.
-    pub(super) fn rpc_address(&self) -> Option<String> {
-        let address = self.agent.as_ref().ok()?.settings().rpc_advertised;
-        (!address.is_empty()).then_some(address)
-    }
-
-    /// Whether this server's gossip pool has the other one.
-    pub(super) fn has_in_gossip(&self, other: &MemberStatus) -> bool {
-        let address = other.rpc_address().unwrap_or_default();
-        self.gossip.iter().flatten().any(|server| {
-            server.status == GossipServer::ALIVE
-                && Some(server.id.as_str()) == other.node_id()
-                && (address.is_empty() || server.address == address)
-        })
-    }
-
-    /// Whether it has no raft configuration: it waits for the first leader of a new cluster, or to be added to one.
-    pub(super) fn has_never_joined(&self) -> bool {
-        self.agent.is_ok() && self.configuration.as_ref().is_ok_and(Vec::is_empty)
-    }
-
-    /// Whether it was queried without the token, and serves: `/v1/status/leader` is open to all.
-    pub(super) fn answers_without_token(&self) -> bool {
-        self.withheld.is_some() && self.leader_address.known().is_some_and(Option::is_some)
-    }
-
-    /// Whether it reports that its gossip is not encrypted: then it has no keyring.
-    pub(super) fn gossips_in_plaintext(&self) -> bool {
-        self.agent.as_ref().is_ok_and(|agent| agent.settings().gossip_encrypted == Some(false))
-    }
-}
 
 /// The server's identity, and what it knows of the others.
 pub(super) async fn query_status(
@@ -475,9 +363,4 @@ fn denied_status_queries(status: &MemberStatus) -> BTreeMap<String, String> {
     record_denial(&mut denied, "operator/raft/configuration", status.configuration.as_ref().err());
     record_denial(&mut denied, "agent/members", status.gossip.as_ref().err());
     denied
-}
-
-pub(super) fn percent_encode(name: &str) -> String {
-    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-    utf8_percent_encode(name, RESERVED).to_string()
 }

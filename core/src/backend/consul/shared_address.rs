@@ -4,8 +4,8 @@
 use super::Consul;
 use super::agent::Agent;
 use super::connect::ServerApi;
-use super::merge::Responses;
 use super::parse::parse_json;
+use super::responses::Responses;
 use crate::facts::{FROM_SHARED_ENDPOINT, Observed};
 use crate::transport::Deadline;
 use crate::transport::address::Address;

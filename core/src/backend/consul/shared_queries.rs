@@ -1,6 +1,6 @@
 //! Queries that one server answers for all.
 
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::facts::GossipServer;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Servers that answer but are not in the raft configuration that counts: new, removed, copied, or of another cluster.
 
 use super::merge::MemberMerger;
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::facts::{ListedMember, Member, Role};
 use std::rc::Rc;
 

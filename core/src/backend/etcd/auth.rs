@@ -1,10 +1,9 @@
 //! Whether authentication is on, found without a proposal. AuthStatus is not called: it goes through raft, and before 3.7
 //! needs a login itself.
 
-use super::connect;
 use super::http_pages::explain_missing_page;
-use super::query::MemberStatus;
-use super::{Etcd, parse};
+use super::response::MemberStatus;
+use super::{Etcd, connect, parse};
 use crate::facts::{Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;

@@ -4,7 +4,8 @@
 use super::listeners::{self, ClaimedSockets, MemberListeners};
 use super::merge::{self, Responses};
 use super::peer_port::{self, PeerResponse};
-use super::query::{self, MemberConnection, MemberDetails, MemberStatus, QueryProgress};
+use super::query::{self, MemberConnection, QueryProgress};
+use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::is_own_page;
 use super::{Etcd, auth, hash, kubernetes, parse_address, window};
 use crate::backend::ObserveOptions;

@@ -1,9 +1,9 @@
 //! HashKV of every member at one revision, to find members with different data. A member reads its whole key bucket for it, so it
 //! is called only with `--deep`.
 
-use super::connect;
 use super::parse::format_id;
-use super::query::{self, MemberStatus};
+use super::response::MemberStatus;
+use super::{connect, query};
 use crate::facts::{FROM_SHARED_ENDPOINT, HashComparison, MemberHash, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::credentials::is_withheld;

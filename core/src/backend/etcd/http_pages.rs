@@ -1,7 +1,7 @@
 //! The HTTP pages of a member's client port.
 
 use super::parse;
-use super::query::MemberDetails;
+use super::response::MemberDetails;
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::{ClockOffset, EtcdMetrics, EtcdStatus, EtcdVars, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;

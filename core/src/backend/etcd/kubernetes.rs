@@ -4,7 +4,7 @@
 //! of objects are kept. Every read is serializable: it costs one member and no quorum.
 
 use super::connect;
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::backend::ObserveOptions;
 use crate::facts::{KubernetesStore, Observed, Trouble, TroubleKind};
 use crate::format::kubernetes::{OTHER_KEYS, REGISTRY_PREFIXES, count_value, detect_encoding, resource_path};

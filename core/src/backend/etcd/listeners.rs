@@ -2,9 +2,9 @@
 //! start arguments reveal. A second `http://` client listener beside a mutual-TLS one is visible only there: etcd ignores
 //! the certificate flags for it (embed/etcd.go `configureClientListeners`).
 
-use super::connect;
 use super::peer_port::PeerResponse;
-use super::query::{self, MemberStatus};
+use super::response::MemberStatus;
+use super::{connect, query};
 use crate::backend::membership::ListedMembers;
 use crate::facts::*;
 use crate::listener::anonymous::{Socket, probe_socket};

@@ -3,7 +3,7 @@
 use super::last_run::{build_last_run, remembered_revision};
 use super::listeners::{self, MemberListeners};
 use super::peer_port::{PeerResponse, PeerResponses};
-use super::query::{MemberDetails, MemberStatus};
+use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::{SharedAddresses, drop_foreign_answers};
 use super::{Etcd, auth, window};
 use crate::backend::ObserveOptions;

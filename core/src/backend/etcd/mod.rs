@@ -16,6 +16,7 @@ mod parse;
 mod peer_port;
 mod query;
 pub mod recovery;
+mod response;
 mod shared_address;
 mod snapshots;
 mod unlisted;

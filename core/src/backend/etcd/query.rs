@@ -1,15 +1,13 @@
 //! The queries to one address. A query that fails costs only its own fact.
 
 use super::connect::{self, await_response};
+use super::response::{MemberDetails, MemberStatus};
 use super::{Etcd, auth, http_pages, parse};
 use crate::backend::ObserveOptions;
 use crate::backend::membership::ListedMembers;
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::refused_connection::retry_if_refused;
-use crate::facts::{
-    ClockOffset, EndpointOrigin, EtcdMetrics, EtcdStatus, EtcdVars, EtcdVersions, Observed, QuorumRead,
-    Trouble, TroubleKind,
-};
+use crate::facts::{EndpointOrigin, EtcdStatus, Observed, QuorumRead, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::credentials::is_withheld;
@@ -23,62 +21,6 @@ use tokio::sync::watch;
 const LOGIN_GRACE: Duration = Duration::from_millis(500);
 
 const LOGIN_NEEDED: &str = "authentication is on: log in with --user and --password-file";
-
-/// Status and member list of one address.
-#[derive(Clone)]
-pub(super) struct MemberStatus {
-    pub(super) address: Address,
-    pub(super) origin: EndpointOrigin,
-    pub(super) ms: f64,
-    pub(super) answer: Result<EtcdStatus, Trouble>,
-    pub(super) members: Result<ListedMembers, Trouble>,
-    pub(super) client: Option<Client>,
-    /// Whether the client had to log in.
-    pub(super) logged_in: bool,
-    /// Why the given login was refused, if the status was served without one.
-    pub(super) login_refused: Option<Trouble>,
-    /// Why this address was queried without the credentials that it requires.
-    pub(super) withheld: Option<Trouble>,
-    /// Why `answer` is from pages that need no login. They lack the cluster id, which is added when all is known.
-    pub(super) refused: Option<Trouble>,
-}
-
-impl MemberStatus {
-    pub(super) fn failed(
-        address: Address,
-        origin: EndpointOrigin,
-        trouble: Trouble,
-        ms: f64,
-    ) -> MemberStatus {
-        MemberStatus {
-            address,
-            origin,
-            ms,
-            answer: Err(trouble.clone()),
-            members: Err(trouble),
-            client: None,
-            logged_in: false,
-            login_refused: None,
-            withheld: None,
-            refused: None,
-        }
-    }
-}
-
-/// Everything else that one address reports.
-#[derive(Clone, Default)]
-pub(super) struct MemberDetails {
-    pub(super) url: String,
-    pub(super) status_again: Observed<EtcdStatus>,
-    pub(super) read: Observed<QuorumRead>,
-    pub(super) versions: Observed<EtcdVersions>,
-    pub(super) metrics: Observed<EtcdMetrics>,
-    pub(super) metrics_url: String,
-    /// The first of two readings of the metrics, if `--window` asks for two.
-    pub(super) earlier: Option<EtcdMetrics>,
-    pub(super) vars: Observed<EtcdVars>,
-    pub(super) clock: Observed<ClockOffset>,
-}
 
 /// One address with its client: all queries share one connection.
 pub(super) struct MemberConnection {

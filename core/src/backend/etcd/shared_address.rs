@@ -3,7 +3,7 @@
 
 use super::parse::list_of_proxy;
 use super::parse_address;
-use super::query::{MemberDetails, MemberStatus};
+use super::response::{MemberDetails, MemberStatus};
 use crate::backend::membership::ListedMembers;
 use crate::facts::{FROM_SHARED_ENDPOINT, Listener, ListenerKind, Member, Observed};
 use crate::transport::address::Address;

@@ -1,7 +1,7 @@
 //! Servers at given addresses that answer but are not in the member list that counts: removed, copied, or of another cluster.
 
 use super::merge::MemberMerger;
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use crate::facts::*;
 use std::sync::Arc;
 
@@ -74,7 +74,7 @@ fn has_ids_of(member: &EtcdMember, answer: &EtcdStatus) -> bool {
 #[cfg(test)]
 mod tests {
     use super::super::merge::{Responses, merge_facts};
-    use super::super::query::MemberDetails;
+    use super::super::response::MemberDetails;
     use super::*;
     use crate::backend::ObserveOptions;
     use crate::quorum::{QuorumState, assess_quorum};

@@ -2,7 +2,7 @@
 //! since the server started.
 
 use super::http_pages;
-use super::query::MemberDetails;
+use super::response::MemberDetails;
 use crate::backend::ObserveOptions;
 use crate::facts::*;
 use crate::transport::Deadline;

@@ -2,8 +2,8 @@
 
 use super::Zookeeper;
 use super::identity::{Identity, ResolvedHosts, are_one_process, identify_server, is_standalone};
-use super::members::{Members, to_listed_member, to_vote_rule};
-use super::query::ServerResponse;
+use super::member_list::{Members, to_listed_member, to_vote_rule};
+use super::response::ServerResponse;
 use crate::facts::*;
 use std::collections::BTreeMap;
 

@@ -5,8 +5,8 @@
 //! mismatch.
 
 use super::admin_server::AdminAddress;
-use super::query::{self, ServerResponse, ServingState};
-use super::{Zookeeper, connect};
+use super::response::{ServerResponse, ServingState};
+use super::{Zookeeper, connect, query};
 use crate::backend::ObserveOptions;
 use crate::facts::{DIGEST_MISMATCHES, Observed, ZookeeperMetrics};
 use crate::transport::Deadline;

@@ -4,21 +4,20 @@
 use super::admin_server::{self, AdminAddress};
 use super::guessed_ports::GuessedPorts;
 use super::identity::ResolvedHosts;
-use super::members::{self, Members};
+use super::member_list::Members;
 use super::merge::{self, Responses};
 use super::other_ports::PortProbe;
 use super::outdated_list::replace_outdated_lists;
-use super::query::{self, ServerResponse};
+use super::response::{ServerResponse, ServingState};
 use super::wildcard_line::replace_wildcard_lines;
-use super::{Zookeeper, digest, listeners};
+use super::{Zookeeper, digest, listeners, members, query};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
-use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::four_letter;
 use crate::transport::http::HttpClient;
 use crate::transport::limits::{MAX_ADDRESSES, too_many_addresses};
+use crate::transport::{Deadline, four_letter};
 use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,7 +42,7 @@ impl Zookeeper {
     /// Whether the server answers that it does not serve. That costs it less than to refuse a session.
     pub async fn reports_no_service(&self, endpoint: &str, deadline: Deadline) -> bool {
         let Ok(address) = self.member_address(endpoint) else { return false };
-        matches!(query::query_srvr(self, &address, deadline).await, Ok(query::ServingState::NotServing))
+        matches!(query::query_srvr(self, &address, deadline).await, Ok(ServingState::NotServing))
     }
 }
 
@@ -152,7 +151,8 @@ async fn query_all_addresses(
 
 /// Where the AdminServer and the metrics of a server may be.
 fn admin_address(zookeeper: &Zookeeper, address: &Address) -> AdminAddress {
-    let declared = members::find_declared_member(zookeeper, &address.authority()).map(|(_, member)| member);
+    let declared =
+        super::member_list::find_declared_member(zookeeper, &address.authority()).map(|(_, member)| member);
     let declared_url = declared.and_then(|member| member.admin.as_ref());
     AdminAddress {
         declared: declared_url.is_some(),
@@ -170,7 +170,7 @@ fn admin_address(zookeeper: &Zookeeper, address: &Address) -> AdminAddress {
 
 /// Client addresses in a server's member list. With TLS, the list lacks them.
 fn listed_client_addresses(server: &ServerResponse) -> Vec<(Address, EndpointOrigin)> {
-    let Observed::Known(list) = members::own_member_list(server) else { return Vec::new() };
+    let Observed::Known(list) = super::response::own_member_list(server) else { return Vec::new() };
     let clients = list.servers.values().filter_map(|entry| entry.client.as_ref());
     clients
         .filter_map(|client| four_letter::parse_server_address(client, false).ok())
@@ -184,7 +184,7 @@ const NAME_LOOKUP_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Resolves the hosts of the member list and of the addresses, which may have different names for the same host.
 async fn resolve_hosts(servers: &[ServerResponse], deadline: Deadline) -> ResolvedHosts {
-    let lists = servers.iter().filter_map(|server| members::own_member_list(server).known().copied());
+    let lists = servers.iter().filter_map(|server| super::response::own_member_list(server).known().copied());
     let entries = lists.flat_map(|list| list.servers.values());
     let listed = entries.flat_map(|entry| [Some(&entry.quorum), entry.client.as_ref()]);
     let listed = listed.flatten().filter_map(|address| Some(address.rsplit_once(':')?.0.to_owned()));

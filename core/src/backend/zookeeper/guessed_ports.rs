@@ -3,8 +3,7 @@
 //! answers of members are used.
 
 use super::identity::{Identity, ResolvedHosts, identify_server};
-use super::members::own_member_list;
-use super::query::ServerResponse;
+use super::response::{ServerResponse, own_member_list};
 use crate::facts::{ZookeeperConfig, ZookeeperServer};
 use crate::transport::address::Address;
 

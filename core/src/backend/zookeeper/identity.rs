@@ -1,7 +1,7 @@
 //! Which server answered at an address: by the id that it reports, or that is in the id of a session with it, else by its
 //! address.
 
-use super::query::ServerResponse;
+use super::response::ServerResponse;
 use crate::facts::{ZookeeperConfig, ZookeeperServer};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -76,7 +76,7 @@ fn is_same_server(
     list: &ZookeeperConfig,
     hosts: &ResolvedHosts,
 ) -> bool {
-    let Some(own) = super::members::own_member_list(response).known().copied() else { return true };
+    let Some(own) = super::response::own_member_list(response).known().copied() else { return true };
     let is_same = |id: &str| match (own.servers.get(id), list.servers.get(id)) {
         (Some(own), Some(listed)) => hosts.is_same_line(own, listed),
         _ => false,

@@ -1,14 +1,15 @@
 //! The sockets of a server, probed without credentials: client ports by a four-letter word, peer ports by a TLS handshake. An
 //! election port takes any eight bytes for a server's id: nothing is sent there unless the leader's quorum port speaks TLS.
 
-use super::Zookeeper;
-use super::query::{self, ServerResponse};
+use super::parse::{self, WordAnswer};
+use super::response::ServerResponse;
+use super::{Zookeeper, client_port};
 use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, TroubleKind, ZookeeperQuorumPort};
 use crate::listener::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::{Reply, connect_tcp, connect_tls, request_until_closed};
-use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
+use crate::transport::tls::{CertificateRequest, ChainCapture, TlsMaterial, anonymous_config};
 
 fn new_socket(kind: ListenerKind, address: &Address) -> Socket {
     Socket::new(kind, address.clone(), "/")
@@ -26,7 +27,7 @@ pub(super) async fn probe_client_ports(
     }
     let plaintext = async {
         let address = find_plaintext_port(response)?;
-        let answers = query::answers_plaintext(zookeeper, &address, deadline).await;
+        let answers = answers_plaintext(zookeeper, &address, deadline).await;
         answers.then(|| plaintext_listener(&new_socket(ListenerKind::Client, &address), true))
     };
     let (tls, plaintext) =
@@ -146,5 +147,16 @@ pub(super) async fn probe_peer_port(
         QuorumProtocol::Plain => plaintext_listener(&socket, true),
         QuorumProtocol::Unknown(why) => unknown_listener(&socket, why),
         QuorumProtocol::Tls => tls_listener(&socket, &probe_tls(election, "/", None, deadline).await),
+    }
+}
+
+/// Whether a ZooKeeper server answers words there in plaintext, if only with a refusal.
+pub(super) async fn answers_plaintext(zookeeper: &Zookeeper, address: &Address, deadline: Deadline) -> bool {
+    match client_port::try_word(zookeeper, address, "srvr", &TlsMaterial::anonymous(), deadline).await {
+        Ok(text) => match parse::classify_word_answer(&text) {
+            WordAnswer::Answered(text) => parse::parse_srvr(&text).is_some(),
+            WordAnswer::NotListed | WordAnswer::NotServing => true,
+        },
+        Err(_) => false,
     }
 }

@@ -2,8 +2,8 @@
 
 use super::connect::SessionResponse;
 use super::identity::is_standalone;
-use super::members::{Members, find_declared_member, own_member_list, to_listed_member};
-use super::query::{ServerResponse, ServingState};
+use super::member_list::{Members, find_declared_member, to_listed_member};
+use super::response::{ServerResponse, ServingState, own_member_list};
 use super::{Zookeeper, window};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;

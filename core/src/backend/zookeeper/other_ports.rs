@@ -2,8 +2,8 @@
 //! leader on its quorum port. Servers that answer clients are not probed: a connection without data leaves a warning in their
 //! log.
 
-use super::members::Members;
-use super::query::ServerResponse;
+use super::member_list::Members;
+use super::response::ServerResponse;
 use crate::facts::{ListedMember, MembershipSource, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;

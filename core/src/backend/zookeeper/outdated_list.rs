@@ -1,7 +1,7 @@
 //! After a change of zoo.cfg, a leader keeps the member list of its data: only followers replace `/zookeeper/config` when
 //! they start. Observers receive the leader's.
 
-use super::query::ServerResponse;
+use super::response::ServerResponse;
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperSrvr};
 use std::ops::RangeInclusive;
 

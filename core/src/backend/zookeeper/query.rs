@@ -3,105 +3,19 @@
 
 use super::admin_server::{self, AdminResponse};
 use super::connect::{self, SessionResponse};
-use super::local::{self, LocalFacts};
+use super::local::{self};
 use super::parse::{self, WordAnswer};
-use super::{Zookeeper, client_port, listeners, members, shared_address};
+use super::response::{ServerResponse, ServingState};
+use super::{Zookeeper, client_port, listeners, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
-use crate::facts::{
-    EndpointOrigin, FROM_SHARED_ENDPOINT, Listener, Observed, QuorumRead, Trouble, TroubleKind,
-    ZookeeperMetrics, ZookeeperSrvr,
-};
+use crate::facts::{EndpointOrigin, Observed, QuorumRead, Trouble, TroubleKind, ZookeeperMetrics};
 use crate::listener::anonymous::probe_tls;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
-use crate::transport::tls::TlsMaterial;
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-/// The answer to `srvr`.
-#[derive(Debug, Clone)]
-pub(super) enum ServingState {
-    Serving(ZookeeperSrvr),
-    /// The server runs, but has no quorum or is synchronising.
-    NotServing,
-    /// The server's whitelist lacks even `srvr`, or it is not known which server has answered it.
-    Mute,
-}
-
-/// The responses of one address.
-#[derive(Debug)]
-pub(super) struct ServerResponse {
-    pub(super) address: Address,
-    pub(super) origin: EndpointOrigin,
-    /// Time until `srvr` was answered or failed.
-    pub(super) ms: f64,
-    pub(super) state: Result<ServingState, Trouble>,
-    pub(super) session: SessionResponse,
-    pub(super) admin: AdminResponse,
-    pub(super) local: LocalFacts,
-    pub(super) metrics: Observed<ZookeeperMetrics>,
-    pub(super) conf: Observed<BTreeMap<String, String>>,
-    pub(super) any_word: Observed<bool>,
-    /// The second reading of `srvr`.
-    pub(super) again: Observed<ZookeeperSrvr>,
-    pub(super) listeners: Vec<Listener>,
-    pub(super) digest_matches_again: bool,
-    /// Ids of the servers that answer there, if there are several.
-    pub(super) shared_by: Vec<String>,
-}
-
-impl ServerResponse {
-    pub(super) fn new(
-        address: Address,
-        origin: EndpointOrigin,
-        state: Result<ServingState, Trouble>,
-        ms: f64,
-    ) -> ServerResponse {
-        ServerResponse {
-            address,
-            origin,
-            ms,
-            state,
-            session: SessionResponse::default(),
-            admin: AdminResponse::default(),
-            local: LocalFacts::default(),
-            metrics: Observed::default(),
-            conf: Observed::default(),
-            any_word: Observed::default(),
-            again: Observed::default(),
-            listeners: Vec::new(),
-            digest_matches_again: false,
-            shared_by: Vec::new(),
-        }
-    }
-
-    pub(super) fn is_shared(&self) -> bool {
-        !self.shared_by.is_empty()
-    }
-
-    /// Why it is [`ServingState::Mute`].
-    pub(super) fn explain_missing_srvr(&self) -> &'static str {
-        if self.is_shared() { FROM_SHARED_ENDPOINT } else { "srvr is not in its whitelist" }
-    }
-
-    /// For an address that is not queried.
-    pub(super) fn failed(address: Address, origin: EndpointOrigin, trouble: Trouble) -> ServerResponse {
-        ServerResponse::new(address, origin, Err(trouble), 0.0)
-    }
-
-    pub(super) fn first_srvr(&self) -> Option<&ZookeeperSrvr> {
-        match &self.state {
-            Ok(ServingState::Serving(srvr)) => Some(srvr),
-            _ => None,
-        }
-    }
-
-    pub(super) fn latest_srvr(&self) -> Option<&ZookeeperSrvr> {
-        self.again.known().or_else(|| self.first_srvr())
-    }
-}
 
 /// Everything except the second reading. `page`: where the server's AdminServer may be.
 pub(super) async fn query_server(
@@ -129,7 +43,8 @@ pub(super) async fn query_server(
         }
     };
     let admin = admin_server::query_admin(&zookeeper.client_ports, http, &page, address, options, deadline);
-    let declared = members::find_declared_member(zookeeper, &address.authority()).map(|(_, member)| member);
+    let declared =
+        super::member_list::find_declared_member(zookeeper, &address.authority()).map(|(_, member)| member);
     let (session, (admin, words), local) = futures_util::future::join3(
         session,
         query_admin_and_words(zookeeper, address, state, admin, deadline),
@@ -353,7 +268,7 @@ async fn refine_trouble(
     }
     if address.tls && (closed || trouble.kind == TroubleKind::TlsOnPlaintext) {
         let plaintext = Address { tls: false, ..address.clone() };
-        if answers_plaintext(zookeeper, &plaintext, deadline).await {
+        if listeners::answers_plaintext(zookeeper, &plaintext, deadline).await {
             return Trouble::new(TroubleKind::TlsOnPlaintext, "the port speaks plaintext: use zk://");
         }
     }
@@ -366,17 +281,6 @@ fn add_limit_as_cause(trouble: Trouble) -> Trouble {
     }
     let cause = "as a server does that allows no further connection from here (maxClientCnxns)";
     Trouble::new(trouble.kind, format!("{}, {cause}", trouble.detail))
-}
-
-/// Whether a ZooKeeper server answers words there in plaintext, if only with a refusal.
-pub(super) async fn answers_plaintext(zookeeper: &Zookeeper, address: &Address, deadline: Deadline) -> bool {
-    match client_port::try_word(zookeeper, address, "srvr", &TlsMaterial::anonymous(), deadline).await {
-        Ok(text) => match parse::classify_word_answer(&text) {
-            WordAnswer::Answered(text) => parse::parse_srvr(&text).is_some(),
-            WordAnswer::NotListed | WordAnswer::NotServing => true,
-        },
-        Err(_) => false,
-    }
 }
 
 fn name_other_service(text: &str) -> Trouble {

@@ -4,7 +4,7 @@
 use super::Zookeeper;
 use super::connect::open_and_close_session;
 use super::identity::{ResolvedHosts, has_session_byte, listed_at_address, session_byte};
-use super::query::{ServerResponse, ServingState};
+use super::response::{ServerResponse, ServingState};
 use crate::facts::{EndpointOrigin, FROM_SHARED_ENDPOINT, Observed};
 use crate::transport::Deadline;
 use std::collections::BTreeSet;

@@ -2,7 +2,7 @@
 //! be `0.0.0.0` or `[::]`, as is usual behind NAT and in containers. Its address is the one that the others have for it.
 
 use super::identity::reported_ids;
-use super::query::ServerResponse;
+use super::response::ServerResponse;
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperServer};
 use std::collections::BTreeMap;
 use std::net::IpAddr;

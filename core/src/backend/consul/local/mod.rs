@@ -4,7 +4,7 @@
 mod config;
 mod snapshots;
 
-use super::query::MemberStatus;
+use super::response::MemberStatus;
 use super::{Consul, parse_address};
 use crate::backend::ObserveOptions;
 use crate::facts::{

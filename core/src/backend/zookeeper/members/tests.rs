@@ -1,9 +1,9 @@
 use super::super::connect::SessionResponse;
 use super::super::outdated_list::replace_outdated_lists;
 use super::super::parse::parse_member_list;
-use super::super::query::ServingState;
 use super::super::wildcard_line::replace_wildcard_lines;
 use super::*;
+use crate::backend::zookeeper::response::ServingState;
 use crate::facts::EndpointOrigin::{Discovered, Given};
 use crate::target::{Target, TlsFiles};
 

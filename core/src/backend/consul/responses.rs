@@ -1,0 +1,25 @@
+//! What all addresses answered.
+
+use super::local::LocalFacts;
+use super::response::{MemberDetails, MemberStatus};
+use super::rpc_port::RpcPort;
+use crate::facts::{Listener, Observed};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+#[derive(Default)]
+pub(super) struct Responses {
+    pub(super) statuses: Vec<Rc<MemberStatus>>,
+    /// By URL of the address.
+    pub(super) details: BTreeMap<String, MemberDetails>,
+    /// By RPC address in raft's configuration.
+    pub(super) rpc_ports: BTreeMap<String, RpcPort>,
+    /// Client sockets, by URL of the address that answered.
+    pub(super) listeners: BTreeMap<String, Vec<Listener>>,
+    /// By URL of the address.
+    pub(super) local: BTreeMap<String, LocalFacts>,
+}
+
+pub(super) fn first_known<T>(reported: impl Iterator<Item = Observed<T>>) -> Observed<T> {
+    Observed::first_known(reported, "no server answered")
+}
