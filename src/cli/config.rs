@@ -6,6 +6,9 @@ mod machines;
 mod show;
 mod toml_text;
 
+pub(super) use check::ConfigCheckReport;
+pub(super) use show::ConfigShowReport;
+
 use super::Context;
 use crate::failure::Failure;
 use clap::Subcommand;

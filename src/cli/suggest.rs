@@ -2,7 +2,6 @@
 //! neither how the user names the cluster nor the config file: both are added here, by what the command line takes.
 
 use super::command_tree;
-use crate::facts::BackendKind;
 use crate::quote;
 use crate::suggest::name_target;
 use crate::target::Target;
@@ -113,6 +112,7 @@ fn takes_value(command: &clap::Command, option: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::BackendKind;
     use crate::target::{Auth, Secret};
 
     fn make_target(name: &str) -> Target {

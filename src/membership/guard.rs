@@ -337,9 +337,10 @@ fn check_move_leader(facts: &CommonFacts, id: &str) -> GuardResult {
 /// Who takes over before the leader is removed: a voter that serves, and has the latest term.
 fn find_leadership_transfer(facts: &CommonFacts, change: &MembershipChange) -> Option<MembershipChange> {
     let MembershipChange::Remove { id } = change else { return None };
-    // The others have no request for it, or need none: a Consul server that leaves hands over by itself.
-    if facts.backend != BackendKind::Etcd {
-        return None;
+    match facts.backend {
+        BackendKind::Etcd => {}
+        // They have no request for it, or need none: a Consul server that leaves hands over by itself.
+        BackendKind::Zookeeper | BackendKind::Consul => return None,
     }
     facts.find_member(id).filter(|m| m.voter && m.role == Role::Leader)?;
     let heir = facts.voters().filter(|m| m.id != *id && is_serving(m) && m.role == Role::Follower);

@@ -12,8 +12,7 @@ pub use access::KubernetesAccess;
 use super::clock::boot_time;
 use super::deadline::{BootTime, Renewal};
 use super::repeat::repeat_until_answered;
-use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEntry};
-use crate::backend::LocalBoxFuture;
+use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEntry, Succession};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
@@ -347,7 +346,7 @@ impl LockSession for KubernetesEntry<'_> {
         Ok(self.try_take(deadline).await?.map(|(token, _)| token))
     }
 
-    fn succeed_dead_holder(&self) -> Option<LocalBoxFuture<'_, Result<Option<(u64, Renewal)>, LockError>>> {
+    fn succeed_dead_holder(&self) -> Option<Succession<'_>> {
         let (lease, _) =
             self.seen.borrow().clone().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
         Some(Box::pin(async move {

@@ -79,6 +79,9 @@ pub struct LockRequest {
     pub ttl: Duration,
 }
 
+/// Ends with the token and its first renewal, or with `None`: see [`LockSession::succeed_dead_holder`].
+pub type Succession<'a> = LocalBoxFuture<'a, Result<Option<(u64, Renewal)>, LockError>>;
+
 /// The locks of one cluster.
 #[async_trait(?Send)]
 pub trait LockService {
@@ -129,7 +132,7 @@ pub trait LockSession {
 
     /// After [`Self::join`]: if the holder seems to have died, a future that makes sure and takes the lock. It returns `None` as
     /// soon as another client uses the lock. A Lease does not expire by itself.
-    fn succeed_dead_holder(&self) -> Option<LocalBoxFuture<'_, Result<Option<(u64, Renewal)>, LockError>>> {
+    fn succeed_dead_holder(&self) -> Option<Succession<'_>> {
         None
     }
 

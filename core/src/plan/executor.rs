@@ -330,7 +330,7 @@ impl Executor<'_> {
         }
         // A rename that never happened, for this run was killed before it: there is nothing to go back over.
         if let Undo::By { action, effect, .. } = &step.undo
-            && matches!(**action, AnyOperation::Rename(_))
+            && action.operation().is_atomic()
             && self.find_unmet(step, effect).await?.is_none()
         {
             return Ok(());
@@ -350,7 +350,7 @@ impl Executor<'_> {
             self.wait_until_idle(step, action).await?;
         }
         // A server that runs may all the same be kept from being started again.
-        let is_held = in_doubt && matches!(**action, AnyOperation::StartService(_));
+        let is_held = in_doubt && action.operation().starts_server();
         if !is_held && self.find_unmet(step, effect).await?.is_none() {
             return Ok(self.append_record(JournalRecord::Undone { step: id() })?);
         }
@@ -379,7 +379,7 @@ impl Executor<'_> {
     /// A server that was started again may have ended meanwhile: then nothing is as it was.
     async fn check_runs_again(&mut self, step: &Step) -> Result<(), ExecutionError> {
         if let Undo::By { action, effect, .. } = &step.undo
-            && matches!(**action, AnyOperation::StartService(_))
+            && action.operation().starts_server()
             && let Some(not) = self.find_unmet(step, effect).await?
         {
             let why = format!("it was started again, but does not stay so: {}", not.why);

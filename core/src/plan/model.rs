@@ -304,27 +304,25 @@ impl Driver for ModelDriver {
             *self.unseen.borrow_mut() = Some(condition.clone());
             self.acted_unseen.set(self.acted.get());
         }
-        let truth = match &*self.unseen.borrow() {
+        match &*self.unseen.borrow() {
             Some(unseen) if unseen == condition => CheckResult::Unknown("no answer".into()),
             _ if condition.condition().holds_in(&self.state.borrow()) => CheckResult::Yes,
             _ => CheckResult::No("it is not".into()),
-        };
-        truth
+        }
     }
 
     async fn apply(&self, action: &AnyOperation, _: &Consent) -> Result<(), String> {
         let number = self.acted.get();
         self.acted.set(number + 1);
         self.harm.borrow_mut().extend(self.state.borrow().find_harm(action));
-        let done = match self.fault {
+        match self.fault {
             Some(Fault::RequestLost(at)) if at == number => Err("lost".to_owned()),
             Some(Fault::AnswerLost(at)) if at == number => {
                 let _ = self.state.borrow_mut().simulate(action);
                 Err("lost".to_owned())
             }
             _ => self.state.borrow_mut().simulate(action),
-        };
-        done
+        }
     }
 
     async fn is_idle(&self, _: &AnyOperation) -> CheckResult {

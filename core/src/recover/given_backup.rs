@@ -25,12 +25,15 @@ impl ReadBackup {
         here: &Surroundings<'_>,
     ) -> Result<ReadBackup, Failure> {
         let mut backup = ReadBackup::default();
-        let (path, files) = if backend == BackendKind::Etcd {
-            let given = backup.etcd.insert(read_backup(path, here)?);
-            (&given.path, &FileFacts::Etcd(Box::new(given.copy.clone())))
-        } else {
-            let given = backup.files.insert(read_files_backup(path, backend, here)?);
-            (&given.path, &given.files)
+        let (path, files) = match backend {
+            BackendKind::Etcd => {
+                let given = backup.etcd.insert(read_backup(path, here)?);
+                (&given.path, &FileFacts::Etcd(Box::new(given.copy.clone())))
+            }
+            BackendKind::Zookeeper | BackendKind::Consul => {
+                let given = backup.files.insert(read_files_backup(path, backend, here)?);
+                (&given.path, &given.files)
+            }
         };
         // The manifest is beside the directory that contains `version-2`.
         let saved = path.parent().filter(|_| path.ends_with("version-2")).unwrap_or(path);

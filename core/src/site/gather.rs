@@ -137,7 +137,10 @@ async fn inspect_site(
         HostSpec::Ssh(destination) => destination.clone(),
     };
     let manager = by.clone();
-    let program = if backend == BackendKind::Zookeeper { "java" } else { backend.name() };
+    let program = match backend {
+        BackendKind::Etcd | BackendKind::Consul => backend.name(),
+        BackendKind::Zookeeper => "java",
+    };
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let mut site = Site {
         backend,
@@ -175,10 +178,12 @@ async fn inspect_site(
     };
     match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
-        Ok(host) if backend == BackendKind::Etcd => {
-            inspect_host(&mut site, member, host.as_ref(), scratch).await
-        }
-        Ok(host) => installed::inspect_server(&mut site, member, host.as_ref()).await,
+        Ok(host) => match backend {
+            BackendKind::Etcd => inspect_host(&mut site, member, host.as_ref(), scratch).await,
+            BackendKind::Zookeeper | BackendKind::Consul => {
+                installed::inspect_server(&mut site, member, host.as_ref()).await
+            }
+        },
     }
     site
 }

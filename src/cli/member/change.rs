@@ -182,12 +182,12 @@ fn change_member(
 
 /// As the system writes the addresses of its members.
 pub(super) fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(), Failure> {
-    let (form, valid): (_, fn(&str) -> bool) = match backend {
-        BackendKind::Etcd => ("http://HOST:PORT or https://HOST:PORT", is_peer_url),
-        BackendKind::Zookeeper => ("HOST:2888,HOST:3888", is_host_port),
+    let (form, valid, least): (_, fn(&str) -> bool, _) = match backend {
+        BackendKind::Etcd => ("http://HOST:PORT or https://HOST:PORT", is_peer_url, 1),
+        BackendKind::Zookeeper => ("HOST:2888,HOST:3888", is_host_port, 2),
         BackendKind::Consul => return Ok(()),
     };
-    let enough = urls.len() >= if backend == BackendKind::Zookeeper { 2 } else { 1 };
+    let enough = urls.len() >= least;
     match urls.iter().find(|url| !valid(url)) {
         None if enough => Ok(()),
         None => Err(Failure::usage(format!("{} needs the addresses of the new member", backend.name()))

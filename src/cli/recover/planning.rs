@@ -188,8 +188,8 @@ fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failur
             Err(Failure::usage("--restart-survivor is only for Consul")
                 .hint("leave it out: fencing tokens of this system grow without it"))
         }
-        _ => Ok(()),
-    }
+        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => Ok(()),
+}
 }
 
 /// Asks on the terminal. Returns false without a terminal.

@@ -95,7 +95,11 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
         Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
         None => failure,
     };
-    if cluster.backend == BackendKind::Consul {
+    let takes_token = match cluster.backend {
+        BackendKind::Consul => true,
+        BackendKind::Etcd | BackendKind::Zookeeper => false,
+    };
+    if takes_token {
         refuse_password(args)?;
         if let Some(place) = cluster.places.get("auth.user").or(cluster.places.get("auth.password_file")) {
             return Err(Failure::usage(format!("{place}: Consul takes a token, not a user and a password"))

@@ -113,6 +113,16 @@ pub trait Operation {
     /// Carries it out. An error says only that it is not known to be done.
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String>;
 
+    /// Whether it is done wholly or not at all. As an undo whose effect is there, it then has nothing to go back over.
+    fn is_atomic(&self) -> bool {
+        false
+    }
+
+    /// Whether it starts a server. One that runs may still be held, and one that was started may end again.
+    fn starts_server(&self) -> bool {
+        false
+    }
+
     /// Whether nothing that an earlier process began for it is still at work. Only commands of services outlive quorate.
     async fn is_idle(&self, _: &LiveDriver) -> Result<CheckResult, String> {
         Ok(CheckResult::Yes)

@@ -26,6 +26,10 @@ impl Operation for Rename {
         vec![Resource::Path(&self.host, &self.from), Resource::Path(&self.host, &self.to)]
     }
 
+    fn is_atomic(&self) -> bool {
+        true
+    }
+
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let host = driver.find_host(&self.host)?;
         let deadline = Deadline::after(QUERY_TIMEOUT);

@@ -27,6 +27,10 @@ impl Operation for StartService {
         vec![Resource::Servers(&self.host)]
     }
 
+    fn starts_server(&self) -> bool {
+        true
+    }
+
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let processes = self.service.trace.to_matcher();
         let service = Service::new(driver.find_host(&self.host)?, &self.service.manager, Some(&processes));

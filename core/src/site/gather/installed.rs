@@ -148,7 +148,11 @@ fn parse_java_properties(script: &str) -> BTreeMap<String, String> {
 
 /// What gives a server its identity.
 async fn read_identity(site: &Site, host: &dyn Host, deadline: Deadline) -> Observed<Option<String>> {
-    let name = if site.backend == BackendKind::Consul { "node-id" } else { "myid" };
+    let name = match site.backend {
+        BackendKind::Zookeeper => "myid",
+        BackendKind::Consul => "node-id",
+        BackendKind::Etcd => return Observed::unknown("etcd has its identity in its log"),
+    };
     match host.read_file(&site.data_dir.join(name), IDENTITY_LIMIT, deadline).await {
         Ok(text) => Observed::Known(Some(String::from_utf8_lossy(&text).trim().to_owned())),
         Err(HostError::NotFound(_)) => Observed::Known(None),

@@ -54,15 +54,17 @@ impl SaveRun<'_> {
 
     /// What can log in, which depends on whether there is a quorum.
     fn hint_credentials(&self, failure: Failure) -> Failure {
-        if self.target.backend == BackendKind::Consul {
-            return failure.hint("give a management token with --token-file FILE");
-        }
-        if self.target.backend == BackendKind::Zookeeper {
-            return failure.hint(
+        match self.target.backend {
+BackendKind::Etcd => self.hint_etcd_credentials(failure),
+BackendKind::Consul => failure.hint("give a management token with --token-file FILE"),
+BackendKind::Zookeeper => failure.hint(
                 "the AdminServer requires all permissions on `/`: log in with --user and --password-file, or declare `host` \
                  and `data_dir` of the member in the config file, to copy its files",
-            );
-        }
+),
+}
+    }
+
+    fn hint_etcd_credentials(&self, failure: Failure) -> Failure {
         // Only a quorum that is known to be lost permits more: to stop a member of a healthy cluster would do harm.
         if self.quorum.state != QuorumState::Lost {
             return failure.hint(
