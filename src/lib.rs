@@ -7,8 +7,8 @@
 
 pub use quorate_core::{
     address, backend, consent, facts, failure, files, format, host, input, interrupt, inventory, lab,
-    listener, lock, offline, plan, policy, private, probe, quorum, quote, recover, service, site, snapshot,
-    stored, suggest, target, transport, trust, value,
+    listener, lock, membership, offline, plan, policy, private, probe, quorum, quote, recover, service, site,
+    snapshot, stored, suggest, target, transport, trust, value,
 };
 
 pub mod runbook;
@@ -16,7 +16,7 @@ pub mod finding;
 pub mod checks;
 pub mod nearest;
 pub mod config;
-pub mod membership;
+pub mod guards;
 pub mod report;
 pub mod drill;
 pub mod survey;

@@ -9,6 +9,7 @@ pub mod address;
 pub mod quote;
 pub mod facts;
 pub mod quorum;
+pub mod membership;
 pub mod policy;
 pub mod value;
 pub mod stored;

@@ -2,7 +2,8 @@
 //! `reseed` gives lost members of ZooKeeper or Consul new data.
 
 pub mod backup_origin;
-mod check_declarations;
+#[cfg(test)]
+mod declaration_tests;
 mod duration;
 pub mod etcd;
 

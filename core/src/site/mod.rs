@@ -1,9 +1,13 @@
 //! A member's place: its host, its service and its directories, as they are found, and what steps do there.
 
+pub(crate) mod declarations;
 pub mod gather;
 pub(crate) mod planned_rename;
+pub(crate) mod startable;
 pub(crate) mod steps;
 
+use crate::backend::zookeeper::parse::parse_member_list;
+use crate::facts::ZookeeperConfig;
 use crate::facts::{BackendKind, Observed};
 use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
@@ -130,6 +134,12 @@ pub struct ServerConfig {
     /// Whether there is a `.dynamic.next` beside it.
     pub has_next: bool,
     pub owner: Ownership,
+}
+
+impl ServerConfig {
+    pub(crate) fn read_member_list(&self) -> Option<ZookeeperConfig> {
+        parse_member_list(self.dynamic.as_deref().unwrap_or(&self.text))
+    }
 }
 
 /// Why the declared service is not that of the server.

@@ -7,6 +7,7 @@ use crate::plan::{
     PathExists, ReleaseService, Rename, ServiceReleased, ServiceRunning, ServiceStopped, StartService,
     StopService, Undo, Unlocked,
 };
+use crate::plan::{Phase, Step, StepList};
 use crate::service::{ServiceManager, ServiceState};
 use std::path::{Path, PathBuf};
 
@@ -119,6 +120,42 @@ impl Site {
 
     pub(crate) fn dirs(&self) -> MemberDirs {
         MemberDirs { host: self.host.clone(), dir: self.data_dir.clone(), wal_dir: self.wal_dir.clone() }
+    }
+}
+
+impl StepList {
+    /// The first step of a recovery. `contents` is what the directory is for.
+    pub(crate) fn keep_evidence(&mut self, dir: &Path, contents: &str, pre: Vec<AnyCondition>) {
+        self.add("keep-evidence", Phase::Triage, LOCAL_HOST, make_local_dir(dir), |step| {
+            step.what = format!("Create {} for {contents}", dir.display());
+            step.why = "The evidence is kept, even if the run fails.".into();
+            step.pre = pre;
+            step.effect = vec![path_exists(LOCAL_HOST, dir)];
+        });
+    }
+
+    /// Stops a server and keeps it from starting. `record`: where it is noted how well it is held.
+    pub(crate) fn hold_server(
+        &mut self,
+        name: &str,
+        site: &Site,
+        record: Option<PathBuf>,
+        fill: impl FnOnce(&mut Step),
+    ) {
+        self.add(
+            &format!("fence-{name}"),
+            Phase::Fence,
+            &site.host,
+            site.stop_service(record.clone()),
+            |step| {
+                step.what = format!("Stop {name} and disable its start");
+                step.effect.extend(record.map(|record| path_exists(LOCAL_HOST, &record)));
+                step.settle_s = site.start_limit(30);
+                step.undo =
+                    if site.running.known() == Some(&true) { site.undo_stop() } else { site.undo_hold() };
+                fill(step);
+            },
+        );
     }
 }
 

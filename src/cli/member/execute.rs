@@ -12,6 +12,7 @@ use crate::cli::{Context, OutputFormat, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Role, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
+use crate::guards;
 use crate::membership::{self, ChangeVerdict, MembershipChange};
 use crate::render::{self, escape};
 use crate::report::membership::{ChangeOutcome, ChangeReport, ChangeStepReport, StartReport};
@@ -237,9 +238,7 @@ impl ChangeExecution<'_> {
                     ));
                 }
             }
-            if let Some(finding) =
-                membership::find_forbidding_finding(&facts, &self.subject.policy, remaining)
-            {
+            if let Some(finding) = guards::find_forbidding_finding(&facts, &self.subject.policy, remaining) {
                 waiting.show_reason(&finding.why, None, self.context);
                 self.wait_before_retry(deadline, &finding.why).await?;
                 continue;

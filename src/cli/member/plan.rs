@@ -5,7 +5,8 @@ use super::{ObservedCluster, observe_options};
 use crate::backend::membership::{ChangeObstacle, Membership, NewMember, ProposedChange};
 use crate::cli::Context;
 use crate::facts::Facts;
-use crate::membership::{self, ChangeVerdict, ForbiddingFinding, MembershipChange, PlannedChange};
+use crate::guards::{self, ForbiddingFinding};
+use crate::membership::{self, ChangeVerdict, MembershipChange, PlannedChange};
 use crate::transport::Deadline;
 use std::time::Duration;
 
@@ -38,14 +39,14 @@ async fn find_lasting_finding(
     context: &Context,
 ) -> Option<ForbiddingFinding> {
     let deadline = Deadline::after(TRANSIENT_FINDING_TIMEOUT);
-    let mut finding = membership::find_forbidding_finding(&subject.facts, &subject.policy, changes)?;
+    let mut finding = guards::find_forbidding_finding(&subject.facts, &subject.policy, changes)?;
     let answering = subject.facts.common.reachable_members().count();
     while !deadline.remaining().is_zero() {
         tokio::time::sleep(RETRY_INTERVAL).await;
         let facts = subject.backend.observe(&observe_options(context)).await;
         // A finding also disappears when the member that showed it does not answer.
         if facts.common.reachable_members().count() >= answering {
-            finding = membership::find_forbidding_finding(&facts, &subject.policy, changes)?;
+            finding = guards::find_forbidding_finding(&facts, &subject.policy, changes)?;
         }
     }
     Some(finding)

@@ -1,7 +1,6 @@
 //! Which data the new cluster begins with, where it begins, and what forbids it.
 
 use super::damaged_disks::refuse_damaged_disk;
-use super::startable::{check_mount_owners, check_startable};
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{GivenSnapshot, MemberSite, RecoveryChoice, Refusal, RefusalRule, Site, Situation, preflight};
 use crate::facts::{CommonFacts, EtcdFacts, Member};
@@ -12,6 +11,7 @@ use crate::recover::lost_members::{
     check_no_unmanaged_server, check_quorum_state, check_startable_members, refuse_silent_server,
     refuse_starting_server, refuse_undecided, refuse_unproven_members, resolve_assumed_dead,
 };
+use crate::site::startable::{check_mount_owners, check_startable};
 use crate::{quorum, quote};
 use std::cmp::Reverse;
 

@@ -8,7 +8,6 @@ mod preflight;
 mod restart;
 mod several_clusters;
 mod survivor;
-mod startable;
 mod steps;
 mod other_runs;
 mod damaged_disks;
@@ -22,8 +21,8 @@ use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{CopyTree, Plan, Position};
 use crate::quorum;
-use crate::recover::check_declarations::check_declarations;
 use crate::site::Site;
+use crate::site::declarations::check_declarations;
 use std::path::PathBuf;
 use survivor::{SnapshotMethod, Survivor};
 
@@ -36,7 +35,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     several_clusters::refuse_several_clusters(situation, &common)?;
     if !quorum::assess_quorum(&common).state.is_serving() {
         check_hosts_answer(situation)?;
-        check_declarations(situation, &common)?;
+        check_declarations(&situation.sites, &common)?;
         other_runs::refuse_second_run(situation)?;
     }
     if let Some(plan) = restart::plan_restart(situation, &common)? {

@@ -4,7 +4,6 @@
 
 mod steps;
 
-use super::startable::check_startable;
 use super::survivor::Survivor;
 use super::{Refusal, Site, Situation};
 use crate::facts::{CommonFacts, Member};
@@ -12,6 +11,7 @@ use crate::offline::SnapshotAhead;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::quorum::{self, QuorumState};
 use crate::recover::lost_members::check_no_unmanaged_server;
+use crate::site::startable::check_startable;
 
 /// What is decided.
 struct RestartChoice<'a> {

@@ -7,7 +7,6 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::{FINISHED, run_path};
 use crate::quorum;
 use crate::quote::shell_join;
-use crate::recover::check_declarations::check_declarations;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
     check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
@@ -15,6 +14,7 @@ use crate::recover::lost_members::{
 };
 use crate::recover::situation::Situation;
 use crate::site::Site;
+use crate::site::declarations::check_declarations;
 use crate::value::format_hex;
 use sha2::{Digest, Sha256};
 
@@ -29,7 +29,7 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
     // Before the members: while the kubelet pauses, the server that is left looks lost.
     check_liveness_probes(situation)?;
     refuse_second_run(situation)?;
-    check_declarations(situation, common)?;
+    check_declarations(&situation.sites, common)?;
     let assumed = resolve_assumed_dead(situation, common)?;
     let survivors: Vec<&Member> = common.voters().filter(|member| member.reachable).collect();
     if quorum::have_quorum(common, survivors.iter().copied()) {
@@ -193,24 +193,4 @@ fn refuse_no_survivor(common: &CommonFacts) -> Refusal {
              `quorate runbook show {name}-stuck-quorum`."
         ),
     )
-}
-
-impl Site {
-    /// Refuses when the file that gives the server its identity is another member's.
-    pub(super) fn check_identity(&self, member: &Member) -> Result<(), Refusal> {
-        let Some(found) = self.identity.known().and_then(Option::as_ref).filter(|found| **found != member.id)
-        else {
-            return Ok(());
-        };
-        Err(Refusal::new(
-            RefusalRule::NoSite,
-            format!(
-                "the data directory {} on {} belongs to member {found}, not to {}",
-                self.data_dir.display(),
-                self.host,
-                member.label()
-            ),
-            "Correct `host` and `data_dir` of that member in the config file.",
-        ))
-    }
 }

@@ -1,10 +1,9 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
 //! has it, and without a survivor that of the new machines.
 
-use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::{BackendKind, Member, ZookeeperConfig};
 use crate::recover::situation::Situation;
-use crate::site::{ServerConfig, Site};
+use crate::site::Site;
 use std::collections::BTreeSet;
 
 /// Whether it is the number of a server, and no address.
@@ -45,12 +44,6 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
     }
 }
 
-impl ServerConfig {
-    pub(super) fn read_member_list(&self) -> Option<ZookeeperConfig> {
-        parse_member_list(self.dynamic.as_deref().unwrap_or(&self.text))
-    }
-}
-
 /// By its client address, else by its host, if no other server of the list is there.
 fn find_listed_id(list: &ZookeeperConfig, member: &Member) -> Option<String> {
     let host = |address: &str| address.rsplit_once(':').map(|(host, _)| host.to_owned());
@@ -74,6 +67,7 @@ mod tests {
     use crate::facts::Observed;
     use crate::plan::Ownership;
     use crate::recover::testing::sample_situation;
+    use crate::site::ServerConfig;
 
     fn situation(list: &str) -> Situation {
         let mut situation = sample_situation();

@@ -11,7 +11,7 @@ use crate::plan::{
 use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
 use crate::site::planned_rename::PlannedRename;
-use crate::site::steps::{make_local_dir, path_exists};
+use crate::site::steps::path_exists;
 use crate::site::{NEXT_DYNAMIC_SUFFIX, Site};
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,7 @@ pub(super) const SERVE_TIMEOUT_S: u32 = 300;
 
 pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<Step> {
     let mut list = ReseedSteps { chosen, steps: StepList::default() };
-    list.keep_evidence();
+    list.steps.keep_evidence(&list.evidence_dir(), "copies and records", chosen.still_as_planned());
     if let (Some(survivor), NewData::Consul(SentData { sends_snapshot: false, .. })) = (chosen.alone, data) {
         list.require(survivor.log_replayable());
     }
@@ -177,17 +177,6 @@ impl ReseedSteps<'_> {
         run_path(path, &self.chosen.situation.run_id, "given-up")
     }
 
-    fn keep_evidence(&mut self) {
-        let c = self.chosen;
-        let dir = self.evidence_dir();
-        self.steps.add("keep-evidence", Phase::Triage, LOCAL_HOST, make_local_dir(&dir), |step| {
-            step.what = format!("Create {} for copies and records", dir.display());
-            step.why = "The evidence is kept, even if the run fails.".into();
-            step.pre = c.still_as_planned();
-            step.effect = vec![path_exists(LOCAL_HOST, &dir)];
-        });
-    }
-
     fn mark_begun(&mut self) {
         let c = self.chosen;
         let mark = StartMarker {
@@ -206,14 +195,9 @@ impl ReseedSteps<'_> {
         let c = self.chosen;
         let name = member.label();
         let record = self.record_path(&format!("fenced-{name}"));
-        let stop = site.stop_service(Some(record.clone()));
-        self.steps.add(&format!("fence-{name}"), Phase::Fence, &site.host, stop, |step| {
-            step.what = format!("Stop {name} and disable its start");
+        self.steps.hold_server(&name, site, Some(record), |step| {
             step.why = why.into();
             step.pre = c.still_as_planned();
-            step.effect = vec![path_exists(LOCAL_HOST, &record)];
-            step.settle_s = site.start_limit(30);
-            step.undo = if site.running.known() == Some(&true) { site.undo_stop() } else { site.undo_hold() };
         });
     }
 

@@ -8,7 +8,7 @@ use crate::plan::{
     StepList, VerifyWhole,
 };
 use crate::site::planned_rename::PlannedRename;
-use crate::site::steps::{free_space, make_local_dir, parent_dir, path_exists};
+use crate::site::steps::{free_space, parent_dir, path_exists};
 use std::path::{Path, PathBuf};
 
 /// Seconds that members may take until they serve: they apply again what their databases lack.
@@ -16,7 +16,11 @@ const SERVE_TIMEOUT_S: u32 = 300;
 
 pub(super) fn build_steps(restart: &RestartChoice<'_>) -> Vec<Step> {
     let mut list = RestartSteps { restart, steps: StepList::default() };
-    list.keep_evidence();
+    list.steps.keep_evidence(
+        &restart.situation.run_dir.join("evidence"),
+        "records",
+        vec![list.still_stuck()],
+    );
     for one in &restart.behind {
         list.hold_server(one);
         list.copy_database(one);
@@ -65,29 +69,14 @@ impl RestartSteps<'_> {
         .into()
     }
 
-    fn keep_evidence(&mut self) {
-        let dir = self.restart.situation.run_dir.join("evidence");
-        let stuck = self.still_stuck();
-        self.steps.add("keep-evidence", Phase::Triage, LOCAL_HOST, make_local_dir(&dir), |step| {
-            step.what = format!("Create {} for records", dir.display());
-            step.why = "The records are kept, even if the run fails.".into();
-            step.pre = vec![stuck];
-            step.effect = vec![path_exists(LOCAL_HOST, &dir)];
-        });
-    }
-
     fn hold_server(&mut self, one: &OutdatedMember<'_>) {
         let site = one.site;
         let name = one.member.label();
-        let record = self.record_path(&format!("held-{name}"));
+        let record = self.record_path(&format!("fenced-{name}"));
         let stuck = self.still_stuck();
-        let stop = site.stop_service(Some(record.clone()));
-        self.steps.add(&format!("hold-{name}"), Phase::Fence, &site.host, stop, |step| {
-            step.what = format!("Stop {name} and disable its start");
+        self.steps.hold_server(&name, site, Some(record), |step| {
             step.why = "Its service manager may restart it while its files are changed.".into();
             step.pre = vec![stuck];
-            step.effect = vec![path_exists(LOCAL_HOST, &record)];
-            step.settle_s = site.start_limit(30);
             step.undo = site.undo_hold();
         });
     }

@@ -8,7 +8,7 @@ mod swap;
 use super::{RecoveryChoice, Site, SnapshotMethod};
 use crate::facts::Member;
 use crate::plan::{LOCAL_HOST, Phase, Step, StepList};
-use crate::site::steps::{free_space, make_local_dir, path_absent, path_exists};
+use crate::site::steps::{free_space, path_absent, path_exists};
 
 /// Seconds that a server may take until it serves: a first start compacts what was restored.
 const SERVE_TIMEOUT_S: u32 = 120;
@@ -42,20 +42,9 @@ struct RecoverySteps<'a> {
 impl RecoverySteps<'_> {
     fn keep_evidence(&mut self) {
         let c = self.chosen;
-        let db = c.source().db_bytes();
-        self.steps.add(
-            "keep-evidence",
-            Phase::Triage,
-            LOCAL_HOST,
-            make_local_dir(&c.evidence_dir()),
-            |step| {
-                step.what = format!("Create {} for snapshots and records", c.evidence_dir().display());
-                step.why = "The evidence is kept, even if the run fails.".into();
-                step.pre = c.still_as_planned();
-                step.pre.push(free_space(LOCAL_HOST, &c.situation.run_dir, db * 2));
-                step.effect = vec![path_exists(LOCAL_HOST, &c.evidence_dir())];
-            },
-        );
+        let mut pre = c.still_as_planned();
+        pre.push(free_space(LOCAL_HOST, &c.situation.run_dir, c.source().db_bytes() * 2));
+        self.steps.keep_evidence(&c.evidence_dir(), "snapshots and records", pre);
     }
 
     fn keep_programs(&mut self) {
@@ -86,15 +75,10 @@ impl RecoverySteps<'_> {
     fn hold_server(&mut self, member: &Member, site: &Site, why: &str) {
         let c = self.chosen;
         let record = c.record_path(&format!("fenced-{}", member.label()));
-        let stop = site.stop_service(Some(record.clone()));
-        self.steps.add(&format!("fence-{}", member.label()), Phase::Fence, &site.host, stop, |step| {
-            step.what = format!("Stop {} and disable its start", member.label());
+        self.steps.hold_server(&member.label(), site, Some(record), |step| {
             step.why = why.to_owned();
             step.pre = c.still_as_planned();
-            step.effect = vec![path_exists(LOCAL_HOST, &record)];
             step.effect.extend(c.old_server_gone(member, site));
-            step.settle_s = site.start_limit(30);
-            step.undo = if site.running.known() == Some(&true) { site.undo_stop() } else { site.undo_hold() };
         });
     }
 }

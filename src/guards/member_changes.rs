@@ -1,9 +1,9 @@
 //! Findings that forbid a change of members. The checks declare them as hazards.
 
-use super::{ChangeVerdict, MembershipChange};
 use crate::checks::{HazardousProblem, Hazards};
 use crate::facts::{CommonFacts, Facts};
 use crate::finding::Hazard;
+use crate::membership::{ChangeVerdict, MembershipChange};
 use crate::policy::Policy;
 
 /// A finding that forbids a change.

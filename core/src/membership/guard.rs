@@ -387,6 +387,3 @@ fn describe_absent_voters(facts: &CommonFacts, except: Option<&str>) -> Vec<Stri
     let absent = facts.voters().filter(|m| !is_serving(m) && except != Some(m.id.as_str()));
     absent.map(|m| format!("{} is not serving, but still counts towards the quorum.", m.label())).collect()
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,9 +1,8 @@
 //! Every size, every kind of change, with as many dead as it bears.
 
-use super::*;
 use crate::checks::testing::{TestFacts, etcd_cluster};
-use crate::facts::{Trouble, TroubleKind};
-use crate::membership::{find_members, plan_changes};
+use crate::facts::*;
+use crate::membership::*;
 
 fn add_member(learner: bool) -> MembershipChange {
     let peer_urls = vec!["https://10.0.0.99:2380".into()];

@@ -1,12 +1,13 @@
-//! Whether the services that a recovery stops can be started again.
+//! Whether the services that a plan stops can be started again.
 
-use super::{Refusal, RefusalRule, Site};
+use super::Site;
 use crate::facts::Member;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
 use crate::service::{ServiceManager, ServiceState};
 
 /// Refuses when a server could not make files in a mount point: a new disk belongs to root. `seed` is whose data is used.
-pub(super) fn check_mount_owners<'a>(
+pub(crate) fn check_mount_owners<'a>(
     members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
     seed: &Site,
 ) -> Result<(), Refusal> {
@@ -41,7 +42,7 @@ pub(super) fn check_mount_owners<'a>(
 }
 
 /// Refuses when the service of one of these members would not start: the run would end with the cluster stopped.
-pub(super) fn check_startable<'a>(
+pub(crate) fn check_startable<'a>(
     members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
 ) -> Result<(), Refusal> {
     for (member, site) in members {
@@ -50,7 +51,7 @@ pub(super) fn check_startable<'a>(
         let instead = match (&service.manager, &service.standing) {
             (ServiceManager::Systemd(unit), ServiceState::Unit(word)) if word.starts_with("masked") => {
                 let unmask = shell_join(&["systemctl".into(), "unmask".into(), unit.0.clone()]);
-                format!("Run `{unmask}` on {}. It does not start the service; the recovery starts it.", site.host)
+                format!("Run `{unmask}` on {}. It does not start the service; quorate starts it.", site.host)
             }
             (_, ServiceState::WithoutKubelet) if site.about_to_start_s.is_some() => {
                 "Its machine has just started: make the plan again in some seconds.".into()

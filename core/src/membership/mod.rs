@@ -1,10 +1,8 @@
 //! Effect of a membership change on the quorum, computed before the change. Every command that changes the membership
 //! uses this guard.
 
-mod findings;
 mod guard;
 
-pub use findings::{ForbiddingFinding, find_forbidding_finding};
 pub use guard::forecast_change;
 
 use crate::facts::{CommonFacts, Member, Observed, Role};
@@ -123,7 +121,7 @@ pub enum ChangeVerdict {
 
 impl ChangeVerdict {
     /// What it advises, for commands to be completed in.
-    pub(crate) fn advice_mut(&mut self) -> &mut [String] {
+    pub fn advice_mut(&mut self) -> &mut [String] {
         match self {
             ChangeVerdict::Allowed { notes } => notes,
             ChangeVerdict::Nothing { .. } => &mut [],
