@@ -35,6 +35,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('lab', 'lab', [CompletionResultType]::ParameterValue, 'Start, break and remove test clusters of real servers')
             [CompletionResult]::new('probe', 'probe', [CompletionResultType]::ParameterValue, 'Measure fsync and commit latency; show a listener''s TLS')
             [CompletionResult]::new('member', 'member', [CompletionResultType]::ParameterValue, 'List, add, remove, promote and replace members safely')
+            [CompletionResult]::new('defrag', 'defrag', [CompletionResultType]::ParameterValue, 'Shrink etcd''s database files; get out of NOSPACE')
+            [CompletionResult]::new('restart', 'restart', [CompletionResultType]::ParameterValue, 'Restart or upgrade one member at a time')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, verify, compare and prune snapshots')
             [CompletionResult]::new('recover', 'recover', [CompletionResultType]::ParameterValue, 'Recover a cluster that has lost its quorum')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Run a command while no other client does')
@@ -418,10 +420,11 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List members: role, and whether they started and answer')
-            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member as a learner')
+            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Remove a member permanently')
             [CompletionResult]::new('promote', 'promote', [CompletionResultType]::ParameterValue, 'Give a learner a vote')
             [CompletionResult]::new('replace', 'replace', [CompletionResultType]::ParameterValue, 'Replace a dead member')
+            [CompletionResult]::new('update', 'update', [CompletionResultType]::ParameterValue, 'Change the peer URLs of a member')
             [CompletionResult]::new('lead', 'lead', [CompletionResultType]::ParameterValue, 'Make another voter the leader')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
@@ -458,7 +461,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--peer-urls', '--peer-urls', [CompletionResultType]::ParameterName, 'Peer URLs of the new member')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers')
+            [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
+            [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
@@ -466,6 +471,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--voter', '--voter', [CompletionResultType]::ParameterName, 'Add it as a voter at once')
+            [CompletionResult]::new('--list-only', '--list-only', [CompletionResultType]::ParameterName, 'Change only the member list, and print how to start the server')
             [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the effect on the quorum only')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
@@ -484,7 +490,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
@@ -509,7 +515,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
@@ -537,7 +543,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--peer-urls', '--peer-urls', [CompletionResultType]::ParameterName, 'New peer URLs [default: the old ones]')
             [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'New name [default: the old one]')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers')
+            [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
+            [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
@@ -545,6 +553,33 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--even-if-alive', '--even-if-alive', [CompletionResultType]::ParameterName, 'Replace it even if it answers')
+            [CompletionResult]::new('--list-only', '--list-only', [CompletionResultType]::ParameterName, 'Change only the member list, and print how to start the server')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the effect on the quorum only')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'quorate;member;update' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: etcd]')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates (PEM) to verify the servers with')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key (PEM)')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--peer-urls', '--peer-urls', [CompletionResultType]::ParameterName, 'Its new peer URLs')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the effect on the quorum only')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
@@ -563,7 +598,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Maximum wait for the servers [default: 60s; on a machine, 5m]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
@@ -581,10 +616,11 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;member;help' {
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List members: role, and whether they started and answer')
-            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member as a learner')
+            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Remove a member permanently')
             [CompletionResult]::new('promote', 'promote', [CompletionResultType]::ParameterValue, 'Give a learner a vote')
             [CompletionResult]::new('replace', 'replace', [CompletionResultType]::ParameterValue, 'Replace a dead member')
+            [CompletionResult]::new('update', 'update', [CompletionResultType]::ParameterValue, 'Change the peer URLs of a member')
             [CompletionResult]::new('lead', 'lead', [CompletionResultType]::ParameterValue, 'Make another voter the leader')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
@@ -604,10 +640,72 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;member;help;replace' {
             break
         }
+        'quorate;member;help;update' {
+            break
+        }
         'quorate;member;help;lead' {
             break
         }
         'quorate;member;help;help' {
+            break
+        }
+        'quorate;defrag' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates (PEM) to verify the servers with')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key (PEM)')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--min-free', '--min-free', [CompletionResultType]::ParameterName, 'Leave out members with less of their file free')
+            [CompletionResult]::new('--skip', '--skip', [CompletionResultType]::ParameterName, 'Go on without these checks')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long a member may take to catch up')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--compact', '--compact', [CompletionResultType]::ParameterName, 'First drop the history of all keys')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the plan and check it; change nothing')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'quorate;restart' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates (PEM) to verify the servers with')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key (PEM)')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Shell command for each machine, while its member is stopped')
+            [CompletionResult]::new('--members', '--members', [CompletionResultType]::ParameterName, 'Restart only these members [default: all]')
+            [CompletionResult]::new('--skip', '--skip', [CompletionResultType]::ParameterName, 'Go on despite findings of these checks')
+            [CompletionResult]::new('--run-timeout', '--run-timeout', [CompletionResultType]::ParameterName, 'How long the command may take on one machine')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long a member may take to catch up')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
+            [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the plan and check it; change nothing')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
         'quorate;snapshot' {
@@ -767,9 +865,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('plan', 'plan', [CompletionResultType]::ParameterValue, 'Show what a recovery would do and which data may be lost')
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
-            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery')
-            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery')
-            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries, or show one')
+            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
+            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -847,6 +946,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
             [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Stop a snapshot if no data arrives for this long')
             [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
@@ -872,9 +972,32 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
             [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Stop a snapshot if no data arrives for this long')
             [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'quorate;recover;abandon' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates (PEM) to verify the servers with')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key (PEM)')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
@@ -891,6 +1014,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'Also list runs of defrag, restart and member that have ended')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -900,9 +1024,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;recover;help' {
             [CompletionResult]::new('plan', 'plan', [CompletionResultType]::ParameterValue, 'Show what a recovery would do and which data may be lost')
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
-            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery')
-            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery')
-            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries, or show one')
+            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
+            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -916,6 +1041,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;recover;help;rollback' {
+            break
+        }
+        'quorate;recover;help;abandon' {
             break
         }
         'quorate;recover;help;status' {
@@ -1459,6 +1587,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('lab', 'lab', [CompletionResultType]::ParameterValue, 'Start, break and remove test clusters of real servers')
             [CompletionResult]::new('probe', 'probe', [CompletionResultType]::ParameterValue, 'Measure fsync and commit latency; show a listener''s TLS')
             [CompletionResult]::new('member', 'member', [CompletionResultType]::ParameterValue, 'List, add, remove, promote and replace members safely')
+            [CompletionResult]::new('defrag', 'defrag', [CompletionResultType]::ParameterValue, 'Shrink etcd''s database files; get out of NOSPACE')
+            [CompletionResult]::new('restart', 'restart', [CompletionResultType]::ParameterValue, 'Restart or upgrade one member at a time')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, verify, compare and prune snapshots')
             [CompletionResult]::new('recover', 'recover', [CompletionResultType]::ParameterValue, 'Recover a cluster that has lost its quorum')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Run a command while no other client does')
@@ -1541,10 +1671,11 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;help;member' {
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List members: role, and whether they started and answer')
-            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member as a learner')
+            [CompletionResult]::new('add', 'add', [CompletionResultType]::ParameterValue, 'Add a member')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Remove a member permanently')
             [CompletionResult]::new('promote', 'promote', [CompletionResultType]::ParameterValue, 'Give a learner a vote')
             [CompletionResult]::new('replace', 'replace', [CompletionResultType]::ParameterValue, 'Replace a dead member')
+            [CompletionResult]::new('update', 'update', [CompletionResultType]::ParameterValue, 'Change the peer URLs of a member')
             [CompletionResult]::new('lead', 'lead', [CompletionResultType]::ParameterValue, 'Make another voter the leader')
             break
         }
@@ -1563,7 +1694,16 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;help;member;replace' {
             break
         }
+        'quorate;help;member;update' {
+            break
+        }
         'quorate;help;member;lead' {
+            break
+        }
+        'quorate;help;defrag' {
+            break
+        }
+        'quorate;help;restart' {
             break
         }
         'quorate;help;snapshot' {
@@ -1596,9 +1736,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;help;recover' {
             [CompletionResult]::new('plan', 'plan', [CompletionResultType]::ParameterValue, 'Show what a recovery would do and which data may be lost')
             [CompletionResult]::new('run', 'run', [CompletionResultType]::ParameterValue, 'Plan a recovery, ask for confirmation, and run it')
-            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery')
-            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery')
-            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries, or show one')
+            [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Continue an interrupted recovery, or other run')
+            [CompletionResult]::new('rollback', 'rollback', [CompletionResultType]::ParameterValue, 'Undo an interrupted recovery, or other run')
+            [CompletionResult]::new('abandon', 'abandon', [CompletionResultType]::ParameterValue, 'End an interrupted defrag, restart or member change')
+            [CompletionResult]::new('status', 'status', [CompletionResultType]::ParameterValue, 'List recoveries and unfinished runs, or show one')
             break
         }
         'quorate;help;recover;plan' {
@@ -1611,6 +1752,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;help;recover;rollback' {
+            break
+        }
+        'quorate;help;recover;abandon' {
             break
         }
         'quorate;help;recover;status' {

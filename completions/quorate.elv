@@ -32,6 +32,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand lab 'Start, break and remove test clusters of real servers'
             cand probe 'Measure fsync and commit latency; show a listener''s TLS'
             cand member 'List, add, remove, promote and replace members safely'
+            cand defrag 'Shrink etcd''s database files; get out of NOSPACE'
+            cand restart 'Restart or upgrade one member at a time'
             cand snapshot 'Save, verify, compare and prune snapshots'
             cand recover 'Recover a cluster that has lost its quorum'
             cand lock 'Run a command while no other client does'
@@ -381,10 +383,11 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
             cand list 'List members: role, and whether they started and answer'
-            cand add 'Add a member as a learner'
+            cand add 'Add a member'
             cand remove 'Remove a member permanently'
             cand promote 'Give a learner a vote'
             cand replace 'Replace a dead member'
+            cand update 'Change the peer URLs of a member'
             cand lead 'Make another voter the leader'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
@@ -419,7 +422,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --peer-urls 'Peer URLs of the new member'
-            cand --timeout 'Maximum wait for the servers'
+            cand --service-timeout 'How long a service may take to start or stop'
+            cand --host-timeout 'How long an SSH login or one query of a host may take'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
@@ -427,6 +432,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --color 'When to use colour'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --voter 'Add it as a voter at once'
+            cand --list-only 'Change only the member list, and print how to start the server'
             cand --yes 'Do not ask for confirmation'
             cand --dry-run 'Show the effect on the quorum only'
             cand --all 'All clusters in the config file'
@@ -444,7 +450,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
-            cand --timeout 'Maximum wait for the servers'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
@@ -468,7 +474,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
-            cand --timeout 'Maximum wait for the servers'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
@@ -495,7 +501,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --peer-urls 'New peer URLs [default: the old ones]'
             cand --name 'New name [default: the old one]'
-            cand --timeout 'Maximum wait for the servers'
+            cand --service-timeout 'How long a service may take to start or stop'
+            cand --host-timeout 'How long an SSH login or one query of a host may take'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
@@ -503,6 +511,32 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --color 'When to use colour'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --even-if-alive 'Replace it even if it answers'
+            cand --list-only 'Change only the member list, and print how to start the server'
+            cand --yes 'Do not ask for confirmation'
+            cand --dry-run 'Show the effect on the quorum only'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;member;update'= {
+            cand --backend 'System at --endpoints [default: etcd]'
+            cand --cacert 'CA certificates (PEM) to verify the servers with'
+            cand --cert 'Client certificate (PEM)'
+            cand --key 'Client key (PEM)'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --peer-urls 'Its new peer URLs'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --yes 'Do not ask for confirmation'
             cand --dry-run 'Show the effect on the quorum only'
             cand --all 'All clusters in the config file'
@@ -520,7 +554,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
-            cand --timeout 'Maximum wait for the servers'
+            cand --timeout 'Maximum wait for the servers [default: 60s; on a machine, 5m]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
@@ -537,10 +571,11 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;member;help'= {
             cand list 'List members: role, and whether they started and answer'
-            cand add 'Add a member as a learner'
+            cand add 'Add a member'
             cand remove 'Remove a member permanently'
             cand promote 'Give a learner a vote'
             cand replace 'Replace a dead member'
+            cand update 'Change the peer URLs of a member'
             cand lead 'Make another voter the leader'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
@@ -554,9 +589,68 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;member;help;replace'= {
         }
+        &'quorate;member;help;update'= {
+        }
         &'quorate;member;help;lead'= {
         }
         &'quorate;member;help;help'= {
+        }
+        &'quorate;defrag'= {
+            cand --backend 'System at --endpoints [default: etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates (PEM) to verify the servers with'
+            cand --cert 'Client certificate (PEM)'
+            cand --key 'Client key (PEM)'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --min-free 'Leave out members with less of their file free'
+            cand --skip 'Go on without these checks'
+            cand --timeout 'How long a member may take to catch up'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --compact 'First drop the history of all keys'
+            cand --dry-run 'Show the plan and check it; change nothing'
+            cand --yes 'Do not ask for confirmation'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;restart'= {
+            cand --backend 'System at --endpoints [default: etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates (PEM) to verify the servers with'
+            cand --cert 'Client certificate (PEM)'
+            cand --key 'Client key (PEM)'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --run 'Shell command for each machine, while its member is stopped'
+            cand --members 'Restart only these members [default: all]'
+            cand --skip 'Go on despite findings of these checks'
+            cand --run-timeout 'How long the command may take on one machine'
+            cand --timeout 'How long a member may take to catch up'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --service-timeout 'How long a service may take to start or stop'
+            cand --host-timeout 'How long an SSH login or one query of a host may take'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --dry-run 'Show the plan and check it; change nothing'
+            cand --yes 'Do not ask for confirmation'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;snapshot'= {
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -700,9 +794,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
             cand plan 'Show what a recovery would do and which data may be lost'
             cand run 'Plan a recovery, ask for confirmation, and run it'
-            cand resume 'Continue an interrupted recovery'
-            cand rollback 'Undo an interrupted recovery'
-            cand status 'List recoveries, or show one'
+            cand resume 'Continue an interrupted recovery, or other run'
+            cand rollback 'Undo an interrupted recovery, or other run'
+            cand abandon 'End an interrupted defrag, restart or member change'
+            cand status 'List recoveries and unfinished runs, or show one'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;recover;plan'= {
@@ -777,6 +872,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --run 'Run [default: the only unfinished one]'
+            cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --service-timeout 'How long a service may take to start or stop'
             cand --idle 'Stop a snapshot if no data arrives for this long'
             cand --host-timeout 'How long an SSH login or one query of a host may take'
@@ -801,9 +897,31 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --password-file 'File that contains the password, or - for stdin'
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --run 'Run [default: the only unfinished one]'
+            cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --service-timeout 'How long a service may take to start or stop'
             cand --idle 'Stop a snapshot if no data arrives for this long'
             cand --host-timeout 'How long an SSH login or one query of a host may take'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --yes 'Do not ask for confirmation'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;recover;abandon'= {
+            cand --backend 'System at --endpoints [default: etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates (PEM) to verify the servers with'
+            cand --cert 'Client certificate (PEM)'
+            cand --key 'Client key (PEM)'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --run 'Run [default: the only unfinished one]'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
@@ -819,6 +937,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --output 'Output format'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
+            cand --all 'Also list runs of defrag, restart and member that have ended'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'
@@ -827,9 +946,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;recover;help'= {
             cand plan 'Show what a recovery would do and which data may be lost'
             cand run 'Plan a recovery, ask for confirmation, and run it'
-            cand resume 'Continue an interrupted recovery'
-            cand rollback 'Undo an interrupted recovery'
-            cand status 'List recoveries, or show one'
+            cand resume 'Continue an interrupted recovery, or other run'
+            cand rollback 'Undo an interrupted recovery, or other run'
+            cand abandon 'End an interrupted defrag, restart or member change'
+            cand status 'List recoveries and unfinished runs, or show one'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;recover;help;plan'= {
@@ -839,6 +959,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;recover;help;resume'= {
         }
         &'quorate;recover;help;rollback'= {
+        }
+        &'quorate;recover;help;abandon'= {
         }
         &'quorate;recover;help;status'= {
         }
@@ -1323,6 +1445,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand lab 'Start, break and remove test clusters of real servers'
             cand probe 'Measure fsync and commit latency; show a listener''s TLS'
             cand member 'List, add, remove, promote and replace members safely'
+            cand defrag 'Shrink etcd''s database files; get out of NOSPACE'
+            cand restart 'Restart or upgrade one member at a time'
             cand snapshot 'Save, verify, compare and prune snapshots'
             cand recover 'Recover a cluster that has lost its quorum'
             cand lock 'Run a command while no other client does'
@@ -1387,10 +1511,11 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;help;member'= {
             cand list 'List members: role, and whether they started and answer'
-            cand add 'Add a member as a learner'
+            cand add 'Add a member'
             cand remove 'Remove a member permanently'
             cand promote 'Give a learner a vote'
             cand replace 'Replace a dead member'
+            cand update 'Change the peer URLs of a member'
             cand lead 'Make another voter the leader'
         }
         &'quorate;help;member;list'= {
@@ -1403,7 +1528,13 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;help;member;replace'= {
         }
+        &'quorate;help;member;update'= {
+        }
         &'quorate;help;member;lead'= {
+        }
+        &'quorate;help;defrag'= {
+        }
+        &'quorate;help;restart'= {
         }
         &'quorate;help;snapshot'= {
             cand save 'Save a snapshot and verify it'
@@ -1428,9 +1559,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;recover'= {
             cand plan 'Show what a recovery would do and which data may be lost'
             cand run 'Plan a recovery, ask for confirmation, and run it'
-            cand resume 'Continue an interrupted recovery'
-            cand rollback 'Undo an interrupted recovery'
-            cand status 'List recoveries, or show one'
+            cand resume 'Continue an interrupted recovery, or other run'
+            cand rollback 'Undo an interrupted recovery, or other run'
+            cand abandon 'End an interrupted defrag, restart or member change'
+            cand status 'List recoveries and unfinished runs, or show one'
         }
         &'quorate;help;recover;plan'= {
         }
@@ -1439,6 +1571,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;recover;resume'= {
         }
         &'quorate;help;recover;rollback'= {
+        }
+        &'quorate;help;recover;abandon'= {
         }
         &'quorate;help;recover;status'= {
         }

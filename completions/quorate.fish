@@ -37,6 +37,8 @@ complete -c quorate -n "__fish_quorate_needs_command" -f -a "inspect" -d 'Read d
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "member" -d 'List, add, remove, promote and replace members safely'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "restart" -d 'Restart or upgrade one member at a time'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "lock" -d 'Run a command while no other client does'
@@ -346,19 +348,20 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "commit" -d 'Measure how long a cluster takes to commit a write'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "tls" -d 'Show the TLS settings of a listener'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "list" -d 'List members: role, and whether they started and answer'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "add" -d 'Add a member as a learner'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "remove" -d 'Remove a member permanently'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "promote" -d 'Give a learner a vote'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "replace" -d 'Replace a dead member'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "lead" -d 'Make another voter the leader'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace lead help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "list" -d 'List members: role, and whether they started and answer'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "add" -d 'Add a member'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "remove" -d 'Remove a member permanently'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "promote" -d 'Give a learner a vote'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "replace" -d 'Replace a dead member'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "update" -d 'Change the peer URLs of a member'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "lead" -d 'Make another voter the leader'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l backend -d 'System at --endpoints [default: etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
@@ -387,7 +390,9 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l timeout -d 'Maximum wait for the servers' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l service-timeout -d 'How long a service may take to start or stop' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -397,6 +402,7 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l voter -d 'Add it as a voter at once'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l list-only -d 'Change only the member list, and print how to start the server'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l dry-run -d 'Show the effect on the quorum only'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l all -d 'All clusters in the config file'
@@ -410,7 +416,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l timeout -d 'Maximum wait for the servers' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -432,7 +438,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l timeout -d 'Maximum wait for the servers' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -457,7 +463,9 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l peer-urls -d 'New peer URLs [default: the old ones]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l name -d 'New name [default: the old one]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l timeout -d 'Maximum wait for the servers' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l service-timeout -d 'How long a service may take to start or stop' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -467,11 +475,35 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l even-if-alive -d 'Replace it even if it answers'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l list-only -d 'Change only the member list, and print how to start the server'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l dry-run -d 'Show the effect on the quorum only'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cert -d 'Client certificate (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'Its new peer URLs' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l dry-run -d 'Show the effect on the quorum only'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l backend -d 'System at --endpoints [default: etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cert -d 'Client certificate (PEM)' -r -F
@@ -480,7 +512,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l timeout -d 'Maximum wait for the servers' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -495,12 +527,68 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "list" -d 'List members: role, and whether they started and answer'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "add" -d 'Add a member as a learner'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "add" -d 'Add a member'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "remove" -d 'Remove a member permanently'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "promote" -d 'Give a learner a vote'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "replace" -d 'Replace a dead member'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "lead" -d 'Make another voter the leader'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cert -d 'Client certificate (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l min-free -d 'Leave out members with less of their file free' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l skip -d 'Go on without these checks' -r -f -a "version-known-bug\t''
+disk-space\t''
+running-snapshot\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l timeout -d 'How long a member may take to catch up' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
+json\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l compact -d 'First drop the history of all keys'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l dry-run -d 'Show the plan and check it; change nothing'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cert -d 'Client certificate (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l run -d 'Shell command for each machine, while its member is stopped' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l members -d 'Restart only these members [default: all]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l skip -d 'Go on despite findings of these checks' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l run-timeout -d 'How long the command may take on one machine' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l timeout -d 'How long a member may take to catch up' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
+json\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l service-timeout -d 'How long a service may take to start or stop' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l dry-run -d 'Show the plan and check it; change nothing'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
@@ -604,18 +692,19 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the snapshots in a directory'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete old snapshots in a directory'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "resume" -d 'Continue an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "rollback" -d 'Undo an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "status" -d 'List recoveries, or show one'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback status help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backend -d 'System at --endpoints [default: etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
@@ -687,6 +776,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -709,6 +799,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l password-file -d 'File that contains the password, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l service-timeout -d 'How long a service may take to start or stop' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l idle -d 'Stop a snapshot if no data arrives for this long' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -721,6 +812,25 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cert -d 'Client certificate (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l yes -d 'Do not ask for confirmation'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s o -l output -d 'Output format' -r -f -a "table\t'For people'
 json\t'For scripts'
 markdown\t'The report of one run'"
@@ -728,13 +838,15 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l all -d 'Also list runs of defrag, restart and member that have ended'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "resume" -d 'Continue an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "rollback" -d 'Undo an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "status" -d 'List recoveries, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
@@ -1112,27 +1224,29 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "restart" -d 'Restart or upgrade one member at a time'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "up" -d 'Start a cluster and wait until every member is ready'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "status" -d 'Show labs and the state of their members'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "kill" -d 'Kill members'
@@ -1146,10 +1260,11 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from probe" -f -a "commit" -d 'Measure how long a cluster takes to commit a write'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from probe" -f -a "tls" -d 'Show the TLS settings of a listener'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "list" -d 'List members: role, and whether they started and answer'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "add" -d 'Add a member as a learner'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "add" -d 'Add a member'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "remove" -d 'Remove a member permanently'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "promote" -d 'Give a learner a vote'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "replace" -d 'Replace a dead member'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "lead" -d 'Make another voter the leader'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "save" -d 'Save a snapshot and verify it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
@@ -1159,9 +1274,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "prune" -d 'Delete old snapshots in a directory'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "resume" -d 'Continue an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "rollback" -d 'Undo an interrupted recovery'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "status" -d 'List recoveries, or show one'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "resume" -d 'Continue an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "rollback" -d 'Undo an interrupted recovery, or other run'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "exec" -d 'Run a command while holding a lock'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "show" -d 'Show who holds a lock and who waits for it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lock" -f -a "release" -d 'Take a lock from its holder'

@@ -7,8 +7,8 @@
 
 pub use quorate_core::{
     address, backend, consent, facts, failure, files, format, host, input, interrupt, inventory, lab,
-    listener, lock, membership, offline, plan, policy, private, probe, quorum, quote, recover, service, site,
-    snapshot, stored, suggest, target, transport, trust, value,
+    listener, lock, maintain, membership, offline, plan, policy, private, probe, quorum, quote, recover,
+    service, site, snapshot, stored, suggest, target, transport, trust, value,
 };
 
 pub mod runbook;

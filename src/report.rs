@@ -3,6 +3,7 @@
 
 pub mod membership;
 pub mod status;
+pub mod upkeep;
 mod unchecked;
 pub mod waivers;
 
@@ -299,7 +300,7 @@ fn unreachable_reports(facts: &Facts) -> Vec<UnreachableReport> {
         .chain(without_address)
         .map(|(endpoint, trouble)| UnreachableReport {
             endpoint,
-            diagnosis: trouble.kind.name(),
+            diagnosis: trouble.name(),
             detail: trouble.detail.clone(),
         })
         .collect()
@@ -332,7 +333,7 @@ fn member_report(member: &Member, native: &NativeFacts, now: Timestamp) -> Membe
         reachable: member.reachable,
         version: member.version.known().cloned(),
         endpoint: member.endpoint.clone(),
-        trouble: member.trouble.as_ref().map(|t| t.kind.name().to_owned()),
+        trouble: member.trouble.as_ref().map(|t| t.name().to_owned()),
         fsync_p99_ms: member.log_sync.known().map(|l| LatencyReport {
             low: l.p99_low_ms,
             high: l.p99_high_ms,

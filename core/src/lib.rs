@@ -39,3 +39,4 @@ pub mod hints;
 pub mod plan;
 pub mod site;
 pub mod recover;
+pub mod maintain;

@@ -8,7 +8,7 @@ const OTHERS: &str = "doctor, completions, man, schema";
 
 pub(super) const JOBS: [(&str, &[&str]); 5] = [
     ("Diagnose", &["check", "status", "inspect", "probe", "explain"]),
-    ("Repair", &["recover", "member", "runbook"]),
+    ("Repair", &["recover", "member", "defrag", "restart", "runbook"]),
     ("Prepare", &["snapshot", "drill", "lab", "size"]),
     ("Run jobs", &["lock", "elect", "fence"]),
     ("Set up", &["config"]),

@@ -3,6 +3,7 @@
 mod check;
 mod completions;
 mod config;
+mod defrag;
 mod doctor;
 mod drill;
 mod elect;
@@ -18,9 +19,12 @@ mod lock;
 mod man;
 mod member;
 
+mod observed;
 mod probe;
 mod recover;
+mod restart;
 mod runbook;
+mod runs;
 mod schema;
 mod settings;
 mod size;
@@ -103,6 +107,8 @@ enum Command {
     /// List, add, remove, promote and replace members safely
     #[command(subcommand)]
     Member(member::MemberCommand),
+    Defrag(defrag::DefragArgs),
+    Restart(restart::RestartArgs),
     /// Save, verify, compare and prune snapshots
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
@@ -251,6 +257,8 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Recover(verb) => recover::run(verb, context),
         Command::Runbook(verb) => runbook::run(verb, context),
         Command::Member(verb) => member::run(verb, context),
+        Command::Defrag(args) => defrag::run(args, context),
+        Command::Restart(args) => restart::run(args, context),
         Command::Snapshot(snapshot) => snapshot::run_snapshot_command(snapshot, context),
         Command::Lock(verb) => lock::run(verb, context),
         Command::Elect(verb) => elect::run(verb, context),

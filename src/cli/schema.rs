@@ -16,6 +16,7 @@ use crate::render::lab::LabsReport;
 use crate::report::CheckReport;
 use crate::report::membership::{ChangeReport, MemberListReport};
 use crate::report::status::StatusReport;
+use crate::report::upkeep::UpkeepReport;
 use clap::Args;
 use schemars::{Schema, schema_for};
 
@@ -49,9 +50,11 @@ const SCHEMAS: &[KnownSchema] = &[
     },
     KnownSchema {
         name: "member-change",
-        about: "quorate member add, remove, promote, replace and lead -o json",
+        about: "quorate member add, remove, promote, replace, update, lead -o json",
         make: || schema_for!(ChangeReport),
     },
+    KnownSchema { name: "defrag", about: "quorate defrag -o json", make: || schema_for!(UpkeepReport) },
+    KnownSchema { name: "restart", about: "quorate restart -o json", make: || schema_for!(UpkeepReport) },
     KnownSchema {
         name: "inspect",
         about: "quorate inspect -o json",

@@ -95,7 +95,7 @@ fn summarize_recovery(plan: &Plan, journal: &Journal, stopped: Option<String>) -
     RecoverySummary {
         run_id: plan.run_id.clone(),
         plan: plan.hash.clone(),
-        loss: plan.loss.describe(),
+        loss: plan.loss.as_ref().map(|loss| loss.describe()).unwrap_or_default(),
         seed: seed_member(plan),
         old_cluster: plan.cluster_id.clone(),
         new_cluster: plan.new_cluster_id.clone(),

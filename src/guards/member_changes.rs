@@ -51,6 +51,12 @@ fn forbids(found: &HazardousProblem, facts: &CommonFacts, changes: &[MembershipC
             changes.iter().any(|change| !matches!(change, MembershipChange::MoveLeader { .. }))
         }
         Hazard::Removal(id) => is_removed(id),
+        // It is the cure, also while other members still have wrong URLs.
+        Hazard::NewConnections
+            if found.check.slug == "peer-urls" && matches!(changes, [MembershipChange::Update { .. }]) =>
+        {
+            false
+        }
         // The removal of a member that is down starts no election, and needs no new connection.
         Hazard::NewConnections if changes.iter().all(|change| removes_silent_member(facts, change)) => false,
         Hazard::NewConnections => {

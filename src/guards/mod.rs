@@ -1,7 +1,11 @@
 //! What the checks say about a change: which findings forbid it.
 
+#[cfg(test)]
+mod change_tests;
 mod member_changes;
 #[cfg(test)]
 mod quorum_tests;
+mod restart;
 
 pub use member_changes::{ForbiddingFinding, find_forbidding_finding};
+pub use restart::{UPGRADE_GATE, find_upgrade_obstacle, judge_restart};

@@ -291,6 +291,7 @@ fn a_plan_checks_each_change_after_the_previous_ones() {
         .iter()
         .map(|p| match p.change {
             MembershipChange::MoveLeader { .. } => "lead",
+            MembershipChange::Update { .. } => "update",
             MembershipChange::Remove { .. } => "remove",
             MembershipChange::Add { .. } => "add",
             MembershipChange::Promote { .. } => "promote",
@@ -313,7 +314,7 @@ fn no_member_is_added_beside_one_that_moved() {
     sample.member_mut("n2").peer_troubles = [(url, refused)].into();
     let (why, instead) = expect_refused(&sample, &add_member(true));
     assert!(
-        why.contains("n2 answers") && instead.contains("etcdctl member update --peer-urls=URL 2"),
+        why.contains("n2 answers") && instead.contains("quorate member update --peer-urls=URL n2"),
         "{instead}"
     );
     expect_allowed(&sample, &remove_member("2"));

@@ -3,10 +3,10 @@
 use super::Page;
 use super::layout::{write_headline, write_unlisted_note};
 use super::text::escape;
-use crate::membership::{ChangeVerdict, MembershipChange, VoterCounts};
+use crate::membership::{ChangeOutcome, ChangeVerdict, MembershipChange, VoterCounts};
 use crate::quote;
 use crate::report::membership::{
-    ChangeOutcome, ChangeReport, ChangeStepReport, ListedMemberReport, MemberListReport, StartReport,
+    ChangeReport, ChangeStepReport, ListedMemberReport, MemberListReport, StartReport,
 };
 
 /// `member list`.
@@ -69,7 +69,7 @@ pub fn write_change_plan(report: &ChangeReport, page: &mut Page) {
 }
 
 /// What a step is, as a phrase: `remove n3 (8211f1d0f64f3269)`.
-fn describe_step(step: &ChangeStepReport) -> String {
+pub fn describe_step(step: &ChangeStepReport) -> String {
     let member = &step.member;
     let id = step.id.as_ref().filter(|id| **id != step.member);
     let called = id.map_or_else(|| member.clone(), |id| format!("{member} ({id})"));
@@ -83,6 +83,7 @@ fn describe_step(step: &ChangeStepReport) -> String {
         MembershipChange::Remove { .. } => format!("remove {called}"),
         MembershipChange::Promote { .. } => format!("promote {called} to a voter"),
         MembershipChange::MoveLeader { .. } => format!("make {called} the leader"),
+        MembershipChange::Update { peer_urls, .. } => format!("move {called} to {}", peer_urls.join(",")),
     }
 }
 
@@ -112,7 +113,11 @@ pub fn write_change_outcome(report: &ChangeReport, page: &mut Page) {
     if report.dry_run {
         writeln!(page, "\nnothing was changed");
     }
-    if let Some(start) = &report.start {
+    if let Some(why) = &report.machine_skipped {
+        writeln!(page);
+        page.paragraph(&escape(&format!("Nothing is done on the machine of the new member: {why}.")));
+    }
+    if let Some(start) = report.start.as_ref().filter(|_| report.machine.is_none()) {
         write_start_instructions(start, page);
     }
 }
@@ -132,7 +137,7 @@ fn describe_outcome(step: &ChangeStepReport) -> String {
     format!("{word}: {}{took}{why}", describe_step(step))
 }
 
-fn write_start_instructions(start: &StartReport, page: &mut Page) {
+pub fn write_start_instructions(start: &StartReport, page: &mut Page) {
     for (name, lines) in &start.files {
         writeln!(page, "\nWrite this in the file {name} of the new server:");
         lines.iter().for_each(|line| writeln!(page, "  {}", escape(line)));

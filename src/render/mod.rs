@@ -16,6 +16,7 @@ mod nagios;
 mod page;
 mod prometheus;
 pub mod recover;
+pub mod upkeep;
 pub mod runbook;
 mod sarif;
 pub mod script;
@@ -30,7 +31,9 @@ mod zookeeper_files;
 pub use etcd_files::{write_log_header, write_log_line};
 pub use files::{FilesDetail, write_files};
 pub use latency::{write_histogram, write_latencies};
-pub use membership::{write_change_outcome, write_change_plan, write_members};
+pub use membership::{
+    describe_step, write_change_outcome, write_change_plan, write_members, write_start_instructions,
+};
 pub use page::Page;
 pub use snapshot::{write_difference, write_manifest, write_stored_snapshots};
 pub use status::write_status;

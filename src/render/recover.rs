@@ -11,6 +11,7 @@ use crate::plan::journal::{
 use crate::plan::rehearse::{RehearsalResult, StepRehearsal};
 use crate::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
 use crate::quote::shell_join;
+use crate::report::upkeep::progress_name;
 use crate::value::format_count;
 use std::collections::BTreeSet;
 
@@ -23,10 +24,7 @@ const REPEATED_ENTRIES: usize = 2;
 pub fn write_plan(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
     write_line(page, "", &format!("Recovery of {}, cluster {}", plan.cluster, plan.cluster_id));
-    write_line(page, "", &format!("LOSS: {}", plan.loss.describe()));
-    for entry in plan.loss.entries() {
-        write_line(page, "  ", entry);
-    }
+    write_loss(plan, usize::MAX, page);
     if let Some(sentence) = &plan.source {
         write_line(page, "", sentence);
     }
@@ -85,7 +83,7 @@ fn format_estimate(seconds: u64) -> String {
     }
 }
 
-fn write_steps(plan: &Plan, page: &mut Page) {
+pub(super) fn write_steps(plan: &Plan, page: &mut Page) {
     let mut phase: Option<Phase> = None;
     for step in &plan.steps {
         if phase != Some(step.phase) {
@@ -108,16 +106,21 @@ fn write_steps(plan: &Plan, page: &mut Page) {
 /// What the confirmation repeats, in less than a screen: the loss, the source, and the point of no return.
 pub fn write_risks(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
-    write_line(page, "", &format!("LOSS: {}", plan.loss.describe()));
-    let entries = plan.loss.entries();
-    for entry in entries.iter().take(REPEATED_ENTRIES) {
-        write_line(page, "  ", entry);
-    }
-    if entries.len() > REPEATED_ENTRIES {
-        write_line(page, "  ", &format!("and {} more: see the plan", entries.len() - REPEATED_ENTRIES));
-    }
+    write_loss(plan, REPEATED_ENTRIES, page);
     for sentence in plan.source.iter().chain(&plan.rollback_limit) {
         write_line(page, "", sentence);
+    }
+}
+
+fn write_loss(plan: &Plan, most_entries: usize, page: &mut Page) {
+    let Some(loss) = &plan.loss else { return };
+    write_line(page, "", &format!("LOSS: {}", loss.describe()));
+    let entries = loss.entries();
+    for entry in entries.iter().take(most_entries) {
+        write_line(page, "  ", entry);
+    }
+    if entries.len() > most_entries {
+        write_line(page, "  ", &format!("and {} more: see the plan", entries.len() - most_entries));
     }
 }
 
@@ -129,12 +132,12 @@ fn write_line(page: &mut Page, indent: &str, text: &str) {
 /// The plan as Markdown, for a ticket or an approval.
 pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
     let md = escape_markdown;
-    writeln!(page, "# Recovery of {}, run {}\n", md(&plan.cluster), md(&plan.run_id));
+    writeln!(page, "# {}, run {}\n", md(&plan.purpose.title(&plan.cluster)), md(&plan.run_id));
     write_cluster_ids(plan, page);
     writeln!(page, "- Made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
-    writeln!(page, "- **Loss**: {}", md(&plan.loss.describe()));
-    for entry in plan.loss.entries() {
-        writeln!(page, "  - {}", md(entry));
+    if let Some(loss) = &plan.loss {
+        writeln!(page, "- **Loss**: {}", md(&loss.describe()));
+        loss.entries().iter().for_each(|entry| writeln!(page, "  - {}", md(entry)));
     }
     for note in plan.notes.iter().chain(plan.statements.iter().map(|one| &one.says)) {
         writeln!(page, "- {}", md(note));
@@ -185,6 +188,9 @@ fn count_backticks(text: &str) -> usize {
 }
 
 fn write_cluster_ids(plan: &Plan, page: &mut Page) {
+    if !plan.purpose.is_recovery() {
+        return writeln!(page, "- Cluster: {}", format_code(&plan.cluster_id));
+    }
     writeln!(page, "- Old cluster: {}", format_code(&plan.cluster_id));
     if let Some(id) = &plan.new_cluster_id {
         writeln!(page, "- New cluster: {}", format_code(id));
@@ -229,6 +235,7 @@ fn describe_outcome(fate: MemberOutcome) -> &'static str {
         MemberOutcome::LeftOut => "is left out",
         MemberOutcome::Restarts => "starts again with its own data",
         MemberOutcome::Unchanged => "is not changed",
+        MemberOutcome::Defragmented => "is defragmented",
     }
 }
 
@@ -268,14 +275,14 @@ pub fn write_rehearsal(plan: &Plan, rehearsed: &[StepRehearsal], page: &mut Page
 pub fn write_report(lines: &[JournalLine], page: &mut Page) {
     let Some(plan) = recorded_plan(lines) else { return writeln!(page, "No run was started.") };
     let md = escape_markdown;
-    writeln!(page, "# Recovery of {}, run {}\n", md(&plan.cluster), md(&plan.run_id));
+    writeln!(page, "# {}, run {}\n", md(&plan.purpose.title(&plan.cluster)), md(&plan.run_id));
     writeln!(page, "- **{}**", md(&summarize_run(lines)));
     for line in list_attempts(lines) {
         writeln!(page, "- {}", md(&line));
     }
     write_cluster_ids(plan, page);
     writeln!(page, "- Plan made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
-    writeln!(page, "- Loss: {}", md(&plan.loss.describe()));
+    plan.loss.iter().for_each(|loss| writeln!(page, "- Loss: {}", md(&loss.describe())));
     for note in &plan.notes {
         writeln!(page, "- {}", md(note));
     }
@@ -341,7 +348,13 @@ fn summarize_run(lines: &[JournalLine]) -> String {
         format!("{} min {} s after the start", seconds / 60, seconds % 60)
     };
     match end {
-        Some(end) if end.record == JournalRecord::Finished => format!("Recovered, {}.", took(end)),
+        Some(end) if end.record == JournalRecord::Finished => {
+            let is_recovery = recorded_plan(lines).is_some_and(|plan| plan.purpose.is_recovery());
+            format!("{}, {}.", if is_recovery { "Recovered" } else { "Finished" }, took(end))
+        }
+        Some(end) if crate::plan::journal::is_abandoned(lines) => {
+            format!("Abandoned, {}: nothing was undone.", took(end))
+        }
         Some(_) if !begun => "Refused: nothing was changed.".to_owned(),
         Some(end) => format!("Rolled back, {}: the changes of the run are undone.", took(end)),
         None if is_rolled_back(lines) => "Unfinished: it is being rolled back.".to_owned(),
@@ -351,9 +364,11 @@ fn summarize_run(lines: &[JournalLine]) -> String {
 
 /// Who began when, and how it was agreed to.
 fn list_attempts(lines: &[JournalLine]) -> Vec<String> {
+    let is_recovery = recorded_plan(lines).is_some_and(|plan| plan.purpose.is_recovery());
     let begun = lines.iter().filter_map(|line| match &line.record {
         JournalRecord::Begun { verb, consent } => {
-            let agreed = if consent == "typed" { "the cluster's id was typed" } else { consent };
+            let agreed =
+                if consent == "typed" && is_recovery { "the cluster's id was typed" } else { consent };
             Some(format!("{}: {verb} ({agreed})", format_time(line)))
         }
         _ => None,
@@ -422,15 +437,4 @@ fn find_leftover_record(lines: &[JournalLine]) -> Option<(&[Leftover], &[String]
         JournalRecord::LeftBehind { left, unseen } => Some((left.as_slice(), unseen.as_slice())),
         _ => None,
     })
-}
-
-/// State of a step, in a word.
-pub fn progress_name(progress: StepProgress) -> &'static str {
-    match progress {
-        StepProgress::NotStarted => "not begun",
-        StepProgress::InDoubt => "in doubt",
-        StepProgress::Failed => "failed",
-        StepProgress::Done => "done",
-        StepProgress::Undone => "undone",
-    }
 }

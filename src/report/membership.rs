@@ -2,8 +2,9 @@
 //! (`quorate.member-change/v1`).
 
 use super::QuorumReport;
+use super::upkeep::RunProgress;
 use crate::facts::{Facts, Member, MembershipSource};
-use crate::membership::{ChangeForecast, ChangeVerdict, MembershipChange, PlannedChange};
+use crate::membership::{ChangeForecast, ChangeOutcome, ChangeVerdict, MembershipChange, PlannedChange};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -92,7 +93,7 @@ fn listed_member_report(member: &Member) -> ListedMemberReport {
         voter: member.voter,
         started: member.started,
         reachable: member.reachable,
-        diagnosis: member.trouble.as_ref().map(|trouble| trouble.kind.name()),
+        diagnosis: member.trouble.as_ref().map(|trouble| trouble.name()),
         peer_urls: member.peer_urls.clone(),
         client_urls: member.client_urls.clone(),
     }
@@ -117,6 +118,10 @@ pub struct ChangeReport {
     pub steps: Vec<ChangeStepReport>,
     /// How to start the server of the new member.
     pub start: Option<StartReport>,
+    /// The work on the machine of the new member; `null` if only the member list is changed.
+    pub machine: Option<RunProgress>,
+    /// Why nothing is done on that machine, though the config file has it; else `null`.
+    pub machine_skipped: Option<String>,
 }
 
 /// One change.
@@ -136,26 +141,6 @@ pub struct ChangeStepReport {
     pub why: Option<String>,
     /// Duration in milliseconds, including the wait until the server was ready.
     pub took_ms: Option<f64>,
-}
-
-/// Result of a change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum ChangeOutcome {
-    /// Not tried.
-    NotTried,
-    /// Done, and confirmed by the cluster.
-    Done,
-    /// Nothing to do: the cluster was already in this state.
-    Nothing,
-    /// The server becomes a member by itself when it starts.
-    OnStart,
-    /// Refused, by quorate or by the server; nothing was changed.
-    Refused,
-    /// No answer; the cluster does not show the change yet.
-    InDoubt,
-    /// The request could not be sent; nothing was changed.
-    Failed,
 }
 
 /// How to start the server of a new member.
@@ -183,6 +168,8 @@ impl ChangeReport {
             dry_run,
             steps: planned.iter().map(change_step_report).collect(),
             start: None,
+            machine: None,
+            machine_skipped: None,
         }
     }
 

@@ -212,7 +212,7 @@ fn a_peer_url_where_nothing_listens_is_reported() {
     let wrong = finding(&report, "peer-urls");
     assert!(wrong["status"] == "fail" && wrong["member"] == "n3", "{wrong}");
     let add = ["member", "add", "n4", "--peer-urls", &url(), "--dry-run"];
-    cluster.run(&add).exits(4).says(&["n3 answers", "etcdctl member update"]);
+    cluster.run(&add).exits(4).says(&["n3 answers", "quorate member update"]);
     let refused = cluster.check(&["--before-restart", "n3"]).exits(4).json()["clusters"][0].take();
     assert_eq!(finding(&refused, "peer-urls")["member"], "n3", "{refused:#}");
     cluster.run(&["member", "remove", "n1", "--yes"]).exits(4).says(&["peer-urls forbids"]);

@@ -2,6 +2,7 @@
 //! to be installed for them.
 
 mod default_settings;
+mod rolling_upgrade;
 
 use crate::cluster::{CommandResult, wait};
 use std::fs::{self, File};
@@ -34,13 +35,18 @@ impl Machines {
 
     /// Puts the programs or jars of a server where all machines see them.
     fn share_server(&self, version: &str) {
+        self.share_server_in(version, "share");
+    }
+
+    fn share_server_in(&self, version: &str, place: &str) {
+        fs::create_dir_all(self.path(place)).expect("made");
         let server = Command::new(root().join("scripts/servers")).args(["--quiet", version]).output();
         let server = String::from_utf8(server.expect("scripts/servers runs").stdout).expect("text");
         let dir = server.trim().split('\t').nth(2).expect("a directory");
         for file in fs::read_dir(dir).expect("readable").flatten() {
             let name = file.file_name().into_string().expect("UTF-8");
             if name.ends_with(".jar") || name.starts_with("etcd") || name == "consul" {
-                fs::copy(file.path(), self.path("share").join(name)).expect("copied");
+                fs::copy(file.path(), self.path(place).join(name)).expect("copied");
             }
         }
     }

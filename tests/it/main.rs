@@ -61,5 +61,6 @@ mod other_user;
 mod tls_servers;
 mod trust;
 mod untrusted;
+mod upkeep;
 mod zookeeper;
 mod zookeeper_files;

@@ -153,7 +153,7 @@ fn a_dead_one_is_replaced(version: &str, cluster: &Cluster) {
     let planned = member(cluster, &["replace", "n3", "--dry-run"]).exits(0).json();
     assert_eq!(outcomes(&planned), [("remove", "not-tried"), ("add", "not-tried")]);
     assert_eq!(ids(cluster), before, "{version}: nothing was changed");
-    let replaced = member(cluster, &["replace", "n3", "--yes"]).exits(0).json();
+    let replaced = member(cluster, &["replace", "n3", "--yes", "--list-only"]).exits(0).json();
     assert_eq!(outcomes(&replaced), [("remove", "done"), ("add", "done")], "{version}");
     let _n3 = Joiner::start(cluster, cluster.home.path("n3-again"), &replaced);
     answers(cluster, "n3");

@@ -41,7 +41,7 @@ fn a_zookeeper_server_by_reconfig() {
 
     cluster.lab("kill", &["n3"]);
     cluster.wait_for_quorum_state("at-risk");
-    let report = change("replace", &["n3", "--yes", "-o", "json"]).exits(0).json();
+    let report = change("replace", &["n3", "--yes", "--list-only", "-o", "json"]).exits(0).json();
     assert_eq!(outcomes(&report), ["done", "done"], "{report:#}");
     empty_data_dir(&cluster, "n3");
     let lines = |file: &str| {
@@ -87,7 +87,7 @@ fn a_consul_server(version: &str) {
 
     cluster.lab("kill", &["n3"]);
     cluster.wait_for_quorum_state("at-risk");
-    let report = member(&cluster, "replace", &["n3", "--yes", "-o", "json"]).exits(0).json();
+    let report = member(&cluster, "replace", &["n3", "--yes", "--list-only", "-o", "json"]).exits(0).json();
     assert_eq!(outcomes(&report), ["done", "on-start"], "{report:#}");
     assert_eq!(cluster.wait_for_quorum_state("healthy").json()["clusters"][0]["quorum"]["voters"], 2);
     empty_data_dir(&cluster, "n3");

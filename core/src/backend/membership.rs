@@ -2,6 +2,7 @@
 
 use crate::consent::Consent;
 use crate::facts::{Facts, ListedMember, Trouble};
+use crate::membership::MembershipChange;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use serde::Serialize;
@@ -63,6 +64,15 @@ pub trait Membership {
         deadline: Deadline,
     ) -> Result<(), MemberChangeError>;
 
+    async fn update_member(
+        &self,
+        consent: &Consent,
+        through: &str,
+        id: &str,
+        peer_urls: &[String],
+        deadline: Deadline,
+    ) -> Result<(), MemberChangeError>;
+
     /// `through` must be the leader.
     async fn move_leader(
         &self,
@@ -94,6 +104,22 @@ pub enum ProposedChange<'a> {
     /// The id.
     Promote(&'a str),
     MoveLeader,
+    /// The id.
+    Update(&'a str),
+}
+
+impl<'a> From<&'a MembershipChange> for ProposedChange<'a> {
+    fn from(change: &'a MembershipChange) -> ProposedChange<'a> {
+        match change {
+            MembershipChange::Add { peer_urls, learner, .. } => {
+                ProposedChange::Add(NewMember { peer_urls, learner: *learner })
+            }
+            MembershipChange::Remove { id } => ProposedChange::Remove(id),
+            MembershipChange::Promote { id } => ProposedChange::Promote(id),
+            MembershipChange::MoveLeader { .. } => ProposedChange::MoveLeader,
+            MembershipChange::Update { id, .. } => ProposedChange::Update(id),
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

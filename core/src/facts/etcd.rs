@@ -1,8 +1,10 @@
 //! What only etcd has: revisions, alarms, quotas, raft progress, flags, stored Kubernetes objects.
 
 mod process;
+mod quota;
 
 pub use process::*;
+pub use quota::Quota;
 
 use super::{CommonFacts, Histogram, Member, Observed, Window};
 use jiff::Timestamp;
@@ -152,6 +154,17 @@ pub struct EtcdStatus {
     pub downgrade_target: Option<String>,
     /// Whether it was read from pages that need no login: they lack the alarms.
     pub without_login: bool,
+}
+
+/// The hex id of the member, or an empty one, and the type of an alarm in [`EtcdStatus::errors`]:
+/// `memberID:7264708119075129276 alarm:NOSPACE `. The blanks vary between versions, and since 3.5.7 a CORRUPT alarm may
+/// lack the member.
+pub fn parse_alarm(error: &str) -> Option<(String, String)> {
+    let field =
+        |name: &str| error.split_whitespace().find_map(|word| word.strip_prefix(name)?.strip_prefix(':'));
+    let kind = field("alarm")?.to_owned();
+    let id = field("memberID").and_then(|id| id.parse::<u64>().ok()).filter(|id| *id != 0);
+    Some((id.map_or_else(String::new, |id| format!("{id:x}")), kind))
 }
 
 /// `/version`.

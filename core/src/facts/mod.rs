@@ -141,6 +141,28 @@ pub struct Facts {
 }
 
 impl Facts {
+    /// The last entry or transaction that each member has applied, by its id. Without members that report no number, and
+    /// those that Consul's autopilot reports as unhealthy.
+    pub fn list_applied(&self) -> Vec<(&String, u64)> {
+        match &self.native {
+            NativeFacts::Etcd(etcd) => etcd
+                .responding_members(&self.common)
+                .map(|(m, status)| (&m.id, status.raft_applied))
+                .collect(),
+            NativeFacts::Zookeeper(zookeeper) => {
+                zookeeper.members.iter().filter_map(|m| Some((&m.id, *m.zxid.known()?))).collect()
+            }
+            NativeFacts::Consul(consul) => {
+                // Autopilot also checks the last log entry, its term, and the last contact with the leader.
+                let healthy = |id: &String| {
+                    consul.health.known().and_then(|health| health.servers.get(id)).is_none_or(|s| s.healthy)
+                };
+                let applied = consul.members.iter().filter_map(|m| Some((&m.id, *m.applied_index.known()?)));
+                applied.filter(|(id, _)| healthy(id)).collect()
+            }
+        }
+    }
+
     /// From `start` to the end of this collection.
     pub fn milliseconds_since(&self, start: Timestamp) -> f64 {
         self.taken_at.duration_since(start).as_secs_f64() * 1000.0 + self.duration_ms

@@ -123,19 +123,35 @@ pub struct Trouble {
     pub detail: String,
 }
 
+const DEFRAGMENTING: &str = "it answers again when its database is written (etcd_disk_defrag_inflight is 1)";
+
 impl Trouble {
     /// Makes one.
     pub fn new(kind: TroubleKind, detail: impl Into<String>) -> Self {
         Trouble { kind, detail: detail.into() }
+    }
+
+    /// An etcd member that does not answer for this reason. It has no kind of its own: saved facts keep their format.
+    pub fn defragmenting() -> Trouble {
+        Trouble::new(TroubleKind::NoAnswer, DEFRAGMENTING)
+    }
+
+    pub fn is_defragmenting(&self) -> bool {
+        self.kind == TroubleKind::NoAnswer && self.detail == DEFRAGMENTING
+    }
+
+    /// The diagnosis as users read it and scripts match it.
+    pub fn name(&self) -> &'static str {
+        if self.is_defragmenting() { "defragmenting" } else { self.kind.name() }
     }
 }
 
 impl std::fmt::Display for Trouble {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.detail.is_empty() {
-            f.write_str(self.kind.name())
+            f.write_str(self.name())
         } else {
-            write!(f, "{}: {}", self.kind.name(), self.detail)
+            write!(f, "{}: {}", self.name(), self.detail)
         }
     }
 }

@@ -185,6 +185,16 @@ pub enum HostSpec {
     Ssh(String),
 }
 
+impl HostSpec {
+    /// What the steps of a plan call it.
+    pub fn name(&self) -> String {
+        match self {
+            HostSpec::Local => "localhost".to_owned(),
+            HostSpec::Ssh(destination) => destination.clone(),
+        }
+    }
+}
+
 /// Connects to nothing.
 pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
     Ok(match declared {

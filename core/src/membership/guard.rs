@@ -23,6 +23,7 @@ pub fn forecast_change(facts: &CommonFacts, change: &MembershipChange) -> Change
             MembershipChange::Remove { id } => check_remove(facts, id, before, after, first.as_ref()),
             MembershipChange::Promote { id } => check_promote(facts, id, after),
             MembershipChange::MoveLeader { id } => check_move_leader(facts, id),
+            MembershipChange::Update { id, peer_urls } => check_update(facts, id, peer_urls),
         });
     ChangeForecast { before, after, first, verdict: verdict.unwrap_or_else(|stop| stop) }
 }
@@ -86,7 +87,7 @@ fn check_add(
             ),
             format!(
                 "Correct its URL in the member list first: `{}`.",
-                quote::command_line("etcdctl member update --peer-urls=URL", &[&member.id])
+                quote::command_line("quorate member update --peer-urls=URL", &[&member.label()])
             ),
         );
     }
@@ -124,11 +125,15 @@ fn check_add(
 
 /// A member that answers its clients, but not at any peer URL in the member list.
 fn find_moved_member(facts: &CommonFacts) -> Option<(&Member, &String)> {
-    let refuses = |member: &Member, url: &String| {
+    let mut moved = facts.reachable_members().filter(|member| has_moved(member));
+    moved.find_map(|member| Some((member, member.peer_urls.first()?)))
+}
+
+fn has_moved(member: &Member) -> bool {
+    let refuses = |url: &String| {
         member.peer_troubles.get(url).is_some_and(|trouble| trouble.kind == TroubleKind::ConnectionRefused)
     };
-    let mut moved = facts.reachable_members().filter(|m| m.peer_urls.iter().all(|url| refuses(m, url)));
-    moved.find_map(|member| Some((member, member.peer_urls.first()?)))
+    member.peer_urls.iter().all(refuses)
 }
 
 /// Two members under one address or name are one of the ways to lose a cluster.
@@ -212,7 +217,7 @@ fn check_remove(
     let member = find_member(facts, id)?;
     let mut notes = describe_absent_voters(facts, Some(id));
     if !member.reachable && member.started {
-        let trouble = member.trouble.as_ref().map_or("no-answer", |t| t.kind.name());
+        let trouble = member.trouble.as_ref().map_or("no-answer", |t| t.name());
         notes.push(format!(
             "{} does not answer ({trouble}). After removal it cannot rejoin with its old data: its replacement must \
              start with an empty data directory.",
@@ -299,7 +304,7 @@ fn check_promote(facts: &CommonFacts, id: &str, after: VoterCounts) -> GuardResu
         );
     }
     if !member.reachable {
-        let trouble = member.trouble.as_ref().map_or("no-answer", |t| t.kind.name());
+        let trouble = member.trouble.as_ref().map_or("no-answer", |t| t.name());
         return refuse(
             format!(
                 "{} does not answer ({trouble}): as a voter it would count against the quorum",
@@ -332,6 +337,46 @@ fn check_move_leader(facts: &CommonFacts, id: &str) -> GuardResult {
         );
     }
     Ok(ChangeVerdict::Allowed { notes: Vec::new() })
+}
+
+/// The others cannot connect to the member until it listens at the new URLs: it counts as lost, unless its old ones are dead.
+fn check_update(facts: &CommonFacts, id: &str, peer_urls: &[String]) -> GuardResult {
+    let member = find_member(facts, id)?;
+    let name = member.label();
+    if has_same_urls(&member.peer_urls, peer_urls) {
+        return Err(ChangeVerdict::Nothing { why: format!("{name} already has these peer URLs") });
+    }
+    require_unique_identity(
+        &simulate_change(facts, &MembershipChange::Remove { id: id.into() }),
+        None,
+        peer_urls,
+    )?;
+    let keeps_url = member.peer_urls.iter().any(|old| peer_urls.iter().any(|new| is_same_url(old, new)));
+    let others = facts.voters().filter(|other| other.id != id && is_serving(other));
+    let is_needed = member.voter && facts.voters().count() > 1 && !quorum::have_quorum(facts, others);
+    if is_needed && !keeps_url && !has_moved(member) {
+        return refuse(
+            format!(
+                "the other voters have no quorum without {name}: if it does not listen at the new URL, every write stops"
+            ),
+            "Start the voters that are down. With etcd, you can give the old URL beside the new one, and drop it later.",
+        );
+    }
+    let mut notes = vec![format!(
+        "Only the member list changes. The server of {name} must listen at {}, with a certificate for it if that is TLS: \
+         change its settings, and restart it.",
+        peer_urls.join(",")
+    )];
+    notes.extend(describe_absent_voters(facts, Some(id)));
+    Ok(ChangeVerdict::Allowed { notes })
+}
+
+/// Whether the listed peer URLs are the wanted ones. The third address of a ZooKeeper server is for clients.
+pub fn has_same_urls(listed: &[String], wanted: &[String]) -> bool {
+    let is_in = |all: &[String], url: &String| all.iter().any(|other| is_same_url(other, url));
+    let is_client = |at: usize, url: &String| at == 2 && !url.contains("://");
+    listed.iter().all(|url| is_in(wanted, url))
+        && wanted.iter().enumerate().all(|(at, url)| is_client(at, url) || is_in(listed, url))
 }
 
 /// Who takes over before the leader is removed: a voter that serves, and has the latest term.

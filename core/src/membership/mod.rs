@@ -3,14 +3,14 @@
 
 mod guard;
 
-pub use guard::forecast_change;
+pub use guard::{forecast_change, has_same_urls};
 
 use crate::facts::{CommonFacts, Member, Observed, Role};
 use crate::quorum;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// One change of the membership. Members are identified by their hex id, because a name can be reused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, schemars::JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum MembershipChange {
     /// Add a member.
@@ -37,6 +37,13 @@ pub enum MembershipChange {
         /// Hex id of the new leader.
         id: String,
     },
+    /// Give a member other peer URLs.
+    Update {
+        /// Hex id.
+        id: String,
+        /// Its new peer URLs.
+        peer_urls: Vec<String>,
+    },
 }
 
 impl MembershipChange {
@@ -46,9 +53,30 @@ impl MembershipChange {
             MembershipChange::Add { .. } => None,
             MembershipChange::Remove { id }
             | MembershipChange::Promote { id }
+            | MembershipChange::Update { id, .. }
             | MembershipChange::MoveLeader { id } => Some(id),
         }
     }
+}
+
+/// Result of a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, schemars::JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ChangeOutcome {
+    /// Not tried.
+    NotTried,
+    /// Done, and confirmed by the cluster.
+    Done,
+    /// Nothing to do: the cluster was already in this state.
+    Nothing,
+    /// The server becomes a member by itself when it starts.
+    OnStart,
+    /// Refused, by quorate or by the server; nothing was changed.
+    Refused,
+    /// No answer; the cluster does not show the change yet.
+    InDoubt,
+    /// The request could not be sent; nothing was changed.
+    Failed,
 }
 
 /// The numbers that decide whether a cluster can write.
@@ -169,6 +197,7 @@ fn plan_step(facts: &CommonFacts, change: &MembershipChange) -> PlannedChange {
         }
         MembershipChange::Remove { id }
         | MembershipChange::Promote { id }
+        | MembershipChange::Update { id, .. }
         | MembershipChange::MoveLeader { id } => {
             facts.find_member(id).map_or_else(|| id.clone(), Member::label)
         }
@@ -194,6 +223,9 @@ pub fn simulate_change(facts: &CommonFacts, change: &MembershipChange) -> Common
             }
         }
         MembershipChange::MoveLeader { id } => set_leader(&mut facts, id),
+        MembershipChange::Update { id, peer_urls } => {
+            facts.members.iter_mut().filter(|m| m.id == *id).for_each(|m| m.peer_urls.clone_from(peer_urls));
+        }
     }
     facts
 }

@@ -1,6 +1,8 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
 use super::executor::{CheckResult, Driver};
+use super::member_change::ChangeResult;
+use super::supervisor::Supervisor;
 use super::verified_snapshots::VerifiedSnapshots;
 use super::{AnyCondition, AnyOperation, LOCAL_HOST, Plan};
 use crate::backend::consul::Consul;
@@ -14,6 +16,7 @@ use crate::quorum::{self, Quorum};
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
@@ -41,11 +44,18 @@ pub struct Timeouts {
     pub idle: Duration,
     /// A machine to log in, and to answer one query.
     pub host: Duration,
+    /// Upkeep: a member to catch up, or the servers to accept a change.
+    pub ready: Duration,
 }
 
 impl Default for Timeouts {
     fn default() -> Timeouts {
-        Timeouts { service: Duration::from_secs(120), idle: Duration::from_secs(30), host: HOST_TIMEOUT }
+        Timeouts {
+            service: Duration::from_secs(120),
+            idle: Duration::from_secs(30),
+            host: HOST_TIMEOUT,
+            ready: Duration::from_secs(300),
+        }
     }
 }
 
@@ -80,6 +90,12 @@ pub struct LiveDriver {
     servers: Servers,
     /// How a look at all members is taken.
     look: ObserveOptions,
+    pub(super) target: Target,
+    /// The id that the cluster reports after the plan, if it has one.
+    pub(super) cluster_id: Option<String>,
+    supervisor: Option<Rc<dyn Supervisor>>,
+    /// Changes of members that this process has asked for.
+    pub(super) changes: RefCell<Vec<ChangeResult>>,
     pub(super) snapshots: VerifiedSnapshots,
     pub(super) limits: Timeouts,
 }
@@ -100,7 +116,38 @@ impl LiveDriver {
         for (name, spec) in specs.chain([here]) {
             hosts.insert(name, machines.open(&spec)?);
         }
-        Ok(LiveDriver { hosts, servers, look, snapshots: VerifiedSnapshots::default(), limits })
+        Ok(LiveDriver {
+            hosts,
+            servers,
+            look,
+            target: target.clone(),
+            cluster_id: plan.new_cluster_id.clone(),
+            supervisor: None,
+            changes: RefCell::default(),
+            snapshots: VerifiedSnapshots::default(),
+            limits,
+        })
+    }
+
+    /// A plan of upkeep needs one.
+    #[must_use]
+    pub fn with_supervisor(self, supervisor: Rc<dyn Supervisor>) -> LiveDriver {
+        LiveDriver { supervisor: Some(supervisor), ..self }
+    }
+
+    pub(super) fn supervisor(&self) -> Result<&dyn Supervisor, String> {
+        self.supervisor.as_deref().ok_or_else(|| "this step is not part of a recovery".to_owned())
+    }
+
+    /// How the changes of members ended, in order.
+    pub fn take_change_results(&self) -> Vec<ChangeResult> {
+        self.changes.take()
+    }
+
+    /// Upkeep can take hours, and certificates expire meanwhile.
+    pub(super) fn observe_options(&self) -> ObserveOptions {
+        let now = self.supervisor.as_ref().map_or(self.look.now, |supervisor| supervisor.now());
+        ObserveOptions { timeout: QUORUM_TIMEOUT, now, ..self.look.clone() }
     }
 
     pub(super) fn etcd(&self) -> Result<&Etcd, String> {
@@ -142,15 +189,13 @@ impl LiveDriver {
     }
 
     pub(super) async fn observe_members(&self) -> Facts {
-        let options = ObserveOptions { timeout: QUORUM_TIMEOUT, ..self.look.clone() };
-        self.backend().observe(&options).await
+        self.backend().observe(&self.observe_options()).await
     }
 
     /// The same for servers that are starting: they are asked no more than the verdict on the quorum needs.
     pub(super) async fn observe_starting_members(&self) -> Facts {
         if let Ok(zookeeper) = self.zookeeper() {
-            let options = ObserveOptions { timeout: QUORUM_TIMEOUT, ..self.look.clone() };
-            let facts = zookeeper.observe_client_ports(&options).await;
+            let facts = zookeeper.observe_client_ports(&self.observe_options()).await;
             if quorum::assess_quorum(&facts.common).state != quorum::QuorumState::Unknown {
                 return facts;
             }
@@ -234,7 +279,7 @@ pub(super) async fn try_endpoints<T>(
     Err(why)
 }
 
-/// A look that is sure.
+/// `Yes` if the condition holds, else `No` with the reason.
 pub(super) fn met_or(is: bool, otherwise: impl FnOnce() -> String) -> CheckResult {
     if is { CheckResult::Yes } else { CheckResult::No(otherwise()) }
 }

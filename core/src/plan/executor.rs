@@ -8,6 +8,10 @@
 //! | done | no | stop: the effect is gone |
 //! | not started, in doubt, failed | no | check the preconditions, act, demand the effect |
 //!
+//! That is a recovery, in which nothing else changes the cluster. During upkeep the effect of a step does not last, and can be
+//! there for another reason: it is looked at only for a step that was begun and is not done. A step without an effect is done
+//! when its action has succeeded.
+//!
 //! What cannot be seen is never taken for either: the run stops and can be resumed. Cancelling is looked at between
 //! steps only.
 
@@ -26,7 +30,7 @@ const EFFECT_RECHECK_LIMIT: Duration = Duration::from_secs(15);
 /// How long a condition that cannot be checked is checked again before the run stops: a busy machine answers late.
 const CHECK_RETRY_LIMIT: Duration = Duration::from_secs(8);
 
-/// How long it is waited for that a command of a process that was killed comes to its end.
+/// How long to wait for a command that a killed run left running.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// What looks and acts: the real one asks hosts and servers, a test's one a model.
@@ -171,7 +175,11 @@ impl Executor<'_> {
         }
         for step in &self.plan.steps {
             self.check_not_cancelled(step)?;
-            self.execute_step(step, consent).await?;
+            if self.plan.purpose.is_recovery() {
+                self.execute_step(step, consent).await?;
+            } else {
+                self.execute_upkeep_step(step, consent).await?;
+            }
         }
         if !journal::is_over(self.journal.lines()) {
             self.append_record(JournalRecord::Finished)?;
@@ -197,14 +205,46 @@ impl Executor<'_> {
                     let is_done = progress == StepProgress::InDoubt && self.has_finished_since(step).await?;
                     return if is_done { self.record_already_done(step) } else { Err(error) };
                 }
-                self.append_record(JournalRecord::Started { step: id() })?;
-                (self.emit)(StepEvent::Started { step: id() });
-                self.apply_step(step, consent).await?;
-                let took_ms = began.elapsed_ms() as u64;
-                self.append_record(JournalRecord::Done { step: id(), already: false, took_ms })?;
-                (self.emit)(StepEvent::Done { step: id(), took_ms });
+                self.take_step(step, began, consent).await?;
             }
         }
+        Ok(())
+    }
+
+    async fn execute_upkeep_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let began = Deadline::after(Duration::ZERO);
+        match self.journal.step_progress(&step.id) {
+            StepProgress::Done => {
+                (self.emit)(StepEvent::Skipped { step: step.id.clone() });
+                return Ok(());
+            }
+            StepProgress::InDoubt | StepProgress::Failed => {
+                self.wait_until_idle(step, &step.action).await?;
+                if !step.effect.is_empty() && self.find_unmet(step, &step.effect).await?.is_none() {
+                    return self.record_already_done(step);
+                }
+            }
+            StepProgress::NotStarted | StepProgress::Undone => {}
+        }
+        // Preconditions wait, and end their wait when a stop is requested.
+        let is_ready = self.check_preconditions(step).await;
+        self.check_not_cancelled(step).and(is_ready)?;
+        self.take_step(step, began, consent).await
+    }
+
+    async fn take_step(
+        &mut self,
+        step: &Step,
+        began: Deadline,
+        consent: &Consent,
+    ) -> Result<(), ExecutionError> {
+        let id = || step.id.clone();
+        self.append_record(JournalRecord::Started { step: id() })?;
+        (self.emit)(StepEvent::Started { step: id() });
+        self.apply_step(step, consent).await?;
+        let took_ms = began.elapsed_ms() as u64;
+        self.append_record(JournalRecord::Done { step: id(), already: false, took_ms })?;
+        (self.emit)(StepEvent::Done { step: id(), took_ms });
         Ok(())
     }
 
@@ -257,6 +297,9 @@ impl Executor<'_> {
     /// Acts and demands the effect. An action that answers with an error may have been done all the same.
     async fn apply_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
         let answer = self.driver.apply(&step.action, consent).await;
+        if let (Err(why), false) = (&answer, self.plan.purpose.is_recovery()) {
+            return Err(self.record_failure(step, why.clone())?);
+        }
         let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
         loop {
             let not = match (self.find_unmet(step, &step.effect).await, &answer) {
@@ -343,8 +386,12 @@ impl Executor<'_> {
 
     async fn undo_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
         let id = || step.id.clone();
-        let Undo::By { action, pre, effect } = &step.undo else { return Ok(()) };
         let in_doubt = self.journal.step_progress(&step.id) != StepProgress::Done;
+        let Undo::By { action, pre, effect } = &step.undo else {
+            // No server is started again while the user's command is at work on it.
+            let may_be_at_work = in_doubt && !self.plan.purpose.is_recovery();
+            return if may_be_at_work { self.wait_until_idle(step, &step.action).await } else { Ok(()) };
+        };
         if in_doubt {
             self.wait_until_idle(step, &step.action).await?;
             self.wait_until_idle(step, action).await?;

@@ -5,15 +5,16 @@
 use super::Plan;
 use super::journal_version::parse_line;
 use crate::stored::{NewerFormat, ParseError};
+use crate::trust;
 use crate::value::format_hex;
-use crate::{private, trust};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::fs::{File, TryLockError};
-use std::io::{self, Read, Seek, Write};
+use std::io::{self};
 use std::path::{Path, PathBuf};
+
+pub use super::journal_storage::{JournalFile, MemoryStorage};
 
 /// Name of the file in a run's directory.
 pub const JOURNAL_FILE: &str = "journal.jsonl";
@@ -46,7 +47,7 @@ pub enum JournalRecord {
     },
     /// A process begins or goes on.
     Begun {
-        /// `run`, `resume` or `rollback`.
+        /// `run`, `resume`, `rollback` or `abandon`.
         verb: String,
         /// How it was agreed to: `typed` or `--yes`.
         consent: String,
@@ -105,7 +106,7 @@ pub enum JournalRecord {
     },
     /// Every step is done.
     Finished,
-    /// Everything that could be undone is.
+    /// Everything that could be undone is. After `abandon`, nothing was undone.
     RolledBack,
 }
 
@@ -133,7 +134,7 @@ pub enum StepProgress {
 /// Why a journal cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
-    #[error("another quorate process is running this recovery")]
+    #[error("another quorate process is working on this run")]
     Busy,
     /// Something in it is not as it was written.
     #[error("line {line} of the journal is damaged: {why}")]
@@ -239,6 +240,12 @@ impl Journal {
         Ok(())
     }
 
+    /// Ends the run without undoing anything. `consent` says how that was agreed to.
+    pub fn abandon(&mut self, consent: &str, now: Timestamp) -> Result<(), JournalError> {
+        self.append(JournalRecord::Begun { verb: ABANDON.into(), consent: consent.into() }, now)?;
+        self.append(JournalRecord::RolledBack, now)
+    }
+
     /// How far a step has come.
     pub fn step_progress(&self, id: &str) -> StepProgress {
         step_progress(&self.lines, id)
@@ -287,6 +294,16 @@ pub fn is_rolled_back(lines: &[JournalLine]) -> bool {
     })
 }
 
+/// The verb that ends a run of upkeep as it is.
+pub const ABANDON: &str = "abandon";
+
+/// Whether the run was ended as it was. It has no record of its own, so every quorate sees that it is over.
+pub fn is_abandoned(lines: &[JournalLine]) -> bool {
+    lines.windows(2).any(|pair| {
+        matches!((&pair[0].record, &pair[1].record), (JournalRecord::Begun { verb, .. }, JournalRecord::RolledBack) if verb == ABANDON)
+    })
+}
+
 /// Whether nothing is left to do.
 pub fn is_over(lines: &[JournalLine]) -> bool {
     find_end(lines).is_some()
@@ -332,54 +349,6 @@ fn parse_lines(bytes: &[u8]) -> Result<(Vec<JournalLine>, String), JournalError>
         lines.push(line);
     }
     Ok((lines, last_hash))
-}
-
-/// A file, locked until this is dropped.
-#[derive(Debug)]
-pub struct JournalFile {
-    path: PathBuf,
-    file: File,
-}
-
-impl JournalFile {
-    /// Opens or makes the journal of a run, for its owner only, and locks it.
-    pub fn lock(dir: &Path) -> Result<JournalFile, JournalError> {
-        let path = dir.join(JOURNAL_FILE);
-        let io = |error| JournalError::Io { path: path.clone(), error };
-        private::create_private_dir(dir).map_err(io)?;
-        let file = private::open_private_log(&path).map_err(io)?;
-        match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(JournalError::Busy),
-            Err(TryLockError::Error(error)) => return Err(io(error)),
-        }
-        for above in [Some(dir), dir.parent()].into_iter().flatten() {
-            trust::open_directory(above).and_then(|dir| dir.sync_all()).map_err(io)?;
-        }
-        Ok(JournalFile { path, file })
-    }
-
-    fn io_error(&self, error: io::Error) -> JournalError {
-        JournalError::Io { path: self.path.clone(), error }
-    }
-}
-
-impl JournalStorage for JournalFile {
-    fn read(&mut self) -> Result<Vec<u8>, JournalError> {
-        let mut bytes = Vec::new();
-        let read = self.file.rewind().and_then(|()| self.file.read_to_end(&mut bytes));
-        read.map(|_| bytes).map_err(|error| self.io_error(error))
-    }
-
-    fn append(&mut self, bytes: &[u8]) -> Result<(), JournalError> {
-        let written = self.file.write_all(bytes).and_then(|()| self.file.sync_all());
-        written.map_err(|error| self.io_error(error))
-    }
-
-    fn truncate(&mut self, length: u64) -> Result<(), JournalError> {
-        let cut = self.file.set_len(length).and_then(|()| self.file.sync_all());
-        cut.map_err(|error| self.io_error(error))
-    }
 }
 
 #[cfg(test)]

@@ -8,14 +8,20 @@ pub(crate) mod condition;
 mod copies;
 pub mod driver;
 pub mod executor;
+mod hand_over;
+mod identity;
 pub mod journal;
+mod journal_storage;
 pub mod journal_version;
 mod leftovers;
+pub mod member_change;
+mod member_ref;
 pub(crate) mod operation;
 pub mod outline;
 pub(crate) mod part;
 pub(crate) mod position;
 mod prelude;
+mod purpose;
 pub(crate) mod raft_db_head;
 pub mod refusal;
 pub mod rehearse;
@@ -24,6 +30,7 @@ pub mod runs;
 pub(crate) mod server_logs;
 mod service;
 pub mod shell;
+pub mod supervisor;
 mod variants;
 mod verified_snapshots;
 #[cfg(test)]
@@ -31,7 +38,11 @@ pub(crate) mod model;
 
 pub use condition::*;
 pub use copies::{Position, RecoveryStart, SeenCopy};
+pub(crate) use identity::random_hex;
+pub use identity::{identify_cluster, new_run_id};
+pub use member_ref::MemberRef;
 pub use operation::*;
+pub use purpose::Purpose;
 
 use crate::host::HostSpec;
 use crate::service::{ServiceManager, ServiceState};
@@ -44,8 +55,10 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a plan.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v2";
+/// Schema of a plan of upkeep, and the newest that can be read.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v3";
+/// A recovery needs nothing of version 3, so an older quorate can continue it.
+pub const RECOVERY_SCHEMA: &str = "quorate.plan/v2";
 pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
 /// The host that is this machine.
@@ -55,15 +68,18 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v2`. It has all fields of version 1.
+    /// `quorate.plan/v2` for a recovery, else `quorate.plan/v3`. Each has all fields of the versions before it.
     pub schema: String,
+    /// What it is for; left out for a recovery.
+    #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
+    pub purpose: Purpose,
     /// Names this run: in the journal's path, in the names of what is set aside.
     pub run_id: String,
     /// Which system: `etcd`.
     pub backend: String,
     /// Name of the cluster, as the user calls it.
     pub cluster: String,
-    /// Hex id of the cluster that is lost.
+    /// Hex id of the cluster before the run.
     pub cluster_id: String,
     /// Hex id of the cluster that will be; `None` where the system has none.
     pub new_cluster_id: Option<String>,
@@ -72,9 +88,10 @@ pub struct Plan {
     pub made_at: Timestamp,
     /// Version of quorate that made it.
     pub quorate: String,
-    /// What will be lost, or why nothing will.
-    pub loss: DataLoss,
-    /// Which data the cluster continues with, as a sentence.
+    /// What will be lost, or why nothing will. Only a recovery has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss: Option<DataLoss>,
+    /// Which data the cluster continues with, as a sentence. For a new member: how to start its server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
     /// Until when the run can be rolled back, as a sentence.
@@ -216,13 +233,15 @@ pub enum MemberOutcome {
     Restarts,
     /// Nothing is done to it.
     Unchanged,
+    /// Its database is written again without its free pages.
+    Defragmented,
 }
 
 /// A server on its host: how it is started and stopped, and how it is recognised.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ServiceSpec {
-    /// By what.
+    /// The service manager.
     pub manager: ServiceManager,
     /// How it stood when the plan was made: what starting it again brings back.
     pub standing: ServiceState,
@@ -279,7 +298,7 @@ pub struct Ownership {
 pub struct Step {
     /// Stable and in order: `07-swap-in-n1`.
     pub id: String,
-    /// Which part of the recovery it belongs to.
+    /// Which part of the plan it belongs to.
     pub phase: Phase,
     /// On which of the plan's hosts.
     pub host: String,
@@ -291,7 +310,7 @@ pub struct Step {
     pub pre: Vec<AnyCondition>,
     /// What is done.
     pub action: AnyOperation,
-    /// What is so afterwards and stays so to the end of the plan.
+    /// What is so afterwards. In a recovery it stays so to the end of the plan.
     pub effect: Vec<AnyCondition>,
     /// How long the effect may take to show, in seconds, once the action has returned.
     pub settle_s: u32,
@@ -340,7 +359,7 @@ impl StepList {
     }
 }
 
-/// Parts of a recovery, in order.
+/// Parts of a plan, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
@@ -360,6 +379,8 @@ pub enum Phase {
     Start,
     /// The others, one at a time.
     Rejoin,
+    /// Work on one member at a time, while the others serve.
+    Upkeep,
     /// The whole is verified and saved.
     Finish,
 }
@@ -376,6 +397,7 @@ impl Phase {
             Phase::Swap => "swap",
             Phase::Start => "start",
             Phase::Rejoin => "rejoin",
+            Phase::Upkeep => "upkeep",
             Phase::Finish => "finish",
         }
     }

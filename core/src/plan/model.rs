@@ -3,7 +3,7 @@
 pub(crate) mod replication;
 
 use super::executor::{CheckResult, Driver};
-use super::journal::{JournalError, JournalStorage};
+pub(crate) use super::journal::MemoryStorage;
 use super::part::join_part;
 use super::run_files::{RunFiles, data_names, group_by_run};
 use super::{AnyCondition, AnyOperation, Plan, Resource};
@@ -15,7 +15,6 @@ use replication::Replica;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::rc::Rc;
 
 /// A plan of run r1 that puts new data in the place of three members.
 pub(crate) fn sample_plan() -> Plan {
@@ -50,36 +49,6 @@ pub(crate) const OTHER_CLUSTER: &str = "bbbb";
 pub(crate) fn test_consent() -> Consent {
     let question = ConsentRequest { what: "", word: "w", yes: true };
     Consent::obtain(question, |_| Ok(None)).expect("agreed")
-}
-
-/// A journal in memory.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct MemoryStorage(Rc<RefCell<Vec<u8>>>);
-
-impl MemoryStorage {
-    pub(crate) fn with_bytes(bytes: &[u8]) -> MemoryStorage {
-        MemoryStorage(Rc::new(RefCell::new(bytes.to_vec())))
-    }
-
-    pub(crate) fn bytes(&self) -> Vec<u8> {
-        self.0.borrow().clone()
-    }
-}
-
-impl JournalStorage for MemoryStorage {
-    fn read(&mut self) -> Result<Vec<u8>, JournalError> {
-        Ok(self.bytes())
-    }
-
-    fn append(&mut self, bytes: &[u8]) -> Result<(), JournalError> {
-        self.0.borrow_mut().extend_from_slice(bytes);
-        Ok(())
-    }
-
-    fn truncate(&mut self, length: u64) -> Result<(), JournalError> {
-        self.0.borrow_mut().truncate(length as usize);
-        Ok(())
-    }
 }
 
 /// What happens to the n-th action.

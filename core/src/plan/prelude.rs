@@ -13,10 +13,11 @@ pub(super) use super::part::{is_whole, join_part, path_in_part};
 pub(super) use super::shell::{
     chain_words, decimal_id, format_mode, function_call, owner_and_mode, path_text, to_argv,
 };
+pub(super) use super::supervisor::{Delay, met_unless};
 pub(super) use super::variants::variants;
 pub(super) use crate::consent::Consent;
 pub(super) use crate::host::{FileContent, Host};
-pub(super) use crate::plan::{LOCAL_HOST, Ownership};
+pub(super) use crate::plan::{LOCAL_HOST, MemberRef, Ownership};
 pub(super) use crate::transport::Deadline;
 pub(super) use async_trait::async_trait;
 pub(super) use schemars::JsonSchema;

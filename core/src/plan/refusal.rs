@@ -18,6 +18,10 @@ pub struct Refusal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RefusalRule {
     HasQuorum,
+    /// Upkeep needs members that do not serve, or that are busy.
+    NotServing,
+    /// The version of a server has a fault in what is to be done.
+    KnownFault,
     /// Another recovery was begun and is not known to be over.
     Unfinished,
     Undecided,

@@ -39,7 +39,10 @@ pub enum RehearsalResult {
 pub async fn rehearse(plan: &Plan, driver: &dyn Driver) -> Vec<StepRehearsal> {
     let mut rehearsed = Vec::new();
     for (at, step) in plan.steps.iter().enumerate() {
-        let verdict = rehearse_step(step, &plan.steps[..at], driver).await;
+        let verdict = match plan.purpose.is_recovery() && is_already_done(step, driver).await {
+            true => RehearsalResult::AlreadyTrue,
+            false => rehearse_step(step, &plan.steps[..at], driver).await,
+        };
         rehearsed.push(StepRehearsal { step: step.id.clone(), verdict });
     }
     rehearsed
@@ -53,9 +56,6 @@ pub fn can_run(rehearsed: &[StepRehearsal]) -> bool {
 }
 
 async fn rehearse_step(step: &Step, before: &[Step], driver: &dyn Driver) -> RehearsalResult {
-    if is_already_done(step, driver).await {
-        return RehearsalResult::AlreadyTrue;
-    }
     let mut assumed = Vec::new();
     for condition in &step.pre {
         let what = condition.condition().describe();

@@ -49,7 +49,7 @@ impl RunDirs {
         Ok(ScratchDir { dir, _lock: lock })
     }
 
-    /// One process at a time may recover a cluster.
+    /// One process at a time may work on the servers of a cluster.
     pub fn lock_cluster(&self, cluster_id: &str) -> Result<File, Failure> {
         private::create_private_dir(&self.dir)?;
         let name: String = cluster_id.chars().filter(char::is_ascii_alphanumeric).collect();
@@ -62,7 +62,7 @@ impl RunDirs {
                 Ok(file)
             }
             Err(TryLockError::WouldBlock) => Err(Failure::refused(format!(
-                "another quorate{} is recovering this cluster",
+                "another quorate{} is working on this cluster",
                 describe_lock_holder(&path)
             ))
             .hint("wait until it has finished, or stop it: its run can be resumed")),

@@ -12,12 +12,12 @@ use crate::host::local::LocalHost;
 use crate::host::{HostSpec, Hosts};
 use crate::plan::driver::free_space_near;
 use crate::plan::runs::{RunDirs, ScratchDir};
+use crate::plan::{new_run_id, random_hex};
 use crate::quorum::{self, QuorumState};
-use crate::site::gather;
+use crate::site::gather::{self, FileReading};
 use crate::target::Target;
 use crate::transport::Deadline;
 
-use crate::value::format_hex;
 use std::collections::BTreeMap;
 
 /// By how much revisions are raised: a week at 1500 writes a second, as etcd's own documentation has it.
@@ -34,10 +34,7 @@ pub(super) async fn observe_situation(
     let backend = open_backend(target)?;
     let now = (here.clock)();
     let ask = observe_options(here.state_dir.clone(), now);
-    let mut random = [0u8; 12];
-    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
-    let hex = format_hex(&random);
-    let run_id = format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), &hex[..4]);
+    let run_id = new_run_id(now)?;
     let run_dir = run_dirs.run_dir(&run_id);
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
@@ -48,7 +45,7 @@ pub(super) async fn observe_situation(
             hosts,
             target.backend,
             &target.members,
-            scratch.as_ref().map(ScratchDir::path),
+            scratch.as_ref().map_or(FileReading::Local, |scratch| FileReading::All(scratch.path())),
         )
         .await;
         (facts, sites)
@@ -56,7 +53,7 @@ pub(super) async fn observe_situation(
         // side by side: what the disks hold is read for as long as the members are given to answer
         tokio::join!(
             backend.observe(&ask),
-            gather::inspect_sites(hosts, target.backend, &target.members, None)
+            gather::inspect_sites(hosts, target.backend, &target.members, FileReading::Local)
         )
     };
     if target.backend == BackendKind::Consul
@@ -95,7 +92,7 @@ pub(super) async fn observe_situation(
     let program_here = gather::find_local_program(&sites).await;
     let free = free_space_near(&LocalHost, &run_dir, Deadline::after(QUERY_TIMEOUT)).await;
     let mut situation = Situation {
-        token: format!("quorate-{run_id}-{}", &hex[4..]),
+        token: format!("quorate-{run_id}-{}", random_hex::<10>()?),
         run_id,
         now,
         quorate: env!("CARGO_PKG_VERSION").to_owned(),

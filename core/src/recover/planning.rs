@@ -112,18 +112,18 @@ fn may_change_soon(refusal: &Refusal, situation: &Situation) -> bool {
 }
 
 /// Refuses a plan that would need a login where none is sent: that must not show after the old cluster was stopped.
-fn check_credentials(plan: &Plan, target: &Target) -> Result<(), Failure> {
+pub fn check_credentials(plan: &Plan, target: &Target) -> Result<(), Failure> {
     let backend = open_backend(target)?;
     let resources = plan.steps.iter().flat_map(|step| step.action.operation().resources());
     let mut members = resources.filter_map(|resource| match resource {
         Resource::Member(url) => Some(url),
         Resource::Path(..) | Resource::BuiltPath(..) | Resource::Servers(_) => None,
     });
-    match members.find(|url| !backend.sends_credentials_to(url)) {
+    match members.find(|url| !url.is_empty() && !backend.sends_credentials_to(url)) {
         None => Ok(()),
         Some(url) => Err(Failure::refused(format!(
-            "the recovery must log in at {url}, but credentials are not sent to an address that only a member \
-             reports"
+            "the {} must log in at {url}, but credentials are not sent to an address that only a member reports",
+plan.purpose.noun()
         ))
         .hint("add it to the config file as the endpoint of its member")),
     }

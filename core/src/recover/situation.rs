@@ -4,7 +4,7 @@ use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
-use crate::plan::{DataLoss, PLAN_SCHEMA, Plan, SeenCopy, Step};
+use crate::plan::{DataLoss, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -118,7 +118,8 @@ impl Situation {
     ) -> Plan {
         let hosts = self.sites.values().map(|site| (site.host.clone(), site.spec.clone()));
         Plan {
-            schema: PLAN_SCHEMA.to_owned(),
+            schema: RECOVERY_SCHEMA.to_owned(),
+            purpose: Purpose::Recovery,
             run_id: self.run_id.clone(),
             backend: self.facts.common.backend.name().to_owned(),
             cluster: self.cluster.clone(),
@@ -126,7 +127,7 @@ impl Situation {
             new_cluster_id: Some(new_cluster_id.to_owned()),
             made_at: self.now,
             quorate: self.quorate.clone(),
-            loss,
+            loss: Some(loss),
             source: None,
             rollback_limit: None,
             expected_s: Some(self.estimate_seconds(&steps)),

@@ -153,25 +153,12 @@ impl Manager for CommandLines {
         Ok(())
     }
 
-    /// Finds a shell that still runs its start or stop. Locally and over ssh, its arguments end in the same way.
     async fn pending_command(
         &self,
         service: &Service<'_>,
         deadline: Deadline,
     ) -> Result<Option<String>, ServiceError> {
-        let lines = [&self.start, &self.stop];
-
-        let mut all = service.host.list_processes(&[], deadline).await?;
-        let ours = lines.map(|line| detached_argv(line));
-
-        all.retain(|process| ours.iter().any(|argv| process.argv.ends_with(argv)));
-        if all.is_empty() {
-            return Ok(None);
-        }
-        // Any user can start a process with these arguments.
-        let user = service.host.user_id(deadline).await?;
-        let found = all.iter().find(|process| process.uid == 0 || process.uid == user);
-        Ok(found.map(|process| format!("process {} is still running its command", process.id.pid)))
+        Ok(find_detached_process(service.host, &[&self.start, &self.stop], deadline).await?)
     }
 
     async fn read_launch(&self, _: &dyn Host, _: Deadline) -> Result<Launch, String> {
@@ -195,6 +182,24 @@ impl Manager for CommandLines {
     }
 }
 
-fn detached_argv(line: &str) -> Vec<std::ffi::OsString> {
+/// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way.
+pub(crate) async fn find_detached_process(
+    host: &dyn Host,
+    lines: &[&str],
+    deadline: Deadline,
+) -> Result<Option<String>, HostError> {
+    let mut all = host.list_processes(&[], deadline).await?;
+    all.retain(|process| lines.iter().any(|line| process.argv.ends_with(&detached_argv(line))));
+    if all.is_empty() {
+        return Ok(None);
+    }
+    // Any user can start a process with these arguments.
+    let user = host.user_id(deadline).await?;
+    let found = all.iter().find(|process| process.uid == 0 || process.uid == user);
+    Ok(found.map(|process| format!("process {} is still running its command", process.id.pid)))
+}
+
+/// Runs a line of the user. The end of its output is on standard error.
+pub(crate) fn detached_argv(line: &str) -> Vec<std::ffi::OsString> {
     to_argv(&["sh", "-c", DETACHED_SCRIPT, "quorate", line])
 }

@@ -198,6 +198,11 @@ pub trait Manager: Sync {
         (Duration::ZERO, Duration::ZERO)
     }
 
+    /// Variables for a command of the user that runs while it is held.
+    fn held_variables(&self) -> Vec<(&'static str, String)> {
+        Vec::new()
+    }
+
     /// What a person would type, as argument vectors.
     fn commands(&self, verb: ServiceVerb, data: &ServerData) -> Vec<Vec<String>>;
 

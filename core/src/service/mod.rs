@@ -8,6 +8,7 @@ mod static_pod;
 mod systemd;
 
 pub use commands::CommandLines;
+pub(crate) use commands::{detached_argv, find_detached_process};
 pub use manager::{Declared, Launch, Manager, ServiceVerb};
 pub use static_pod::{Manifest, moved_manifest_path};
 pub use systemd::{HOLD_LIBRARY, Unit};

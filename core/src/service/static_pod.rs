@@ -222,6 +222,13 @@ impl Manager for Manifest {
         }
     }
 
+    fn held_variables(&self) -> Vec<(&'static str, String)> {
+        moved_manifest_path(&self.0)
+            .map(|moved| ("QUORATE_MANIFEST", moved.display().to_string()))
+            .into_iter()
+            .collect()
+    }
+
     fn script_arguments(&self, _: ServiceVerb) -> Option<[String; 3]> {
         let moved = moved_manifest_path(&self.0).unwrap_or_default();
         Some(["pod".into(), self.0.display().to_string(), moved.display().to_string()])

@@ -43,7 +43,7 @@ fn is_same_log(site: &Site, other: &Site) -> bool {
     site.wal_dir.is_some() && site.wal_dir == other.wal_dir
 }
 
-fn check_service(member: &Member, site: &Site) -> Result<(), Refusal> {
+pub(crate) fn check_service(member: &Member, site: &Site) -> Result<(), Refusal> {
     let (pid, origin, manager) = match &site.service_mismatch {
         Some(ServiceMismatch::StartedBy { pid, origin, manager }) => (pid, origin, manager),
         Some(ServiceMismatch::StartsOther(program)) => {
@@ -119,7 +119,7 @@ fn check_service(member: &Member, site: &Site) -> Result<(), Refusal> {
     ))
 }
 
-fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal> {
+pub(crate) fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal> {
     let name = member.label();
     let dir = site.data_dir.display();
     if let Some(own) = &site.other_data_dir {

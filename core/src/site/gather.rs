@@ -24,7 +24,7 @@ use crate::host::{Host, HostError, HostSpec, Hosts, Process, trusted};
 use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
 use crate::plan::operation::fetch_files;
-use crate::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
+use crate::plan::{Ownership, ProcessSpec, ServiceSpec};
 use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceState};
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
@@ -44,24 +44,36 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(3600);
 /// Bytes that are left free where files of other hosts are put to be read.
 const FREE_SPACE_MARGIN: u64 = 64 << 20;
 
-/// Every declared member's place, by the member's name. `scratch` is a private directory: files of other hosts are
-/// copied there and read; without it they stay unread.
+/// Which data directories of etcd are read, entry by entry.
+#[derive(Debug, Clone, Copy)]
+pub enum FileReading<'a> {
+    None,
+    Local,
+    /// Those of other hosts are copied to this private directory.
+    All(&'a Path),
+}
+
+/// Every declared member's place, by the member's name.
 pub async fn inspect_sites(
     hosts: &Hosts,
     backend: BackendKind,
     declared: &BTreeMap<String, DeclaredMember>,
-    scratch: Option<&Path>,
+    reading: FileReading<'_>,
 ) -> BTreeMap<String, Site> {
     let looks = declared.iter().enumerate().filter_map(|(at, (name, declared))| {
         let host = declared.host.as_ref()?;
         let service = declared.service.as_ref()?;
         let dir = declared.data_dir.as_ref()?;
-        let scratch = scratch.map(|scratch| scratch.join(at.to_string()));
         Some(async move {
-            (
-                name.clone(),
-                inspect_site(hosts, backend, declared, host, service, dir, scratch.as_deref()).await,
-            )
+            let scratch;
+            let reading = match reading {
+                FileReading::All(all) => {
+                    scratch = all.join(at.to_string());
+                    FileReading::All(&scratch)
+                }
+                other => other,
+            };
+            (name.clone(), inspect_site(hosts, backend, declared, host, service, dir, reading).await)
         })
     });
     join_all(looks).await.into_iter().collect()
@@ -129,13 +141,9 @@ async fn inspect_site(
     at: &HostSpec,
     by: &ServiceManager,
     data_dir: &Path,
-    scratch: Option<&Path>,
+    reading: FileReading<'_>,
 ) -> Site {
     let spec = at.clone();
-    let host_name = match at {
-        HostSpec::Local => LOCAL_HOST.to_owned(),
-        HostSpec::Ssh(destination) => destination.clone(),
-    };
     let manager = by.clone();
     let program = match backend {
         BackendKind::Etcd | BackendKind::Consul => backend.name(),
@@ -144,7 +152,7 @@ async fn inspect_site(
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let mut site = Site {
         backend,
-        host: host_name,
+        host: at.name(),
         spec: spec.clone(),
         service: ServiceSpec { manager, standing: ServiceState::Commands, trace },
         running: Observed::unknown("its host was not queried"),
@@ -179,7 +187,7 @@ async fn inspect_site(
     match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
         Ok(host) => match backend {
-            BackendKind::Etcd => inspect_host(&mut site, member, host.as_ref(), scratch).await,
+            BackendKind::Etcd => inspect_host(&mut site, member, host.as_ref(), reading).await,
             BackendKind::Zookeeper | BackendKind::Consul => {
                 installed::inspect_server(&mut site, member, host.as_ref()).await
             }
@@ -221,7 +229,7 @@ async fn read_service_state(site: &mut Site, host: &dyn Host, deadline: Deadline
     true
 }
 
-async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host, scratch: Option<&Path>) {
+async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host, reading: FileReading<'_>) {
     let deadline = Deadline::after(HOST_TIMEOUT);
     // Where there is no such service, another one may run the server.
     if !read_service_state(site, host, deadline).await {
@@ -239,7 +247,7 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     site.wal_unknown = wal_dir.reason().map(str::to_owned);
     let inside = site.data_dir.join("member/wal");
     site.wal_dir = wal_dir.known().cloned().flatten().filter(|dir| *dir != inside);
-    site.disk = inspect_disk(site, host, scratch, deadline).await;
+    site.disk = inspect_disk(site, host, reading, deadline).await;
     site.wal_is_there = layout::is_log_there(site, host, deadline).await;
     site.mount_owners = layout::find_mount_owners(site, host, deadline).await;
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
@@ -339,7 +347,7 @@ async fn ask_version(host: &dyn Host, program: &Path, ask: &str, deadline: Deadl
 async fn inspect_disk(
     site: &mut Site,
     host: &dyn Host,
-    scratch: Option<&Path>,
+    reading: FileReading<'_>,
     deadline: Deadline,
 ) -> Observed<Option<MemberDisk>> {
     if let Err(why) = layout::find_movable_parts(site, host, deadline).await {
@@ -354,14 +362,18 @@ async fn inspect_disk(
         Ok(db) => db,
         Err(error) => return Observed::unknown(error.to_string()),
     };
-    let copy = match (&db, &site.spec, scratch) {
+    let copy = match (&db, &site.spec, reading) {
         (None, _, _) => Observed::unknown("it has no database"),
+        (_, _, FileReading::None) => Observed::unknown("its files were not read"),
         (_, HostSpec::Local, _) => match read_copy(&site.data_dir, site.wal_dir.as_deref()).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
             Err(why) => Observed::unknown(why),
         },
-        (_, HostSpec::Ssh(_), None) => Observed::unknown("its files are on another host and were not read"),
-        (_, HostSpec::Ssh(_), Some(scratch)) => match read_remote_copy(site, host, scratch).await {
+        (_, HostSpec::Ssh(_), FileReading::Local) => {
+            Observed::unknown("its files are on another host and were not read")
+        }
+        (_, HostSpec::Ssh(_), FileReading::All(scratch)) => match read_remote_copy(site, host, scratch).await
+        {
             Ok(copy) => Observed::Known(Box::new(copy)),
             Err(why) => Observed::unknown(why),
         },

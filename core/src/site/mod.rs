@@ -2,6 +2,7 @@
 
 pub(crate) mod declarations;
 pub mod gather;
+pub(crate) mod joining;
 pub(crate) mod planned_rename;
 pub(crate) mod startable;
 pub(crate) mod steps;

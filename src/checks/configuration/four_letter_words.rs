@@ -17,7 +17,7 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Zookeeper {
         judge,
-        remedy: "Set 4lw.commands.whitelist=srvr,mntr,conf,ruok in zoo.cfg and restart the servers one at a time.",
+        remedy: "Set 4lw.commands.whitelist=srvr,mntr,conf,ruok in zoo.cfg and restart the servers one at a time (`quorate restart`).",
     }],
 };
 

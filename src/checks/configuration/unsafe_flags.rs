@@ -25,11 +25,11 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Remove the flag from the unit file or manifest, and restart the members one at a time.",
+            remedy: "Remove the flag from the unit file or manifest, and restart the members one at a time (`quorate restart`).",
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Remove the setting from zoo.cfg (or from the JVM options) and restart the servers one at a time.",
+            remedy: "Remove the setting from zoo.cfg (or from the JVM options) and restart the servers one at a time (`quorate restart`).",
         },
         Rule::Consul {
             judge: consul::judge,

@@ -1,10 +1,11 @@
+use crate::facts::parse_alarm;
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
-const REMEDY: &str = "NOSPACE: compact, defragment one member at a time (the leader last), then `etcdctl alarm \
-                      disarm`. CORRUPT: the member that the alarm names may have the only right data. Replace \
+const REMEDY: &str = "NOSPACE: `quorate defrag` saves a snapshot, compacts, defragments and disarms. \
+                      CORRUPT: the member that the alarm names may have the only right data. Replace \
                       no member before you have compared them (`quorate runbook show etcd-data-divergence`), then disarm.";
 
 pub(super) const CHECK: Check = Check {
@@ -104,16 +105,6 @@ fn alarm_problem(id: &str, kind: String, common: &CommonFacts) -> Problem {
         ),
     };
     problem.with_value("alarm", kind).with_value("id", id).with_value("means", means)
-}
-
-/// `memberID:7264708119075129276 alarm:NOSPACE `. The blanks vary between versions, and since 3.5.7 a CORRUPT alarm may
-/// lack the member.
-fn parse_alarm(error: &str) -> Option<AlarmKey> {
-    let field =
-        |name: &str| error.split_whitespace().find_map(|word| word.strip_prefix(name)?.strip_prefix(':'));
-    let kind = field("alarm")?.to_owned();
-    let id = field("memberID").and_then(|id| id.parse::<u64>().ok()).filter(|id| *id != 0);
-    Some((id.map_or_else(String::new, |id| format!("{id:x}")), kind))
 }
 
 #[cfg(test)]

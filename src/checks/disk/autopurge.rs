@@ -18,7 +18,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Zookeeper {
         judge,
         remedy: "Set autopurge.purgeInterval=24 (hours) and autopurge.snapRetainCount=5 in zoo.cfg and restart the \
-                 servers one at a time. Until then, run zkCleanup.sh -n 5.",
+                 servers one at a time (`quorate restart`). Until then, run zkCleanup.sh -n 5.",
     }],
 };
 

@@ -37,7 +37,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Etcd {
         judge,
         remedy: "Move the data directory to a faster disk, move other disk writers elsewhere, and defragment a file \
-                 that is mostly free pages. Measure the disk with `quorate probe disk DIR`.",
+                 that is mostly free pages (`quorate defrag`). Measure the disk with `quorate probe disk DIR`.",
     }],
 };
 

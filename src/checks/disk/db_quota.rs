@@ -1,5 +1,5 @@
-use crate::checks::versions::release::Release;
-use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus, Observed};
+use crate::facts::Quota;
+use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, EtcdStatus};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -21,9 +21,6 @@ const LARGEST_QUOTA: Threshold = Threshold {
     source: "etcd server/storage/quota.go: MaxQuotaBytes, above which the server itself warns",
 };
 
-/// etcd server/storage/quota.go: DefaultQuotaBytes.
-const DEFAULT_QUOTA: u64 = 2 << 30;
-
 pub(super) const CHECK: Check = Check {
     slug: "db-quota",
     family: Family::Disk,
@@ -38,25 +35,16 @@ pub(super) const CHECK: Check = Check {
     ],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Compact old revisions (`etcdctl compact REV`), then `etcdctl defrag` one member at a time, the \
-                 leader last. If the data itself has grown, raise --quota-backend-bytes to the same value on all \
-                 members, at most 8 GiB.",
+        remedy: "Give free pages back with `quorate defrag`; --compact also frees the history of keys. If the data itself \
+                 has grown, raise --quota-backend-bytes to the same value on all members, at most 8 GiB.",
     }],
 };
-
-/// A member's limit on its file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Quota {
-    Bytes(u64),
-    /// A negative setting: the file may grow until the disk is full.
-    Disabled,
-}
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
     let mut quotas: Vec<(String, Quota)> = Vec::new();
     let members = etcd.responding_members(common);
     let mut tally = each_member(members, Severity::Critical, |(member, status), tally| {
-        let quota = member_quota(member, status);
+        let quota = member.quota(status);
         let Some(quota) = tally.need("its quota", &quota, Severity::Critical) else { return };
         quotas.push((member.label(), *quota));
         if let Quota::Bytes(quota) = quota {
@@ -68,22 +56,6 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
     }
     compare_quotas(&quotas, policy, &mut tally);
     tally.into_outcome()
-}
-
-/// From Status where it is right (3.6.6 on), else from the metrics.
-fn member_quota(member: &EtcdMember, status: &EtcdStatus) -> Observed<Quota> {
-    let status_is_right = Release::parse(&status.version).is_some_and(|r| r >= Release::new(3, 6, 6));
-    let number = match status.quota.filter(|_| status_is_right) {
-        Some(quota) => Observed::Known(quota as f64),
-        None => member
-            .metrics
-            .and_then(|m| Observed::from_option(m.quota, "this version publishes no such metric")),
-    };
-    number.map(|bytes| match *bytes {
-        negative if negative < 0.0 => Quota::Disabled,
-        0.0 => Quota::Bytes(DEFAULT_QUOTA),
-        bytes => Quota::Bytes(bytes as u64),
-    })
 }
 
 fn judge_usage(member: &EtcdMember, status: &EtcdStatus, quota: u64, policy: &Policy, tally: &mut Tally) {
@@ -157,6 +129,7 @@ fn quota_text(quota: Quota) -> String {
 mod tests {
     use super::*;
     use crate::checks::testing::{TestFacts, assert_problems, assert_unknown, etcd_cluster};
+    use crate::facts::Observed;
 
     fn database_filled_to(percent: u64) -> TestFacts {
         let mut sample = etcd_cluster(3);

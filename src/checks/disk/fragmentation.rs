@@ -25,8 +25,8 @@ pub(super) const CHECK: Check = Check {
     sources: &["https://etcd.io/docs/v3.6/op-guide/maintenance/#defragmentation"],
     rules: &[Rule::Etcd {
         judge,
-        remedy: "Run `etcdctl defrag` on one member at a time, the leader last. The member does not answer while it \
-                 runs.",
+        remedy: "Run `quorate defrag`: it takes one member at a time, the leader last. A member does not answer during \
+                 its turn.",
     }],
 };
 

@@ -74,7 +74,7 @@ fn check_url(facts: &CommonFacts, member: &Member, url: &str) -> Option<Problem>
         (None, Some(trouble)) if member.reachable => {
             let message = "advertises {url}, which fails from this machine ({trouble}), although the member \
                         answers at {endpoint}";
-            let problem = warning(message).with_value("trouble", trouble.kind.name());
+            let problem = warning(message).with_value("trouble", trouble.name());
             Some(problem.with_value("endpoint", member.endpoint.clone().unwrap_or_default()))
         }
         _ => None,

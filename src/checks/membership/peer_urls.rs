@@ -21,7 +21,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Correct the URL while a quorum serves: `etcdctl member update ID --peer-urls=…`.",
+            etcd: "Correct the URL while a quorum serves: `quorate member update MEMBER --peer-urls=URL`.",
             zookeeper: "Correct the server's line in the zoo.cfg of the other servers (or use `reconfig`) while a \
                         quorum serves, then restart them one at a time. In its own zoo.cfg the line must be an \
                         address of its machine, or 0.0.0.0.",
@@ -89,8 +89,7 @@ fn check_connections(member: &Member, tally: &mut Tally) {
             let problem = problem.with_hazards((!was_own_machine).then_some(Hazard::NewConnections));
             tally.add_problem(problem.on_member(member.label()));
         } else {
-            let missing =
-                format!("whether its peer URL {url} works, from this machine: {}", trouble.kind.name());
+            let missing = format!("whether its peer URL {url} works, from this machine: {}", trouble.name());
             tally.add_gap_on(member.label(), missing, Severity::Info);
         }
     }

@@ -115,7 +115,7 @@ fn report_unidentified_addresses(facts: &CommonFacts, cluster: &str, tally: &mut
         let is_member = facts.members.iter().any(|m| m.endpoint.as_ref() == Some(&endpoint.url));
         let trouble = endpoint.reach.trouble().filter(|trouble| !is_member && !trouble.kind.proves_down());
         if let Some(trouble) = trouble {
-            let missing = format!("which {cluster} {} belongs to: {}", endpoint.url, trouble.kind.name());
+            let missing = format!("which {cluster} {} belongs to: {}", endpoint.url, trouble.name());
             tally.add_gap(missing, Severity::Critical);
         }
     }

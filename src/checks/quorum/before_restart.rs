@@ -1,5 +1,5 @@
 use crate::checks::{HazardousProblem, Hazards};
-use crate::facts::{BackendKind, CommonFacts, Facts, Member, NativeFacts, Observed, Role};
+use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, Role};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, Quorum, QuorumState};
@@ -282,7 +282,8 @@ fn judge_other_voters(facts: &Facts, member: &Member, quorum: &Quorum, policy: &
 fn restart_leader_remedy(backend: BackendKind) -> &'static str {
     match backend {
         BackendKind::Etcd => {
-            "Restart it last. Move the leadership to another member first: `quorate member lead TARGET OTHER`."
+            "Restart it last. Move the leadership to another member first: `quorate member lead TARGET OTHER`. `quorate \
+             restart` does both."
         }
         BackendKind::Zookeeper => "Restart it last: the other servers then elect a new leader.",
         BackendKind::Consul => {
@@ -295,22 +296,7 @@ fn restart_leader_remedy(backend: BackendKind) -> &'static str {
 /// How many entries or transactions a member is behind the member that has applied most. `None` if the member
 /// reports no number, or if Consul's autopilot reports it as unhealthy.
 fn entries_behind(facts: &Facts, member: &Member) -> Option<u64> {
-    let applied: Vec<(&String, u64)> = match &facts.native {
-        NativeFacts::Etcd(etcd) => {
-            etcd.responding_members(&facts.common).map(|(m, status)| (&m.id, status.raft_applied)).collect()
-        }
-        NativeFacts::Zookeeper(zookeeper) => {
-            zookeeper.members.iter().filter_map(|m| Some((&m.id, *m.zxid.known()?))).collect()
-        }
-        NativeFacts::Consul(consul) => {
-            // Autopilot also checks the last log entry, its term, and the last contact with the leader.
-            let healthy = |id: &String| {
-                consul.health.known().and_then(|health| health.servers.get(id)).is_none_or(|s| s.healthy)
-            };
-            let applied = consul.members.iter().filter_map(|m| Some((&m.id, *m.applied_index.known()?)));
-            applied.filter(|(id, _)| healthy(id)).collect()
-        }
-    };
+    let applied = facts.list_applied();
     let own = applied.iter().find(|(id, _)| **id == member.id).map(|(_, index)| *index)?;
     applied.iter().map(|(_, index)| *index).max().map(|most| most.saturating_sub(own))
 }

@@ -60,7 +60,7 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
 
 fn judge_learner(etcd: &EtcdFacts, facts: &CommonFacts, learner: &Member, ready: f64, tally: &mut Tally) {
     if !learner.reachable {
-        let trouble = learner.trouble.as_ref().map_or("no answer", |t| t.kind.name());
+        let trouble = learner.trouble.as_ref().map_or("no answer", |t| t.name());
         let problem = Problem::new(Severity::Warning, "the learner does not answer ({trouble})");
         return tally.add_problem(problem.with_value("trouble", trouble));
     }

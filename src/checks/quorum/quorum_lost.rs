@@ -14,7 +14,7 @@ macro_rules! loss_remedy {
 
 mod consul;
 
-use crate::facts::{BackendKind, CommonFacts, Member, TroubleKind};
+use crate::facts::{BackendKind, CommonFacts, Member, Trouble, TroubleKind};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, Quorum, QuorumState};
@@ -92,7 +92,12 @@ fn judge_quorum(quorum: Quorum) -> Outcome {
 /// After a split of the network, this machine may see only the smaller side.
 fn loss_without_cause(facts: &CommonFacts, quorum: Quorum, remedy: &LossRemedy) -> Problem {
     let problem = loss_problem(LOSS, quorum);
-    if quorum::have_quorum(facts, facts.voters().filter(|voter| may_serve_unseen(voter))) {
+    let is_busy = |voter: &Member| voter.trouble.as_ref().is_some_and(Trouble::is_defragmenting);
+    if facts.voters().any(is_busy)
+        && quorum::have_quorum(facts, facts.voters().filter(|voter| voter.reachable || is_busy(voter)))
+    {
+        problem.with_remedy(super::quorum_margin::WAIT_FOR_DEFRAGMENTATION)
+    } else if quorum::have_quorum(facts, facts.voters().filter(|voter| may_serve_unseen(voter))) {
         problem.with_basis(Basis::Inferred).with_remedy(remedy.log_in_first)
     } else {
         problem.with_remedy(remedy.start)

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, Member, Observed, TroubleKind};
+use crate::facts::{CommonFacts, Member, Observed, Trouble, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
@@ -20,13 +20,13 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start the missing voter on its own disk. If the disk is lost, remove the member first, then add \
-                   its replacement as a learner.",
+            etcd: "Start the missing voter on its own disk. If the disk is lost, `quorate member replace` removes the member \
+                   first, then adds its replacement as a learner.",
             zookeeper: "Start the missing voter with its own dataDir and myid. If its disk is lost, start it with \
                         an empty dataDir and the same myid while the other voters serve: it copies the data from \
-                        the leader.",
-            consul: "Start the missing server on its own disk. If the disk is lost, remove the server (`consul \
-                     operator raft remove-peer -id=ID`), start a replacement with an empty data directory, and wait \
+                        the leader. `quorate member replace` does that.",
+            consul: "Start the missing server on its own disk. If the disk is lost, remove the server (`quorate \
+                     member replace`), start a replacement with an empty data directory, and wait \
                      until it is a voter.",
         },
     }],
@@ -38,7 +38,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .voters()
         .filter_map(|m| match &m.trouble {
             Some(_) if !m.started => Some(format!("{} (never started)", m.label())),
-            Some(trouble) => Some(format!("{} ({})", m.label(), trouble.kind.name())),
+            Some(trouble) => Some(format!("{} ({})", m.label(), trouble.name())),
             None if m.leader == Observed::Known(None) => {
                 Some(format!("{} (cut off from the leader)", m.label()))
             }
@@ -75,7 +75,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             voter.started
                 && voter.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::AddressUnknown)
         };
-        return Outcome::from_problem(if silent.iter().all(is_unasked) {
+        let is_busy = |voter: &&Member| voter.trouble.as_ref().is_some_and(Trouble::is_defragmenting);
+        let busy = silent.iter().copied().filter(is_busy).map(|voter| Hazard::Removal(voter.id.clone()));
+        let problem = problem.with_hazards(busy);
+        return Outcome::from_problem(if silent.iter().any(is_busy) {
+            problem.with_remedy(WAIT_FOR_DEFRAGMENTATION)
+        } else if silent.iter().all(is_unasked) {
             problem.with_remedy(VOTER_NOT_ASKED)
         } else {
             problem
@@ -85,6 +90,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
     Outcome::from_problem(problem.with_remedy(MISSING_VOTER_RUNS).with_hazards(hazards))
 }
+
+pub(super) const WAIT_FOR_DEFRAGMENTATION: &str = "Wait: a member that is being defragmented answers again when its file is \
+    written. Do not restart, remove or recover it. If it takes long, end clients that read a snapshot from it.";
 
 const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
                                the client address of every voter, separated by commas or in the config file, or run \

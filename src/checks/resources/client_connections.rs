@@ -26,7 +26,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Zookeeper {
         judge,
         remedy: "Find the client that does not close its connections, or raise maxClientCnxns in zoo.cfg on all \
-                 servers and restart them one at a time.",
+                 servers and restart them one at a time (`quorate restart`).",
     }],
 };
 

@@ -31,7 +31,7 @@ pub(super) fn add_unseen_certificates(facts: &CommonFacts, tally: &mut Tally) {
         others_use_tls || m.client_urls.iter().chain(&m.peer_urls).any(|url| url.starts_with("https://"))
     };
     for member in facts.members.iter().filter(|m| !m.reachable && uses_tls(m) && !has_certificate(m)) {
-        let why = member.trouble.as_ref().map_or("it does not answer", |trouble| trouble.kind.name());
+        let why = member.trouble.as_ref().map_or("it does not answer", |trouble| trouble.name());
         tally.add_gap_on(member.label(), format!("its certificates: {why}"), Severity::Warning);
     }
 }

@@ -34,7 +34,7 @@ pub(super) const CHECK: Check = Check {
                          tls.internal_rpc.verify_incoming = true.",
                 ..Remedy::same(
                     "Give each member --peer-cert-file and --peer-key-file, change its peer URL to https:// with \
-                     `etcdctl member update`, and restart the members one at a time.",
+                     `quorate member update MEMBER --peer-urls=URL`, and restart it before the next one.",
                 )
             },
         },

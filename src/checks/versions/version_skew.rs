@@ -25,7 +25,8 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge,
-            remedy: "Finish the upgrade: upgrade every member to the newest version in the cluster, one at a time.",
+            remedy: "Finish the upgrade: upgrade every member to the newest version in the cluster, one at a time \
+                     (`quorate restart --run COMMAND`).",
         },
         Rule::Zookeeper {
             judge: judge_zookeeper,

@@ -334,7 +334,7 @@ impl RecoveryCommand for TypedRecovery<'_> {
     }
 
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String> {
-        let driver = recover::open_driver(plan, target, Timeouts::default(), self.context);
+        let driver = crate::cli::runs::open_driver(plan, target, Timeouts::default(), self.context);
         driver.map(|driver| Box::new(driver) as Box<dyn Driver>).map_err(|failure| failure.message)
     }
 }

@@ -1,6 +1,7 @@
-//! `quorate member add`, `remove`, `promote`, `lead`: one change each.
+//! `quorate member add`, `remove`, `promote`, `update`, `lead`: one change each.
 
-use super::execute::{ChangeRequest, RETRY_INTERVAL, execute_changes};
+use super::execute::{ChangeRequest, execute_changes};
+use super::machine::{MachineOptions, NewServer, change_with_machine};
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -8,6 +9,7 @@ use crate::config::values::duration;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::membership::MembershipChange;
+use crate::plan::member_change::RETRY_INTERVAL;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use clap::Args;
@@ -24,19 +26,28 @@ pub(super) struct ChangeOptions {
     /// Show the effect on the quorum only
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Maximum wait for the servers
-    #[arg(long, default_value = "60s", value_parser = duration, value_name = "DURATION")]
-    pub(super) timeout: Duration,
+    /// Maximum wait for the servers [default: 60s; on a machine, 5m]
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    pub(super) timeout: Option<Duration>,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     pub(super) output: OutputFormat,
 }
 
-/// Add a member as a learner
+impl ChangeOptions {
+    /// For a change of the list alone.
+    pub(super) fn list_timeout(&self) -> Duration {
+        self.timeout.unwrap_or(Duration::from_secs(60))
+    }
+}
+
+/// Add a member
 ///
-/// A learner receives the log but does not vote, so the quorum stays the same until the new member has caught up.
-/// Then give it a vote with `quorate member promote`. Prints how to start the new server. A Consul server adds itself
-/// when it starts, and autopilot gives it a vote.
+/// It joins as a learner, which receives the log but does not vote. If the config file has `host`, `data_dir` and `service`
+/// of NAME, quorate starts it there, waits until it has caught up, and gives it a vote. Old data there is renamed and kept.
+///
+/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`. A Consul server adds
+/// itself when it starts, and autopilot gives it a vote.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", new_member_operand),
@@ -50,7 +61,7 @@ pub(super) struct ChangeOptions {
     quorate member add prod-consul n4\n  \
     quorate member add prod-etcd n4 --peer-urls https://10.0.0.4:2380 \\\n    --yes -o json | jq -r '.start.arguments[]'\n\n\
     Exit codes: 0 added (with --dry-run: possible) · 2 failed, or result unknown · 4 refused, or not \
-    confirmed · 64 usage or configuration")]
+    confirmed · 64 usage or configuration · 75 incomplete: continue with `quorate recover resume`")]
 pub(in crate::cli) struct AddArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -64,6 +75,8 @@ pub(in crate::cli) struct AddArgs {
     /// It counts for the quorum before it has started.
     #[arg(long)]
     voter: bool,
+    #[command(flatten)]
+    machine: MachineOptions,
     #[command(flatten)]
     how: ChangeOptions,
 }
@@ -113,6 +126,31 @@ pub(in crate::cli) struct PromoteArgs {
     how: ChangeOptions,
 }
 
+/// Change the peer URLs of a member
+///
+/// Only the member list changes: let its server listen at the new URLs yourself. etcd, and ZooKeeper with reconfigEnabled.
+#[derive(Debug, Args)]
+#[command(
+    mut_arg("targets", member_operand),
+    mut_arg("all", hide_argument),
+    mut_arg("endpoints", allow_endpoints_with_operand)
+)]
+#[command(after_long_help = "Examples:\n  \
+    quorate member update prod-etcd n2 --peer-urls https://10.0.0.7:2380\n\n\
+    Exit codes: 0 changed (with --dry-run: possible) · 2 failed, or result unknown · 4 refused, or not \
+    confirmed · 64 usage or configuration")]
+pub(in crate::cli) struct UpdateArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+    /// Its new peer URLs
+    ///
+    /// ZooKeeper: HOST:2888,HOST:3888, and HOST:2181 if its client address changes too.
+    #[arg(long, required = true, value_delimiter = ',', value_name = "URL,…")]
+    peer_urls: Vec<String>,
+    #[command(flatten)]
+    how: ChangeOptions,
+}
+
 /// Make another voter the leader
 ///
 /// etcd, and Consul from 1.16 on.
@@ -136,10 +174,28 @@ pub(in crate::cli) struct LeadArgs {
 pub(super) fn add_member(args: &AddArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_member(&args.target)?;
     let subject = ObservedCluster::observe_for_change(&target, context)?;
-    let peer_urls = args.peer_urls.clone();
-    check_peer_urls(subject.target.backend, &peer_urls)?;
-    let change = MembershipChange::Add { name: Some(name.clone()), peer_urls, learner: !args.voter };
-    execute_changes(&subject, &ChangeRequest { changes: &[change], word: &name, how: &args.how }, context)
+    check_peer_urls(subject.target.backend, &args.peer_urls)?;
+    let new = NewServer {
+        name: &name,
+        listed_name: &name,
+        peer_urls: &args.peer_urls,
+        learner: !args.voter,
+        old: None,
+    };
+    change_with_machine(&subject, &new, &args.machine, &args.how, context)
+}
+
+pub(super) fn update_member(args: &UpdateArgs, context: &Context) -> Result<u8, Failure> {
+    let (target, word) = split_member(&args.target)?;
+    let subject = ObservedCluster::observe_for_change(&target, context)?;
+    check_peer_urls(subject.target.backend, &args.peer_urls)?;
+    let member = subject.find_member(&word)?;
+    let change = MembershipChange::Update { id: member.id.clone(), peer_urls: args.peer_urls.clone() };
+    execute_changes(
+        &subject,
+        &ChangeRequest { changes: &[change], word: &member.label(), how: &args.how },
+        context,
+    )
 }
 
 pub(super) fn remove_member(args: &RemoveArgs, context: &Context) -> Result<u8, Failure> {
@@ -147,7 +203,7 @@ pub(super) fn remove_member(args: &RemoveArgs, context: &Context) -> Result<u8, 
 }
 
 pub(super) fn promote_member(args: &PromoteArgs, context: &Context) -> Result<u8, Failure> {
-    let until = Deadline::after(if args.wait { args.how.timeout } else { Duration::ZERO });
+    let until = Deadline::after(if args.wait { args.how.list_timeout() } else { Duration::ZERO });
     while !until.remaining().is_zero() && !is_member_running(&args.target, context)? {
         block_on(async { tokio::time::sleep(RETRY_INTERVAL).await })?;
     }

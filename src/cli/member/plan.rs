@@ -1,21 +1,22 @@
 //! Plans changes, and refuses those that the quorum, a finding or the servers do not allow.
 
-use super::execute::RETRY_INTERVAL;
 use super::{ObservedCluster, observe_options};
-use crate::backend::membership::{ChangeObstacle, Membership, NewMember, ProposedChange};
+use crate::backend::membership::{ChangeObstacle, Membership};
 use crate::cli::Context;
 use crate::facts::Facts;
 use crate::guards::{self, ForbiddingFinding};
 use crate::membership::{self, ChangeVerdict, MembershipChange, PlannedChange};
+use crate::plan::member_change::RETRY_INTERVAL;
 use crate::transport::Deadline;
 use std::time::Duration;
 
 /// Members learn of a change or of a new leader one after the other: for a moment, their reports differ.
 const TRANSIENT_FINDING_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Without `api`, the servers will not be asked for these changes.
 pub(super) async fn plan_changes(
     subject: &ObservedCluster,
-    api: &dyn Membership,
+    api: Option<&dyn Membership>,
     changes: &[MembershipChange],
     context: &Context,
 ) -> Vec<PlannedChange> {
@@ -29,7 +30,9 @@ pub(super) async fn plan_changes(
     {
         first.forecast.verdict = finding.into();
     }
-    planned.iter_mut().for_each(|step| refuse_impossible_change(api, &subject.facts, step));
+    if let Some(api) = api {
+        planned.iter_mut().for_each(|step| refuse_impossible_change(api, &subject.facts, step));
+    }
     planned
 }
 
@@ -54,16 +57,8 @@ async fn find_lasting_finding(
 
 /// The guard knows the quorum; the backend knows what its servers can do.
 fn refuse_impossible_change(api: &dyn Membership, facts: &Facts, step: &mut PlannedChange) {
-    let proposed = match &step.change {
-        MembershipChange::Add { peer_urls, learner, .. } => {
-            ProposedChange::Add(NewMember { peer_urls, learner: *learner })
-        }
-        MembershipChange::Remove { id } => ProposedChange::Remove(id),
-        MembershipChange::Promote { id } => ProposedChange::Promote(id),
-        MembershipChange::MoveLeader { .. } => ProposedChange::MoveLeader,
-    };
     if let (ChangeVerdict::Allowed { .. }, Some(obstacle)) =
-        (&step.forecast.verdict, api.find_obstacle(facts, proposed))
+        (&step.forecast.verdict, api.find_obstacle(facts, (&step.change).into()))
     {
         let ChangeObstacle { why, instead } = obstacle;
         step.forecast.verdict = ChangeVerdict::Refused { why, instead };

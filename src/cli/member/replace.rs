@@ -2,20 +2,22 @@
 //! voter next to a dead one only raises the number of voters that must agree.
 
 use super::change::{ChangeOptions, check_peer_urls};
-use super::execute::{ChangeRequest, execute_changes};
+use super::machine::{MachineOptions, NewServer, change_with_machine};
 use super::{ObservedCluster, member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
 use crate::facts::{BackendKind, Member};
 use crate::failure::Failure;
-use crate::membership::MembershipChange;
 use crate::suggest::suggest_command;
 use clap::Args;
 
 /// Replace a dead member
 ///
-/// Removes it, then adds its replacement as a learner. Prints the arguments to start the new server with. When it
-/// has caught up, give it a vote with `quorate member promote`.
+/// Removes it, then adds its replacement as a learner. If the config file has `host`, `data_dir` and `service` of the new
+/// member and that machine answers, quorate also stops the old server, renames its data, starts the new one, waits until it
+/// has caught up, and gives it a vote. A ZooKeeper server at the same address keeps its line in the member list.
+///
+/// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", member_operand),
@@ -28,8 +30,7 @@ use clap::Args;
     To replace a member that still answers, use `member add`, `member promote` and then `member remove`: the cluster \
     keeps all its voters. If the new member needs the same address, pass --even-if-alive.\n\n\
     Exit codes: 0 replaced (with --dry-run: possible) · 2 failed, or result unknown · 4 refused, or not \
-    confirmed · 64 usage or configuration · 75 removed, but the replacement is not added yet; the output \
-    says how to continue")]
+    confirmed · 64 usage or configuration · 75 incomplete; the output says how to continue")]
 pub(in crate::cli) struct ReplaceArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -45,12 +46,14 @@ pub(in crate::cli) struct ReplaceArgs {
     #[arg(long)]
     even_if_alive: bool,
     #[command(flatten)]
+    machine: MachineOptions,
+    #[command(flatten)]
     how: ChangeOptions,
 }
 
 pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> {
     let (target, word) = split_member(&args.target)?;
-    let subject = ObservedCluster::observe_for_change(&target, context)?;
+    let subject = ObservedCluster::observe_with_machines(&target, context)?;
     let member = subject.find_member(&word)?;
     if member.reachable && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));
@@ -67,12 +70,15 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     let peer_urls =
         if args.peer_urls.is_empty() { own_addresses(member, &subject) } else { args.peer_urls.clone() };
     check_peer_urls(subject.target.backend, &peer_urls)?;
-    let changes = [
-        MembershipChange::Remove { id: member.id.clone() },
-        MembershipChange::Add { name: Some(name), peer_urls, learner: true },
-    ];
-    let label = member.label();
-    execute_changes(&subject, &ChangeRequest { changes: &changes, word: &label, how: &args.how }, context)
+    let declared = args.name.as_deref().unwrap_or(&member.name);
+    let new = NewServer {
+        name: declared,
+        listed_name: &name,
+        peer_urls: &peer_urls,
+        learner: true,
+        old: Some(member),
+    };
+    change_with_machine(&subject, &new, &args.machine, &args.how, context)
 }
 
 /// A ZooKeeper server is added with its client address too.

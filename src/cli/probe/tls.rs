@@ -177,7 +177,7 @@ impl TlsReport {
                     ok: trouble.is_none(),
                     name: args.server_name.clone().unwrap_or_else(|| address.host.clone()),
                     ca: args.cacert.as_ref().map_or_else(|| "system".into(), |p| p.display().to_string()),
-                    diagnosis: trouble.map(|t| t.kind.name()),
+                    diagnosis: trouble.map(|t| t.name()),
                     detail: trouble.map(|t| t.detail.clone()),
                 }
             }),

@@ -17,7 +17,7 @@ pub(super) fn complete_commands_to_add(mut plan: Plan, target: &Target, context:
 }
 
 /// How etcdctl is called: the words before the options of each command. It asks for a password itself.
-pub(super) fn build_etcdctl_call(target: &Target, context: &Context) -> Vec<String> {
+pub(in crate::cli) fn build_etcdctl_call(target: &Target, context: &Context) -> Vec<String> {
     let tls = &target.tls;
     let path = |file: &Option<PathBuf>| Some(context.cwd.join(file.as_ref()?).display().to_string());
     let user = match &target.auth {

@@ -1,43 +1,27 @@
 //! Carrying a plan out, going on with one, going back.
 
-use super::planning::{PlannedRecovery, open_driver, resolve_target};
-use super::{ResumeArgs, RunArgs, next_command};
-use crate::cli::{Context, block_on};
-use crate::consent::{Consent, ConsentError, ConsentRequest};
-use crate::failure::{Failure, FailureKind};
-use crate::plan::driver::LiveDriver;
-use crate::plan::executor::{CheckResult, Driver, ExecutionError, Executor, StepEvent};
-use crate::plan::journal::{
-    self, JOURNAL_FILE, Journal, JournalError, JournalFile, JournalRecord, recorded_plan,
+use super::planning::{PlannedRecovery, resolve_target};
+use super::{AbandonArgs, ResumeArgs, RunArgs};
+use crate::cli::Context;
+use crate::cli::runs::{
+    RunMode, RunSession, begin_journal, is_cluster_of, journal_failure, name_consent, next_command,
+    open_driver,
 };
+use crate::consent::{Consent, ConsentError, ConsentRequest};
+use crate::failure::Failure;
+use crate::plan::driver::Timeouts;
+use crate::plan::executor::{CheckResult, Driver};
+use crate::plan::journal::{self, JOURNAL_FILE, Journal, JournalError, JournalFile, recorded_plan};
 use crate::plan::runs::RunDirs;
-use crate::plan::{MemberOutcome, Phase, Plan};
+use crate::plan::{MemberOutcome, Plan, Purpose};
+use crate::quote;
 use crate::render::{self, Page, Style};
+use crate::report::upkeep::list_held_members;
 use crate::suggest::suggest_command;
 use crate::target::Target;
-use crate::{interrupt, private, quote};
 
 /// An empty line, what is confirmed, and the question.
 const PROMPT_ROWS: usize = 4;
-
-/// Which way.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum RunMode {
-    Run,
-    /// From where it was.
-    Resume,
-    Rollback,
-}
-
-impl RunMode {
-    fn name(self) -> &'static str {
-        match self {
-            RunMode::Run => "run",
-            RunMode::Resume => "resume",
-            RunMode::Rollback => "rollback",
-        }
-    }
-}
 
 /// Asks, writes the plan down, and begins.
 pub(super) fn execute_new_run(
@@ -48,25 +32,85 @@ pub(super) fn execute_new_run(
 ) -> Result<u8, Failure> {
     let yes = args.yes;
     let consent = ask_consent(&made.plan, RunMode::Run, yes, context)?;
-    let dir = run_dirs.run_dir(&made.plan.run_id);
-    let journal_file = JournalFile::lock(&dir).map_err(journal_failure)?;
-    let text = serde_json::to_vec_pretty(&made.plan).map_err(|error| Failure::failed(error.to_string()))?;
-    private::write_private_file(&dir.join("plan.json"), &text)?;
-    let journal =
-        Journal::open_for_plan(&made.plan, Box::new(journal_file), context.now()).map_err(journal_failure)?;
+    let journal = begin_journal(&made.plan, run_dirs, context)?;
     let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?;
-    let work = RunSession { plan: &made.plan, driver: &driver, target: &made.target, way: RunMode::Run, yes };
-    work.execute(journal, &consent, run_dirs, context)
+    let work = RunSession {
+        plan: &made.plan,
+        driver: &driver,
+        target: &made.target,
+        way: RunMode::Run,
+        yes,
+        shows_steps: true,
+    };
+    work.run_to_end(journal, &consent, run_dirs, context)
 }
 
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
     let target = resolve_target(&args.target, context)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    let run = match &args.run {
-        Some(run) => run.clone(),
-        None => find_unfinished_run(&run_dirs, &target)?,
-    };
+    let (journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, way.name())?;
+    if !plan.purpose.is_recovery() && journal::is_over(journal.lines()) {
+        let state = crate::report::upkeep::name_run_state(journal.lines());
+        return Err(Failure::refused(format!("run {} has ended: it is {state}", plan.run_id)));
+    }
+    if !plan.purpose.is_recovery() {
+        crate::cli::runs::refuse_unfinished_recovery(&run_dirs, &target, Some(&plan.cluster_id), false)?;
+    }
+    let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
+    let consent = ask_consent(&plan, way, args.yes, context)?;
+    let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
+    let driver = open_driver(&plan, &target, limits, context)?;
+    let work =
+        RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes, shows_steps: true };
+    work.run_to_end(journal, &consent, &run_dirs, context)
+}
+
+pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {
+    let target = resolve_target(&args.target, context)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
+    let (mut journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, journal::ABANDON)?;
+    let run = &plan.run_id;
+    if journal::is_over(journal.lines()) {
+        return Err(Failure::refused(format!("run {run} has already ended")));
+    }
+    if plan.purpose.is_recovery() {
+        return Err(Failure::refused(format!(
+            "run {run} is a recovery: it would leave the cluster half changed"
+        ))
+        .hint(format!("continue it: {}", next_command("resume", &target, run)))
+        .hint(format!("or roll it back: {}", next_command("rollback", &target, run))));
+    }
+    let what = format!("This ends the {} {run} of {}. Nothing is undone.", plan.purpose.noun(), plan.cluster);
+    let question = ConsentRequest { what: &what, word: &plan.cluster, yes: args.yes };
+    Consent::obtain(question, |prompt| context.prompt(prompt))?;
+    journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
+    let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
+    for name in list_held_members(&plan, journal.lines()) {
+        let members = quote::shell_join(&[format!("--members={name}")]);
+        let next = match plan.purpose {
+            Purpose::Restart => {
+                format!("start it with `{}`", suggest_command(&format!("restart {members}"), &target, &[]))
+            }
+            Purpose::Recovery | Purpose::Defrag | Purpose::Members => {
+                format!("see whether it is a member with `{}`", suggest_command("member list", &target, &[]))
+            }
+        };
+        text.push_str(&format!("{name} stays stopped, and its start is disabled: {next}.\n"));
+    }
+    context.complete_advice(&mut text, &target);
+    context.print(render::escape_lines(&text).as_bytes())?;
+    Ok(0)
+}
+
+/// The locked journal of a run of this cluster, and its plan. `verb` is the command that asks.
+fn open_run(
+    run_dirs: &RunDirs,
+    run: Option<&str>,
+    target: &Target,
+    verb: &str,
+) -> Result<(Journal, Plan), Failure> {
+    let run = run.map_or_else(|| find_unfinished_run(run_dirs, target), |run| Ok(run.to_owned()))?;
     let dir = run_dirs.run_dir(&run);
     if !dir.join(JOURNAL_FILE).is_file() {
         return Err(Failure::usage(format!("there is no run {run}")).hint("see `quorate recover status`"));
@@ -88,29 +132,16 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         other => journal_failure(other),
     })?;
     let plan = journal.plan().cloned().ok_or_else(|| journal_failure(JournalError::Empty))?;
-    if !is_cluster_of(&plan, &target) {
+    if !is_cluster_of(&plan, target) {
         let run_option = quote::shell_join(&[format!("--run={run}")]);
-        let command =
-            quote::command_line(&format!("quorate recover {} {run_option}", way.name()), &[&plan.cluster]);
+        let command = quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);
         return Err(Failure::refused(format!(
             "run {run} belongs to cluster {}, not {}",
             plan.cluster, target.name
         ))
         .hint(format!("`{command}`")));
     }
-    let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
-    let consent = ask_consent(&plan, way, args.yes, context)?;
-    let driver = open_driver(&plan, &target, args.limits.timeouts(&args.hosts), context)?;
-    let work = RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes };
-    work.execute(journal, &consent, &run_dirs, context)
-}
-
-/// By its name; by an address, if one of them was given without a name.
-fn is_cluster_of(plan: &Plan, target: &Target) -> bool {
-    let has_no_name = |cluster: &str| cluster.contains(':');
-    let is_member = |endpoint: &String| plan.members.iter().any(|member| member.urls.contains(endpoint));
-    plan.cluster == target.name
-        || (has_no_name(&plan.cluster) || has_no_name(&target.name)) && target.endpoints.iter().any(is_member)
+    Ok((journal, plan))
 }
 
 /// The one run of this cluster that is not at its end.
@@ -118,6 +149,10 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
     let unfinished = run_dirs.find_unfinished()?;
     let mut runs: Vec<&(String, Plan)> =
         unfinished.intact.iter().filter(|(_, plan)| is_cluster_of(plan, target)).collect();
+    // An interrupted upkeep may be what led to the recovery.
+    if runs.iter().any(|(_, plan)| plan.purpose.is_recovery()) {
+        runs.retain(|(_, plan)| plan.purpose.is_recovery());
+    }
     if runs.is_empty() {
         if let Some(unreadable) = unfinished.find_unreadable(&target.name, None) {
             return Err(unreadable.to_failure());
@@ -160,6 +195,21 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         RunMode::Run => {
             format!("This stops the old cluster {} and creates a new one from its data.", plan.cluster)
         }
+        RunMode::Resume | RunMode::Rollback if !plan.purpose.is_recovery() => {
+            let verb =
+                if way == RunMode::Resume { "continues" } else { "starts stopped members again, and ends" };
+            let notes =
+                plan.notes.iter().filter(|_| way == RunMode::Resume).map(|note| format!("- {note}\n"));
+            let what = format!(
+                "{}This {verb} the {} {} of {}.",
+                notes.collect::<String>(),
+                plan.purpose.noun(),
+                plan.run_id,
+                plan.cluster
+            );
+            let question = ConsentRequest { what: &what, word: &plan.cluster, yes };
+            return Ok(Consent::obtain(question, |prompt| context.prompt(prompt))?);
+        }
         RunMode::Resume => format!("This continues run {} of {}.", plan.run_id, plan.cluster),
         RunMode::Rollback => format!("This undoes run {} of {}.", plan.run_id, plan.cluster),
     };
@@ -183,58 +233,44 @@ fn is_plan_on_screen(plan: &Plan, context: &Context) -> bool {
     context.terminal_size().is_some_and(|(_, rows)| page.count_rows() + PROMPT_ROWS <= rows)
 }
 
-struct RunSession<'a> {
-    plan: &'a Plan,
-    driver: &'a LiveDriver,
-    target: &'a Target,
-    way: RunMode,
-    yes: bool,
-}
-
 impl RunSession<'_> {
-    fn execute(
+    fn run_to_end(
         &self,
         mut journal: Journal,
         consent: &Consent,
         run_dirs: &RunDirs,
         context: &Context,
     ) -> Result<u8, Failure> {
-        let how = if self.yes { "--yes" } else { "typed" };
-        let begun = JournalRecord::Begun { verb: self.way.name().into(), consent: how.into() };
-        journal.append(begun, context.now()).map_err(|error| self.journal_write_failure(error))?;
-        let mut emit = |event: StepEvent| context.notify(&render::recover::progress_line(self.plan, &event));
-        let clock = || context.now();
-        let mut executor = Executor {
-            plan: self.plan,
-            driver: self.driver,
-            journal: &mut journal,
-            clock: &clock,
-            emit: &mut emit,
-            cancelled: &interrupt::is_requested,
-        };
-        let steps = async {
-            match self.way {
-                RunMode::Run | RunMode::Resume => executor.run(consent).await,
-                RunMode::Rollback => executor.rollback(consent).await,
+        let mut text = self.execute(&mut journal, consent, context, self.describe_end())?;
+        text.push_str(&self.write_report(&journal, run_dirs)?);
+        if self.way != RunMode::Rollback {
+            for (members, command) in render::recover::list_commands_to_add(self.plan) {
+                text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
             }
-        };
-        let ended = block_on(async {
-            announce_ctrl_c(steps, context).await?;
-            Ok((self.driver.find_leftovers(self.plan).await, self.describe_end().await))
-        })?;
-        match ended {
-            Ok(((left, unseen), end)) => {
-                let record = JournalRecord::LeftBehind { left, unseen };
-                journal.append(record, context.now()).map_err(journal_failure)?;
-                self.report_success(end, &journal, run_dirs, context)
-            }
-            Err(stop) => Err(self.execution_failure(stop, &mut journal, context)),
         }
+        text.push_str(&format!(
+            "Report: {}\n",
+            run_dirs.run_dir(&self.plan.run_id).join("report.md").display()
+        ));
+        text.push_str(&self.list_next_steps(context));
+        context.print(render::escape_lines(&text).as_bytes())?;
+        Ok(0)
     }
 
     /// One line. After a rollback, the data is compared with what the plan saw.
     async fn describe_end(&self) -> String {
-        let Plan { cluster, run_id, new_cluster_id, steps, .. } = self.plan;
+        let Plan { cluster, run_id, new_cluster_id, steps, purpose, source, .. } = self.plan;
+        if !purpose.is_recovery() {
+            let noun = purpose.noun();
+            return match self.way {
+                RunMode::Rollback => {
+                    format!("The {noun} of {cluster} has ended. Members that it had stopped run again.\n")
+                }
+                RunMode::Run | RunMode::Resume => {
+                    format!("The {noun} of {cluster} is finished.\n{}", source.as_deref().unwrap_or_default())
+                }
+            };
+        }
         if self.way != RunMode::Rollback {
             return format!("{cluster} is recovered: cluster {}.\n", new_cluster_id.as_deref().unwrap_or(""));
         }
@@ -258,44 +294,13 @@ impl RunSession<'_> {
         }
     }
 
-    fn report_success(
-        &self,
-        mut text: String,
-        journal: &Journal,
-        run_dirs: &RunDirs,
-        context: &Context,
-    ) -> Result<u8, Failure> {
-        let dir = run_dirs.run_dir(&self.plan.run_id);
-        let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
-        private::write_private_file(&dir.join("report.md"), &report)?;
-        let aside = render::recover::list_leftovers(journal.lines());
-        if !aside.is_empty() {
-            text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
-        }
-        for left in aside {
-            text.push_str(&format!("  {}\n", render::recover::removal_command(self.plan, &left)));
-        }
-        for why in render::recover::unseen_reasons(journal.lines()) {
-            text.push_str(&format!("There may be more that could not be read: {why}\n"));
-        }
-        if self.way != RunMode::Rollback {
-            for (members, command) in render::recover::list_commands_to_add(self.plan) {
-                text.push_str(&format!("To add {members}, which the recovery left out:\n  {command}\n"));
-            }
-        }
-        text.push_str(&format!("Report: {}\n", dir.join("report.md").display()));
-        text.push_str(&self.list_next_steps(context));
-        context.print(render::escape_lines(&text).as_bytes())?;
-        Ok(0)
-    }
-
     fn list_next_steps(&self, context: &Context) -> String {
         let suggest = |verb: &str| {
             let mut command = format!("`{}`", suggest_command(verb, self.target, &[]));
             context.complete_advice(&mut command, self.target);
             command
         };
-        if self.way == RunMode::Rollback {
+        if self.way == RunMode::Rollback || !self.plan.purpose.is_recovery() {
             return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
         }
         format!(
@@ -303,102 +308,5 @@ impl RunSession<'_> {
              clients that cache, and take a backup:\n     `quorate runbook show after-recovery`\n",
             suggest("check")
         )
-    }
-
-    /// The command and the host of a step that renames old data while the new cluster serves.
-    fn find_command_after_start(&self, id: &str) -> Option<String> {
-        let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
-        let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
-        Some(format!("`{}` on {}", quote::shell_join(step.commands.first()?), step.host))
-    }
-
-    /// Nothing is done of which there would be no record.
-    fn journal_write_failure(&self, error: JournalError) -> Failure {
-        if !matches!(error, JournalError::Io { .. }) {
-            return journal_failure(error);
-        }
-        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
-        let message = format!("{error}; quorate stops, because it cannot record the next step");
-        Failure { kind: FailureKind::Resumable, message, hints: vec![] }
-            .hint(format!("free disk space, or repair the disk, then continue: {}", on("resume")))
-            .hint(format!("or roll back: {}", on("rollback")))
-    }
-
-    fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, context: &Context) -> Failure {
-        let untouched =
-            !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
-        if untouched
-            && self.way != RunMode::Rollback
-            && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
-        {
-            // Nothing was done: this run is over, and the next plan begins afresh.
-            let over = journal.append(JournalRecord::RolledBack, context.now());
-            let failure = Failure::refused(format!("{stop}; nothing was changed"));
-            return if over.is_ok() { failure.hint("make a new plan") } else { failure };
-        }
-        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
-        match stop {
-            ExecutionError::Journal(error) => self.journal_write_failure(error),
-            ExecutionError::WentBack => Failure::refused(stop.to_string()),
-            ExecutionError::NoReturn { .. } => {
-                Failure::refused(stop.to_string()).hint(format!("continue instead: {}", on("resume")))
-            }
-            ExecutionError::Outdated { ref step, .. } => {
-                let failure =
-                    Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }.hint(
-                        format!(
-                            "roll back, which keeps the new data, and make a new plan: {}",
-                            on("rollback")
-                        ),
-                    );
-                match self.find_command_after_start(step) {
-                    Some(command) => failure.hint(format!(
-                        "if clients have written to the new cluster too, copy what you need from the old data, run {command}, \
-                         and continue: {}",
-                        on("resume")
-                    )),
-                    None => failure,
-                }
-            }
-            ExecutionError::UndoFailed { .. } => {
-                Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }
-                    .hint(format!("after the repair: {}", on("rollback")))
-            }
-            other => {
-                let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
-                let next = if is_cancelled { "continue" } else { "after the repair" };
-                let failure =
-                    Failure { kind: FailureKind::Resumable, message: other.to_string(), hints: vec![] };
-                if self.way == RunMode::Rollback {
-                    return failure.hint(format!("{next}: {}", on("rollback")));
-                }
-                failure
-                    .hint(format!("{next}: {}", on("resume")))
-                    .hint(format!("or roll back: {}", on("rollback")))
-            }
-        }
-    }
-}
-
-/// The executor looks for Ctrl-C between steps, and a step can take minutes.
-async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -> T {
-    tokio::pin!(steps);
-    tokio::select! {
-        biased;
-        () = interrupt::wait_for_ctrl_c() => {}
-        ended = &mut steps => return ended,
-    }
-    context.notify("stopping after this step; press Ctrl-C again to stop now");
-    steps.await
-}
-
-fn journal_failure(error: JournalError) -> Failure {
-    match error {
-        JournalError::Busy
-        | JournalError::Damaged { .. }
-        | JournalError::Newer(_)
-        | JournalError::OtherPlan { .. } => Failure::refused(error.to_string()),
-        JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
-        JournalError::Io { .. } => Failure::failed(error.to_string()),
     }
 }

@@ -9,6 +9,7 @@ mod replacement;
 mod scripts;
 mod status;
 
+use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
 use crate::plan::runs::RunDirs;
 
 use super::settings::hide_argument;
@@ -16,13 +17,12 @@ use super::{Context, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
-use crate::plan::{Plan, rehearse};
-use crate::suggest::suggest_command;
-use crate::target::Target;
-use crate::{quote, render};
+use crate::plan::rehearse;
+use crate::render;
 use clap::{Args, Subcommand, ValueEnum};
+pub(super) use commands::build_etcdctl_call;
 use planning::PlanPurpose;
-pub(super) use planning::{open_driver, read_surroundings};
+pub(super) use planning::read_surroundings;
 
 pub(super) use status::RunsReport;
 use std::path::PathBuf;
@@ -33,10 +33,11 @@ use std::time::Duration;
 pub(super) enum RecoverCommand {
     Plan(PlanArgs),
     Run(RunArgs),
-    /// Continue an interrupted recovery
+    /// Continue an interrupted recovery, or other run
     Resume(ResumeArgs),
-    /// Undo an interrupted recovery
+    /// Undo an interrupted recovery, or other run
     Rollback(ResumeArgs),
+    Abandon(AbandonArgs),
     Status(StatusArgs),
 }
 
@@ -125,7 +126,12 @@ struct TimeoutArgs {
 
 impl TimeoutArgs {
     fn timeouts(&self, hosts: &HostArgs) -> Timeouts {
-        Timeouts { service: self.service_timeout, idle: self.idle, host: hosts.host_timeout }
+        Timeouts {
+            service: self.service_timeout,
+            idle: self.idle,
+            host: hosts.host_timeout,
+            ..Timeouts::default()
+        }
     }
 }
 
@@ -192,7 +198,7 @@ pub(super) struct RunArgs {
     limits: TimeoutArgs,
 }
 
-/// Continue or undo an interrupted recovery
+/// Continue or undo an interrupted run
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
@@ -209,13 +215,36 @@ pub(super) struct ResumeArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    /// After defrag, restart or member: how long a member may take to catch up
+    #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    timeout: Duration,
     #[command(flatten)]
     limits: TimeoutArgs,
     #[command(flatten)]
     hosts: HostArgs,
 }
 
-/// List recoveries, or show one
+/// End an interrupted defrag, restart or member change
+///
+/// Only its journal is closed: no server is started or stopped. Use it if a member of the run is gone. A recovery cannot be
+/// abandoned.
+#[derive(Debug, Args)]
+#[command(mut_arg("all", hide_argument))]
+#[command(after_long_help = "Examples:\n  \
+    quorate recover abandon prod-etcd\n\n\
+    Exit codes: 0 done · 2 failed · 4 refused, or not confirmed · 64 usage or configuration")]
+pub(super) struct AbandonArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+    /// Run [default: the only unfinished one]
+    #[arg(long, value_name = "RUN")]
+    run: Option<String>,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+/// List recoveries and unfinished runs, or show one
 ///
 /// With a finished run or its cluster, also queries the members of the old cluster at their old addresses. If one
 /// of them runs again, clients may read old data from it.
@@ -230,6 +259,9 @@ pub(super) struct StatusArgs {
     /// Run, or name or id of a cluster [default: all runs]
     #[arg(value_name = "RUN|CLUSTER")]
     of: Option<String>,
+    /// Also list runs of defrag, restart and member that have ended
+    #[arg(long)]
+    all: bool,
     /// Output format
     #[arg(long, short, value_enum, default_value_t, value_name = "FORMAT")]
     output: StatusFormat,
@@ -251,8 +283,9 @@ pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failur
     match verb {
         RecoverCommand::Plan(args) => show_plan(args, context),
         RecoverCommand::Run(args) => start_recovery(args, context),
-        RecoverCommand::Resume(args) => execute::continue_run(args, execute::RunMode::Resume, context),
-        RecoverCommand::Rollback(args) => execute::continue_run(args, execute::RunMode::Rollback, context),
+        RecoverCommand::Resume(args) => execute::continue_run(args, RunMode::Resume, context),
+        RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
+        RecoverCommand::Abandon(args) => execute::abandon_run(args, context),
         RecoverCommand::Status(args) => status::show_status(args, context),
     }
 }
@@ -266,6 +299,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
         if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     refuse_newer_run(&run_dirs, &target.name, None)?;
+    warn_about_open_upkeep(&target, context);
     let made = planning::make_plan(target, &args.what, purpose, context)?;
     refuse_newer_run(&run_dirs, &made.target.name, Some(&made.plan.cluster_id))?;
     warn_about_damaged_run(&run_dirs, &made, context)?;
@@ -285,7 +319,8 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     // Read once: a password on standard input is not there a second time.
     let target = planning::resolve_target(&args.what.target, context)?;
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
-    refuse_unfinished_run(&run_dirs, &target, None, args.dry_run)?;
+    refuse_unfinished_recovery(&run_dirs, &target, None, args.dry_run)?;
+    warn_about_open_upkeep(&target, context);
     let purpose = if args.yes { PlanPurpose::Unattended } else { PlanPurpose::Interactive };
     let made = planning::make_plan(target, &args.what, purpose, context)?;
     if args.dry_run {
@@ -294,7 +329,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
         return rehearse_plan(&made, args.limits.timeouts(&args.what.hosts), context);
     }
     let _cluster = run_dirs.lock_cluster(&made.plan.cluster_id)?;
-    refuse_unfinished_run(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
+    refuse_unfinished_recovery(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
     context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
     execute::execute_new_run(&made, args, &run_dirs, context)
 }
@@ -304,42 +339,13 @@ fn rehearse_plan(
     limits: Timeouts,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let driver = planning::open_driver(&made.plan, &made.target, limits, context)?;
+    let driver = open_driver(&made.plan, &made.target, limits, context)?;
     let rehearsed = block_on(rehearse::rehearse(&made.plan, &driver))?;
     context.print_page(|page| render::recover::write_rehearsal(&made.plan, &rehearsed, page))?;
     if rehearse::can_run(&rehearsed) {
         Ok(0)
     } else {
         Err(Failure::refused("the plan cannot be carried out in the current state"))
-    }
-}
-
-/// What to type to continue a run, or to undo it, between backticks.
-fn next_command(verb: &str, target: &Target, run: &str) -> String {
-    let run = quote::shell_join(&[format!("--run={run}")]);
-    format!("`{}`", suggest_command(&format!("recover {verb} {run}"), target, &[]))
-}
-
-/// Refuses while a run of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
-/// journal.
-fn refuse_unfinished_run(
-    run_dirs: &RunDirs,
-    target: &Target,
-    cluster_id: Option<&str>,
-    changes_nothing: bool,
-) -> Result<(), Failure> {
-    let unfinished = run_dirs.find_unfinished()?;
-    let is_of = |plan: &Plan| plan.cluster == target.name || cluster_id == Some(&plan.cluster_id);
-    if let Some((run, plan)) = unfinished.intact.iter().find(|(_, plan)| is_of(plan)) {
-        return Err(run_dirs.find_busy_process(run, plan, &target.name).unwrap_or_else(|| {
-            Failure::refused(format!("run {run} of this cluster is not finished"))
-                .hint(format!("to continue it: {}", next_command("resume", target, run)))
-                .hint(format!("or roll it back: {}", next_command("rollback", target, run)))
-        }));
-    }
-    match unfinished.find_unreadable(&target.name, cluster_id) {
-        Some(unreadable) if unreadable.is_newer || !changes_nothing => Err(unreadable.to_failure()),
-        _ => Ok(()),
     }
 }
 

@@ -2,25 +2,21 @@
 
 use super::{PlanningArgs, commands};
 use crate::backend::{ObserveOptions, last_run};
+use crate::cli::observed::add_local_members;
+use crate::cli::runs::explain_refusal;
 use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
-use crate::host::local::LocalHost;
-use crate::inventory::{self, InstalledServer};
 use crate::plan::Plan;
-use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::refusal::Refusal;
 use crate::plan::runs::RunDirs;
 use crate::recover::planning::{
-    self, OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, leave_to_distribution, plan_recovery,
+    self, OperatorInput, PlanningError, Surroundings, leave_to_distribution, plan_recovery,
 };
 use crate::{offline, quote};
 
-use crate::host::HostSpec;
-use crate::target::{DeclaredMember, Target};
-use crate::transport::Deadline;
-use crate::transport::address::Address;
+use crate::target::Target;
 use std::path::Path;
 
 /// A plan and what it is for.
@@ -38,50 +34,6 @@ pub(super) fn resolve_target(args: &TargetArgs, context: &Context) -> Result<Tar
     let mut target = targets.pop().ok_or_else(|| Failure::usage("no target"))?;
     add_local_members(&mut target)?;
     Ok(target)
-}
-
-/// Completes what the config file does not say of the member on this machine. Whether the data found there is that
-/// member's is checked when the plan is made.
-fn add_local_members(target: &mut Target) -> Result<(), Failure> {
-    let is_complete = |member: &DeclaredMember| {
-        member.host.is_some() && member.data_dir.is_some() && member.service.is_some()
-    };
-    if target.found_here || !target.members.is_empty() && target.members.values().all(is_complete) {
-        return Ok(());
-    }
-    let search = inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
-    // A machine that cannot be searched has no more to say than the config file.
-    let found = block_on(search)?.unwrap_or_default();
-    let backend = target.backend;
-    let endpoints = target.endpoints.clone();
-    let is_target = |server: &InstalledServer| {
-        server.backend == backend && endpoints.iter().any(|endpoint| is_same_port(endpoint, &server.endpoint))
-    };
-    for server in found.servers.into_iter().filter(is_target) {
-        let declared = target.members.entry(server.name).or_default();
-        if declared.host.is_none() || declared.host == server.member.host {
-            let own = declared.clone();
-            let found = server.member;
-            *declared = DeclaredMember {
-                endpoint: own.endpoint.or(found.endpoint),
-                host: found.host,
-                data_dir: own.data_dir.or(found.data_dir),
-                wal_dir: own.wal_dir.or(found.wal_dir),
-                service: own.service.or(found.service),
-                ..own
-            };
-        }
-    }
-    Ok(())
-}
-
-/// Whether an address of a target is that of a server on this machine.
-fn is_same_port(given: &str, found: &str) -> bool {
-    let (Ok(given), Ok(found)) = (Address::parse(given, false, 1), Address::parse(found, false, 1)) else {
-        return false;
-    };
-    let is_loopback = matches!(given.host.as_str(), "127.0.0.1" | "::1" | "localhost");
-    given.port == found.port && (is_loopback || given.host == found.host)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -142,24 +94,6 @@ pub(super) fn make_plan(
     }
 }
 
-/// Several reasons are numbered, and so is what to do about each.
-fn explain_refusal(refusal: &Refusal, target: &Target, context: &Context) -> Failure {
-    let advise = |reason: &Refusal| {
-        let mut instead = reason.instead.clone();
-        context.complete_advice(&mut instead, target);
-        instead
-    };
-    if refusal.others.is_empty() {
-        return Failure::refused(&refusal.why).hint(advise(refusal));
-    }
-    let numbered = || (1..).zip(refusal.list_reasons());
-    let reasons: Vec<String> =
-        numbered().map(|(number, reason)| format!("({number}) {}", reason.why)).collect();
-    let failure = Failure::refused(reasons.join("; "));
-    numbered()
-        .fold(failure, |failure, (number, reason)| failure.hint(format!("({number}) {}", advise(reason))))
-}
-
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.
 fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Context) -> Result<(), Failure> {
     let snapshot = snapshot.and_then(|path| context.cwd.join(path).canonicalize().ok());
@@ -215,15 +149,4 @@ pub(in crate::cli) fn read_surroundings<'a>(target: &Target, context: &'a Contex
 
 pub(super) fn observe_options(context: &Context) -> ObserveOptions {
     planning::observe_options(context.state_dir(), context.now())
-}
-
-/// What carries the plan out.
-pub(in crate::cli) fn open_driver(
-    plan: &Plan,
-    target: &Target,
-    limits: Timeouts,
-    context: &Context,
-) -> Result<LiveDriver, Failure> {
-    LiveDriver::new(plan, target, observe_options(context), limits)
-        .map_err(|error| Failure::failed(error.to_string()))
 }

@@ -3,11 +3,12 @@
 use super::{StatusArgs, StatusFormat, planning};
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::failure::Failure;
-use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, JournalRecord, StepProgress, recorded_plan};
+use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress, recorded_plan};
 use crate::plan::runs::{RunDirs, UnreadableRun};
-use crate::plan::{MemberOutcome, Plan};
+use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::recover::old_members::{self, OldMember, OldMemberState};
 use crate::render::{self, Page, escape};
+use crate::report::upkeep::{StepReport, list_steps, name_run_state, progress_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -31,7 +32,9 @@ struct RunReport {
     cluster_id: String,
     /// Hex id of the cluster that was or will be made.
     new_cluster_id: Option<String>,
-    /// `finished`, `rolled back`, `unfinished`. If its journal cannot be read: `damaged`, or `newer` if a newer quorate
+    /// What the run is for; `null` if its journal cannot be read.
+    purpose: Option<Purpose>,
+    /// `finished`, `rolled back`, `abandoned`, `unfinished`. If its journal cannot be read: `damaged`, or `newer` if a newer quorate
     /// wrote it.
     state: &'static str,
     /// What is wrong with its journal; `null` when nothing is.
@@ -45,19 +48,6 @@ struct RunReport {
     steps: Vec<StepReport>,
 }
 
-/// One step of a run.
-#[derive(Debug, Serialize, JsonSchema)]
-struct StepReport {
-    /// Its id.
-    id: String,
-    /// What it does.
-    what: String,
-    /// On which host.
-    host: String,
-    /// `not begun`, `in doubt`, `failed`, `done` or `undone`.
-    state: &'static str,
-}
-
 pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let known = run_dirs.list_runs()?;
@@ -66,6 +56,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let mut page = Page::new(context.style());
     let mut report = RunsReport { schema: "quorate.recover-status/v1", runs: Vec::new() };
     let mut found = false;
+    let mut has_hidden_runs = false;
     let mut worst = OldMemberState::Gone;
     for run in known {
         let lines = match journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)) {
@@ -88,11 +79,16 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         if !args.of.as_ref().is_none_or(|of| if one { run == *of } else { is_plan_of(plan, of) }) {
             continue;
         }
+        let is_recovery = plan.purpose.is_recovery();
+        if !is_recovery && !one && !args.all && journal::is_over(&lines) {
+            has_hidden_runs = true;
+            continue;
+        }
         found = true;
         let mut shown = report_run(&run, plan, &lines);
         let left_out =
             if shown.state == "finished" { render::recover::list_commands_to_add(plan) } else { Vec::new() };
-        if args.of.is_some() && shown.state == "finished" && plan.leaves_old_cluster() {
+        if args.of.is_some() && shown.state == "finished" && is_recovery && plan.leaves_old_cluster() {
             let old = query_old_members(plan, context);
             worst = worst.max(old.iter().map(|member| member.found).max().unwrap_or(OldMemberState::Gone));
             shown.old_members = Some(old);
@@ -105,6 +101,25 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
             StatusFormat::Json => report.runs.push(shown),
             StatusFormat::Table => {
                 write!(page, "{}", render::escape_lines(&format_table(&shown, one)));
+                if shown.state == "unfinished" {
+                    let option = crate::quote::shell_join(&[format!("--run={run}")]);
+                    let mut resume = format!(
+                        "`{}`",
+                        crate::quote::command_line(
+                            &format!(
+                                "quorate recover {} {option}",
+                                if journal::is_rolled_back(&lines) { "rollback" } else { "resume" }
+                            ),
+                            &[&plan.cluster]
+                        )
+                    );
+                    resume = crate::cli::suggest::complete_commands(
+                        &resume,
+                        None,
+                        context.options.config.as_deref(),
+                    );
+                    writeln!(page, "  To continue it: {}", escape(&resume));
+                }
                 for (members, command) in left_out {
                     writeln!(
                         page,
@@ -116,7 +131,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
             }
         }
     }
-    if let Some(of) = args.of.as_ref().filter(|_| !found)
+    if let Some(of) = args.of.as_ref().filter(|_| !found && !has_hidden_runs)
         && !settings::load_config(context)?.clusters.contains_key(of)
     {
         return Err(Failure::usage(format!("`{of}` is neither a run nor a cluster"))
@@ -124,6 +139,9 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     }
     match args.output {
         StatusFormat::Json => page.json(&report),
+        StatusFormat::Table if !found && has_hidden_runs => {
+            writeln!(page, "There is no recovery run. --all lists other runs.")
+        }
         StatusFormat::Table if !found => writeln!(page, "There is no recovery run."),
         StatusFormat::Table | StatusFormat::Markdown => {}
     }
@@ -157,6 +175,7 @@ fn report_unreadable_run(
             cluster,
             cluster_id,
             new_cluster_id: None,
+            purpose: None,
             state: if unreadable.is_newer { "newer" } else { "damaged" },
             damage: (!unreadable.is_newer).then(|| unreadable.why.clone()),
             newer: unreadable.is_newer.then_some(unreadable.why),
@@ -226,35 +245,33 @@ fn is_plan_of(plan: &Plan, of: &str) -> bool {
 }
 
 fn report_run(run: &str, plan: &Plan, lines: &[JournalLine]) -> RunReport {
-    let state = match journal::find_end(lines).map(|end| &end.record) {
-        Some(JournalRecord::Finished) => "finished",
-        Some(_) => "rolled back",
-        None => "unfinished",
-    };
-    let steps = plan.steps.iter().map(|step| StepReport {
-        id: step.id.clone(),
-        what: step.what.clone(),
-        host: step.host.clone(),
-        state: render::recover::progress_name(journal::step_progress(lines, &step.id)),
-    });
     RunReport {
         run: run.to_owned(),
         cluster: plan.cluster.clone(),
         cluster_id: plan.cluster_id.clone(),
         new_cluster_id: plan.new_cluster_id.clone(),
-        state,
+        purpose: Some(plan.purpose),
+        state: name_run_state(lines),
         damage: None,
         newer: None,
         old_members: None,
-        steps: steps.collect(),
+        steps: list_steps(plan, lines),
     }
 }
 
 fn format_table(run: &RunReport, one: bool) -> String {
-    let is_done = |step: &&StepReport| step.state == render::recover::progress_name(StepProgress::Done);
+    let is_done = |step: &&StepReport| step.state == progress_name(StepProgress::Done);
     let done = run.steps.iter().filter(is_done).count();
-    let mut text =
-        format!("{}  {}  {}, {done} of {} steps\n", run.run, run.cluster, run.state, run.steps.len());
+    let noun =
+        run.purpose.filter(|purpose| !purpose.is_recovery()).map(|purpose| format!("{}, ", purpose.noun()));
+    let mut text = format!(
+        "{}  {}  {}{}, {done} of {} steps\n",
+        run.run,
+        run.cluster,
+        noun.unwrap_or_default(),
+        run.state,
+        run.steps.len()
+    );
     text.push_str(&describe_old_members(run, "  "));
     for step in run.steps.iter().filter(|_| one) {
         text.push_str(&format!("  {:<28} {:<10} {}\n", step.id, step.state, step.what));

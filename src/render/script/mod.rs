@@ -158,8 +158,10 @@ impl<'a> ScriptSet<'a> {
              # curl, etcdctl and the restore tool of the server's version. Exit codes: 0 done, 2 failed, 4 refused, 75 another\n\
              # host is next.\n#\n",
         );
-        write_comment(&mut text, &format!("LOSS: {}", plan.loss.describe()));
-        plan.loss.entries().iter().for_each(|entry| write_comment(&mut text, &format!("  {entry}")));
+        if let Some(loss) = &plan.loss {
+            write_comment(&mut text, &format!("LOSS: {}", loss.describe()));
+            loss.entries().iter().for_each(|entry| write_comment(&mut text, &format!("  {entry}")));
+        }
         plan.notes.iter().for_each(|note| write_comment(&mut text, note));
         plan.statements.iter().for_each(|one| write_comment(&mut text, &format!("Stated: {}", one.says)));
         text.push_str("#\n# shellcheck disable=SC2317,SC2329 # functions are called by their names\n");

@@ -19,7 +19,14 @@ struct System {
     mistakes: &'static [[&'static str; 3]],
 }
 
-fn install_machine(machines: &Machines, name: &str) {
+pub(super) fn share_installer(machines: &Machines) {
+    std::fs::write(machines.path("share/install.sh"), include_str!("install.sh")).expect("written");
+    let mut keygen = Command::new("ssh-keygen");
+    keygen.args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(machines.path("share/key"));
+    assert!(keygen.status().expect("runs").success());
+}
+
+pub(super) fn install_machine(machines: &Machines, name: &str) {
     machines.prepare_units(name);
     assert!(machines.boot(name).wait().expect("waits").success());
     let java = Command::new("sh").args(["-c", "realpath \"$(command -v java)\""]).output().expect("sh runs");
@@ -29,16 +36,7 @@ fn install_machine(machines: &Machines, name: &str) {
 
 fn start_cluster(machines: &Machines, system: &System) {
     machines.share_server(&format!("{}@{}", system.unit, system.version));
-    std::fs::write(machines.path("share/install.sh"), include_str!("install.sh")).expect("written");
-    let keygen = ["-q", "-t", "ed25519", "-N", "", "-f"];
-    assert!(
-        Command::new("ssh-keygen")
-            .args(keygen)
-            .arg(machines.path("share/key"))
-            .status()
-            .expect("runs")
-            .success()
-    );
+    share_installer(machines);
     for name in NAMES {
         install_machine(machines, name);
         machines.run(name, &format!("systemctl start --no-block {}", system.unit)).exits(0);

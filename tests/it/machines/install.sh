@@ -65,5 +65,6 @@ getattr(client, sys.argv[1])(sys.argv[2])
 client.stop()
 END
 chmod +x /usr/local/bin/kazoo
-if [ -e /opt/share/consul ]; then rm $units/zookeeper.service; else rm $units/consul.service; fi
+[ -e /opt/share/consul ] || rm $units/consul.service
+find /opt/share -name '*.jar' | grep -q . || rm $units/zookeeper.service
 systemctl daemon-reload

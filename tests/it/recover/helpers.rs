@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 /// Three members of which two are killed and their disks gone.
-pub(super) fn stuck(version: &str, options: &[&str]) -> Cluster {
+pub(crate) fn stuck(version: &str, options: &[&str]) -> Cluster {
     let cluster = Cluster::etcd_with(version, 3, options);
     cluster.wait_for_quorum_state("healthy");
     lose_two(&cluster);
@@ -19,7 +19,7 @@ pub(super) fn stuck(version: &str, options: &[&str]) -> Cluster {
 }
 
 /// Kills n2 and n3, for good.
-pub(super) fn lose_two(cluster: &Cluster) {
+pub(crate) fn lose_two(cluster: &Cluster) {
     cluster.lab("kill", &["n2", "n3"]);
     take_disks(cluster, &[1, 2]);
     cluster.wait_for_quorum_state("lost");
@@ -27,7 +27,7 @@ pub(super) fn lose_two(cluster: &Cluster) {
 
 /// The cluster's config file with other words in it, each of which must be there.
 #[track_caller]
-pub(super) fn config_with(cluster: &Cluster, name: &str, edits: &[(&str, &str)]) -> String {
+pub(crate) fn config_with(cluster: &Cluster, name: &str, edits: &[(&str, &str)]) -> String {
     let mut text = std::fs::read_to_string(cluster.config()).expect("a config file");
     for (from, to) in edits {
         assert!(text.contains(from), "{from} is not in {text}");
@@ -38,7 +38,7 @@ pub(super) fn config_with(cluster: &Cluster, name: &str, edits: &[(&str, &str)])
 
 /// The same with one command of a member's service replaced; the lab's own is `{}` in it.
 #[track_caller]
-pub(super) fn config_with_command(
+pub(crate) fn config_with_command(
     cluster: &Cluster,
     name: &str,
     member: &str,
@@ -51,7 +51,7 @@ pub(super) fn config_with_command(
 
 /// A config file with one command of a member's service replaced; the old one is `{}` in it.
 #[track_caller]
-pub(super) fn with_command(text: &str, member: &str, verb: &str, to: &str) -> String {
+pub(crate) fn with_command(text: &str, member: &str, verb: &str, to: &str) -> String {
     let begins = format!("{verb} = \"");
     let mut found = false;
     let lines = text.lines().map(|line| {
@@ -69,21 +69,21 @@ pub(super) fn with_command(text: &str, member: &str, verb: &str, to: &str) -> St
 }
 
 /// A run of quorate that was not waited for; killed when dropped.
-pub(super) struct Running {
+pub(crate) struct Running {
     process: Child,
     said: PathBuf,
 }
 
 impl Running {
     /// Starts `quorate ARGS`.
-    pub(super) fn start(cluster: &Cluster, args: &[&str]) -> Running {
+    pub(crate) fn start(cluster: &Cluster, args: &[&str]) -> Running {
         let mut command = cluster.home.quorate();
         command.args(args);
         Running::of(cluster, command)
     }
 
     /// Starts it as if it were typed at a terminal.
-    pub(super) fn at_a_terminal(cluster: &Cluster, args: &[&str]) -> Running {
+    pub(crate) fn at_a_terminal(cluster: &Cluster, args: &[&str]) -> Running {
         let quorate = cluster.home.quorate();
         let mut command = Command::new("script");
         let line = format!("{} {}", quorate.get_program().display(), args.join(" "));
@@ -93,7 +93,7 @@ impl Running {
     }
 
     /// Starts a command that is ready.
-    pub(super) fn of(cluster: &Cluster, mut command: Command) -> Running {
+    pub(crate) fn of(cluster: &Cluster, mut command: Command) -> Running {
         let said = (0..).map(|n| cluster.home.path(&format!("said-{n}"))).find(|path| !path.exists());
         let said = said.expect("a name");
         let file = std::fs::File::create(&said).expect("a file");
@@ -102,17 +102,17 @@ impl Running {
         Running { process, said }
     }
 
-    pub(super) fn pid(&self) -> u32 {
+    pub(crate) fn pid(&self) -> u32 {
         self.process.id()
     }
 
-    pub(super) fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         String::from_utf8_lossy(&std::fs::read(&self.said).expect("readable")).into_owned()
     }
 
     /// Waits until it has said this.
     #[track_caller]
-    pub(super) fn says(&mut self, words: &str) {
+    pub(crate) fn says(&mut self, words: &str) {
         let deadline = Deadline::after(PATIENCE * 2);
         while !self.text().contains(words) {
             let ended = self.process.try_wait().expect("waits");
@@ -124,23 +124,23 @@ impl Running {
     }
 
     /// Types a line.
-    pub(super) fn types(&mut self, line: &str) {
+    pub(crate) fn types(&mut self, line: &str) {
         let input = self.process.stdin.as_mut().expect("a terminal");
         writeln!(input, "{line}").and_then(|()| input.flush()).expect("typed");
     }
 
-    pub(super) fn signal(&self, signal: &str) {
+    pub(crate) fn signal(&self, signal: &str) {
         let sent = Command::new("kill").args([signal, &self.pid().to_string()]).status();
         assert!(sent.expect("kill runs").success());
     }
 
     /// Waits for its end; its exit code, and what it said.
-    pub(super) fn ends(mut self) -> (i32, String) {
+    pub(crate) fn ends(mut self) -> (i32, String) {
         let status = self.process.wait().expect("ends");
         (status.code().unwrap_or(-1), self.text())
     }
 
-    pub(super) fn kill(mut self) {
+    pub(crate) fn kill(mut self) {
         self.process.kill().expect("killed");
         self.process.wait().expect("ended");
     }
@@ -154,12 +154,12 @@ impl Drop for Running {
 }
 
 /// Runs quorate with another config file.
-pub(super) fn with(cluster: &Cluster, config: &str, args: &[&str]) -> CommandResult {
+pub(crate) fn with(cluster: &Cluster, config: &str, args: &[&str]) -> CommandResult {
     cluster.home.run(&[args, &["--config", config]].concat())
 }
 
 /// Every file of members' disks with its bytes, but those of one that runs: it writes into its log.
-pub(super) fn disk(cluster: &Cluster, but: usize) -> Vec<(PathBuf, Vec<u8>)> {
+pub(crate) fn disk(cluster: &Cluster, but: usize) -> Vec<(PathBuf, Vec<u8>)> {
     let others = (0..3).filter(|member| *member != but);
     others.flat_map(|member| files(data_dir(cluster, member).parent().expect("a parent"))).collect()
 }

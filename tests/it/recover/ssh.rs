@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 /// How a cluster's members are reached through a real sshd.
-pub(super) struct Ssh {
+pub(crate) struct Ssh {
     config: PathBuf,
     /// Where the `ssh` is that knows the way.
     bin: PathBuf,
@@ -20,7 +20,7 @@ pub(super) struct Ssh {
 
 impl Ssh {
     /// With a config file that has each member on the host that is named.
-    pub(super) fn to(cluster: &Cluster, host: impl Fn(&str) -> String) -> Ssh {
+    pub(crate) fn to(cluster: &Cluster, host: impl Fn(&str) -> String) -> Ssh {
         let server = Sshd::start(&[]);
         let home = &cluster.home;
         let mut text = std::fs::read_to_string(cluster.config()).expect("the lab's config file");
@@ -40,11 +40,11 @@ impl Ssh {
     }
 
     /// Puts a server's program on the path of quorate's machine.
-    pub(super) fn has(&self, program: &str) {
+    pub(crate) fn has(&self, program: &str) {
         std::os::unix::fs::symlink(program, self.bin.join("etcd")).expect("a link");
     }
 
-    pub(super) fn quorate(&self, cluster: &Cluster, args: &[&str]) -> Command {
+    pub(crate) fn quorate(&self, cluster: &Cluster, args: &[&str]) -> Command {
         let mut command = cluster.home.quorate();
         let path = variable("PATH").expect("a path");
         command.env("PATH", format!("{}:{path}", self.bin.display()));
@@ -52,7 +52,7 @@ impl Ssh {
         command
     }
 
-    pub(super) fn run(&self, cluster: &Cluster, args: &[&str]) -> CommandResult {
+    pub(crate) fn run(&self, cluster: &Cluster, args: &[&str]) -> CommandResult {
         CommandResult::new(args.join(" "), &self.quorate(cluster, args).output().expect("quorate starts"))
     }
 }

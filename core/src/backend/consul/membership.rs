@@ -18,6 +18,8 @@ use async_trait::async_trait;
 /// Since this version a leader can hand over to a server of choice.
 const LEADER_TRANSFER: [u32; 2] = [1, 16];
 
+const NO_UPDATE: &str = "a Consul server announces its own address";
+
 #[async_trait(?Send)]
 impl Membership for Consul {
     async fn list_members(&self, through: &str, deadline: Deadline) -> Result<ListedMembers, Trouble> {
@@ -63,6 +65,17 @@ impl Membership for Consul {
         Err(MemberChangeError::NotYet(why.to_owned()))
     }
 
+    async fn update_member(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: &str,
+        _: &[String],
+        _: Deadline,
+    ) -> Result<(), MemberChangeError> {
+        Err(MemberChangeError::Refused(NO_UPDATE.to_owned()))
+    }
+
     async fn move_leader(
         &self,
         _: &Consent,
@@ -76,6 +89,10 @@ impl Membership for Consul {
     }
 
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {
+        if let ProposedChange::Update(_) = change {
+            let instead = "Change its `advertise_addr` or `bind_addr`, and restart it: the leader updates the member list.";
+            return Some(ChangeObstacle { why: NO_UPDATE.to_owned(), instead: instead.to_owned() });
+        }
         let ProposedChange::MoveLeader = change else { return None };
         let leader = facts.common.members.iter().find(|member| member.role == Role::Leader)?;
         let version = leader.version.known()?;

@@ -118,7 +118,7 @@ pub(super) async fn fetch_metrics(
     }
 }
 
-fn require_page(answer: Result<HttpResponse, Trouble>) -> Result<HttpResponse, Trouble> {
+pub(super) fn require_page(answer: Result<HttpResponse, Trouble>) -> Result<HttpResponse, Trouble> {
     let answer = answer.map_err(explain_missing_page)?;
     match answer.status {
         // `--listen-metrics-urls` may have moved it to another socket.

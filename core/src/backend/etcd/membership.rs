@@ -2,10 +2,13 @@
 
 use super::connect::{self, await_response};
 use super::{Etcd, parse};
+use crate::backend::membership::{ChangeObstacle, ProposedChange};
 use crate::backend::membership::{JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::consent::Consent;
 use crate::facts::{Facts, Trouble, TroubleKind, etcd_variable};
+use crate::quote;
 use crate::transport::Deadline;
+use crate::value::version_numbers;
 use async_trait::async_trait;
 use etcd_client::{Client, Error, GetOptions, MemberAddOptions};
 
@@ -63,6 +66,19 @@ impl Membership for Etcd {
         run_change(deadline, client.cluster_client().member_promote(id)).await.map(drop)
     }
 
+    async fn update_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
+        peer_urls: &[String],
+        deadline: Deadline,
+    ) -> Result<(), MemberChangeError> {
+        let client = self.client_for_change(through, deadline).await?;
+        let id = parse_member_id(id)?;
+        run_change(deadline, client.cluster_client().member_update(id, peer_urls)).await.map(drop)
+    }
+
     async fn move_leader(
         &self,
         _: &Consent,
@@ -73,6 +89,20 @@ impl Membership for Etcd {
         let client = self.client_for_change(through, deadline).await?;
         let id = parse_member_id(id)?;
         run_change(deadline, client.maintenance_client().move_leader(id)).await.map(drop)
+    }
+
+    fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {
+        let ProposedChange::Update(id) = change else { return None };
+        let learner = facts.common.find_member(id).filter(|member| !member.voter)?;
+        let mut versions = facts.common.members.iter().filter_map(|member| member.version.known());
+        let version = versions.find(|version| update_promotes_learner(version))?;
+        Some(ChangeObstacle {
+            why: format!("etcd {version} lists a learner as a voter after an update, but gives it no vote"),
+            instead: format!(
+                "Add it again with the new URL: `{}`.",
+                quote::command_line("quorate member replace --peer-urls=URL", &[&learner.label()])
+            ),
+        })
     }
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {
@@ -130,6 +160,11 @@ fn build_join_settings(members: &ListedMembers, name: &str, peer_urls: &[String]
         ],
         ..JoinSettings::default()
     }
+}
+
+/// Corrected in 3.5.31 and 3.6.12.
+fn update_promotes_learner(version: &str) -> bool {
+    matches!(version_numbers(version)[..], [3, ..=4, ..] | [3, 5, ..=30] | [3, 6, ..=11])
 }
 
 fn parse_member_id(id: &str) -> Result<u64, MemberChangeError> {

@@ -20,6 +20,7 @@ mod response;
 mod shared_address;
 mod snapshots;
 mod unlisted;
+pub mod upkeep;
 mod window;
 
 pub use connect::await_response;

@@ -171,7 +171,9 @@ impl PeerResponses {
     /// client listener, or in what we present to it.
     pub(super) fn mark_reachable(&self, common: &mut CommonFacts) {
         for member in common.members.iter_mut().filter(|member| !member.reachable) {
-            let Some(trouble) = &mut member.trouble else { continue };
+            let Some(trouble) = member.trouble.as_mut().filter(|trouble| !trouble.is_defragmenting()) else {
+                continue;
+            };
             let Some(response) = self.find_running(&member.peer_urls, trouble.kind) else { continue };
             let answers = if response.has_answered() { "answers" } else { "accepts connections" };
             let note = format!("; its peer port {} {answers}, so the process runs", response.url);

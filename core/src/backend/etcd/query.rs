@@ -14,6 +14,8 @@ use crate::transport::credentials::is_withheld;
 use crate::transport::diagnose::ETCD;
 use crate::transport::http::HttpClient;
 use etcd_client::{Client, GetOptions};
+use std::cell::Cell;
+use std::convert::Infallible;
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -71,7 +73,14 @@ pub(super) async fn query_status(
         Ok(client) => client.clone(),
         Err(trouble) => return failed(trouble.clone(), began.elapsed_ms()),
     };
-    let (mut answer, mut members) = fetch_status_and_members(&client, deadline).await;
+    let is_defragmenting = Cell::new(false);
+    let (mut answer, mut members) = tokio::select! {
+        answers = fetch_status_and_members(&client, deadline) => answers,
+        never = watch_for_defragmentation(etcd, address, http, deadline, &is_defragmenting) => match never {},
+    };
+    if is_defragmenting.get() && answer.as_ref().is_err_and(|trouble| trouble.kind == TroubleKind::NoAnswer) {
+        return failed(Trouble::defragmenting(), began.elapsed_ms());
+    }
     let unauthenticated = |trouble: &Trouble| trouble.kind == TroubleKind::Unauthenticated;
     let wants_login =
         answer.as_ref().is_err_and(unauthenticated) || members.as_ref().is_err_and(unauthenticated);
@@ -123,6 +132,22 @@ pub(super) async fn query_status(
     let origin = *origin;
     let client = Some(client);
     MemberStatus { address, origin, ms, answer, members, client, logged_in, login_refused, withheld, refused }
+}
+
+/// Asks the metrics once the status is late: when its deadline has passed, there is no time for them.
+async fn watch_for_defragmentation(
+    etcd: &Etcd,
+    address: &Address,
+    http: Option<&HttpClient>,
+    deadline: Deadline,
+    is_defragmenting: &Cell<bool>,
+) -> Infallible {
+    tokio::time::sleep(deadline.remaining() / 3).await;
+    if let Some(http) = http {
+        let activity = etcd.read_activity(address, http, deadline).await;
+        is_defragmenting.set(activity.is_ok_and(|activity| activity.is_defragmenting));
+    }
+    std::future::pending().await
 }
 
 /// Before 3.4.42, Status and the member list are open to all, and only the other queries need the given login. `None` if

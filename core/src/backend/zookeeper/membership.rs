@@ -102,6 +102,26 @@ impl Membership for Zookeeper {
         }
     }
 
+    async fn update_member(
+        &self,
+        _: &Consent,
+        through: &str,
+        id: &str,
+        peer_urls: &[String],
+        deadline: Deadline,
+    ) -> Result<(), MemberChangeError> {
+        let update = |config: &str| {
+            let list = parse_member_list(config).unwrap_or_default();
+            let missing = || MemberChangeError::Refused(format!("server.{id} is not in the configuration"));
+            let old = list.servers.get(id).ok_or_else(missing)?;
+            let member = NewMember { peer_urls, learner: old.observer };
+            let new = new_server(member, &list).map_err(MemberChangeError::Refused)?;
+            let client = if peer_urls.len() > 2 { new.client.clone() } else { old.client.clone() };
+            Ok((id.to_owned(), Update::Join(format_server(id, &ZookeeperServer { client, ..new }))))
+        };
+        self.reconfigure(through, deadline, update).await.map(drop)
+    }
+
     async fn move_leader(&self, _: &Consent, _: &str, _: &str, _: Deadline) -> Result<(), MemberChangeError> {
         Err(MemberChangeError::Refused(NO_TRANSFER.to_owned()))
     }
@@ -389,6 +409,11 @@ fn describe_manual_change(facts: &Facts, change: ProposedChange<'_>, leader: &st
         }
         ProposedChange::Promote(id) => {
             format!("Delete `:observer` in the line `server.{id}` in the zoo.cfg of all servers. {restart}")
+        }
+        ProposedChange::Update(id) => {
+            format!(
+                "Change the line `server.{id}` in the zoo.cfg of all servers, and restart this one. {restart}"
+            )
         }
         ProposedChange::MoveLeader => restart,
     }

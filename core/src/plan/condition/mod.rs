@@ -2,13 +2,18 @@
 //! data, its words, its form in a script, what changes it, how it is checked, and how on the tests' model. A new one needs
 //! its file, and a variant of [`AnyCondition`].
 
+mod changes_allowed;
 mod etcd;
 mod file_hash;
 mod free_space;
 mod in_gossip;
 mod in_use;
 mod log_replayable;
+mod may_restart;
+mod member_silent;
 mod members_answer;
+mod members_changed;
+mod members_serve;
 mod no_client_write;
 mod no_other_run;
 mod not_ahead;
@@ -16,9 +21,9 @@ mod not_serving;
 mod path_absent;
 mod path_exists;
 mod ports_closed;
+mod process_gone;
 mod quorum_lost;
 mod quorum_serves;
-mod process_gone;
 mod same_node_count;
 mod server_seeded;
 mod service_released;
@@ -28,13 +33,14 @@ mod unlocked;
 mod unmoved;
 
 pub use self::{
-    file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip, in_use::InUse,
-    log_replayable::LogReplayable, members_answer::MembersAnswer, no_client_write::NoClientWrite,
-    no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing, path_absent::PathAbsent,
-    path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone, quorum_lost::QuorumLost,
-    quorum_serves::QuorumServes, same_node_count::SameNodeCount, server_seeded::ServerSeeded,
-    service_released::ServiceReleased, service_running::ServiceRunning, service_stopped::ServiceStopped,
-    unlocked::Unlocked, unmoved::Unmoved,
+    changes_allowed::ChangesAllowed, file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip,
+    in_use::InUse, log_replayable::LogReplayable, may_restart::MayRestart, member_silent::MemberSilent,
+    members_answer::MembersAnswer, members_changed::MembersChanged, members_serve::MembersServe,
+    no_client_write::NoClientWrite, no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing,
+    path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone,
+    quorum_lost::QuorumLost, quorum_serves::QuorumServes, same_node_count::SameNodeCount,
+    server_seeded::ServerSeeded, service_released::ServiceReleased, service_running::ServiceRunning,
+    service_stopped::ServiceStopped, unlocked::Unlocked, unmoved::Unmoved,
 };
 pub use etcd::*;
 pub(crate) use ports_closed::find_open_port;
@@ -68,6 +74,11 @@ variants! {
         Unmoved(Unmoved),
         MembersAnswer(MembersAnswer),
         NotAhead(NotAhead),
+        MembersServe(MembersServe),
+        MayRestart(MayRestart),
+        MemberSilent(MemberSilent),
+        ChangesAllowed(ChangesAllowed),
+        MembersChanged(MembersChanged),
         /// What only etcd has.
         Etcd(EtcdCondition),
     }
@@ -115,9 +126,11 @@ pub trait Condition {
     /// The error says why it cannot be seen.
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String>;
 
-    /// Whether it is so on the model of the tests.
+    /// Whether it is so on the model of the tests, which has only recoveries.
     #[cfg(test)]
-    fn holds_in(&self, model: &ModelState) -> bool;
+    fn holds_in(&self, _: &ModelState) -> bool {
+        unreachable!("the model does not know whether {}", self.describe())
+    }
 }
 
 /// The hosts whose scripts can check a condition.

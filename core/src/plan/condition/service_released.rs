@@ -8,7 +8,7 @@ use crate::service::{Service, ServiceVerb};
 pub struct ServiceReleased {
     /// One of the plan's hosts.
     pub host: String,
-    /// Which.
+    /// The service.
     pub service: ServiceSpec,
 }
 

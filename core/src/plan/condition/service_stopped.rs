@@ -9,7 +9,7 @@ use crate::service::RunStatus;
 pub struct ServiceStopped {
     /// One of the plan's hosts.
     pub host: String,
-    /// Which.
+    /// The service.
     pub service: ServiceSpec,
 }
 

@@ -2,6 +2,8 @@
 //! person would type, its form in a script, what it works on, how it is carried out, and what it does to the tests' model.
 //! A new one needs its file, and a variant of [`AnyOperation`].
 
+mod await_member;
+mod change_members;
 mod copy_raft_dir;
 mod copy_tree;
 mod etcd;
@@ -10,23 +12,28 @@ mod join_gossip;
 mod keep_files;
 mod make_dir;
 mod make_server_dir;
-mod put_files_back;
 mod move_log;
+mod partial_path;
+mod promote_joiner;
+mod put_files_back;
 mod raise_lock_epoch;
 mod release_service;
 mod rename;
+mod run_command;
 mod save_backup;
 mod seed_server;
 mod send_file;
 mod start_alone;
 mod start_service;
+mod stop_member;
 mod stop_service;
-mod partial_path;
 mod unpack_backup;
 mod verify_quorum;
 mod write_file;
 
 pub use self::{
+    await_member::AwaitMember,
+    change_members::ChangeMembers,
     copy_raft_dir::CopyRaftDir,
     copy_tree::CopyTree,
     fetch_tree::FetchTree,
@@ -35,15 +42,18 @@ pub use self::{
     make_dir::MakeDir,
     make_server_dir::MakeServerDir,
     move_log::MoveLog,
+    promote_joiner::PromoteJoiner,
     put_files_back::PutFilesBack,
     raise_lock_epoch::RaiseLockEpoch,
     release_service::ReleaseService,
     rename::Rename,
+    run_command::RunCommand,
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
     send_file::SendFile,
     start_alone::StartAlone,
     start_service::StartService,
+    stop_member::StopMember,
     stop_service::StopService,
     unpack_backup::UnpackBackup,
     verify_quorum::VerifyQuorum,
@@ -81,6 +91,11 @@ variants! {
         UnpackBackup(UnpackBackup),
         CopyRaftDir(CopyRaftDir),
         RaiseLockEpoch(RaiseLockEpoch),
+        StopMember(StopMember),
+        RunCommand(RunCommand),
+        AwaitMember(AwaitMember),
+        ChangeMembers(ChangeMembers),
+        PromoteJoiner(PromoteJoiner),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

@@ -10,7 +10,7 @@ use crate::service::{Service, ServiceVerb};
 pub struct ReleaseService {
     /// One of the plan's hosts.
     pub host: String,
-    /// Which.
+    /// The service.
     pub service: ServiceSpec,
 }
 

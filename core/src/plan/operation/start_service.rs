@@ -9,7 +9,7 @@ use crate::service::{RunStatus, Service, ServiceVerb};
 pub struct StartService {
     /// One of the plan's hosts.
     pub host: String,
-    /// Which.
+    /// The service.
     pub service: ServiceSpec,
 }
 

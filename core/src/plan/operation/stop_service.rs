@@ -10,7 +10,7 @@ use crate::service::{HoldResult, Service, ServiceVerb};
 pub struct StopService {
     /// One of the plan's hosts.
     pub host: String,
-    /// Which.
+    /// The service.
     pub service: ServiceSpec,
     /// File for how well it is held, on this machine; written once it is stopped.
     pub record: Option<PathBuf>,

@@ -3,6 +3,7 @@
 use super::ReseedChoice;
 use super::liveness::check_liveness_probes;
 use crate::facts::{BackendKind, CommonFacts, Member, Observed};
+use crate::plan::identify_cluster;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::{FINISHED, run_path};
 use crate::quorum;
@@ -15,11 +16,6 @@ use crate::recover::lost_members::{
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::declarations::check_declarations;
-use crate::value::format_hex;
-use sha2::{Digest, Sha256};
-
-/// Hex digits of an id that is made of the member list.
-const ID_DIGITS: usize = 12;
 
 pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, Refusal> {
     let common = &situation.facts.common;
@@ -72,20 +68,6 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
 pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Member> {
     let is_observer = |member: &&Member| member.reachable && !member.voter;
     common.members.iter().filter(is_observer).filter(|_| common.backend == BackendKind::Zookeeper)
-}
-
-/// ZooKeeper has no id: there, the ensemble is who is in it.
-fn identify_cluster(common: &CommonFacts) -> String {
-    if let [id] = common.cluster_ids.as_slice() {
-        return id.clone();
-    }
-    let mut members: Vec<String> = common
-        .members
-        .iter()
-        .map(|member| format!("{} {}\n", member.id, member.peer_urls.join(" ")))
-        .collect();
-    members.sort();
-    format_hex(&Sha256::digest(members.concat()))[..ID_DIGITS].to_owned()
 }
 
 /// A member that does not answer must be shown to be stopped. One whose data is left only has to be started.

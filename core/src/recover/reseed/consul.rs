@@ -9,6 +9,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, Position, SaveBackup, WriteFile};
 use crate::recover::lost_members::refuse_undecided;
 use crate::site::Site;
+use crate::site::joining::is_node_id;
 use crate::site::steps::{free_space, path_absent, path_exists};
 use std::cmp::Reverse;
 
@@ -77,10 +78,6 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
     let seen = terms.chain(copies.values().filter_map(|copy| Some(copy.position?.term))).max();
     let term = chosen.situation.plan_term(seen.unwrap_or_default());
     Ok(NewData::Consul(SentData { source, position, end, term, facts, sends_snapshot, restored: None }))
-}
-
-pub(super) fn is_node_id(text: &str) -> bool {
-    text.len() == 36 && text.chars().all(|c| c.is_ascii_hexdigit() || c == '-')
 }
 
 impl SentData<'_> {

@@ -1,9 +1,9 @@
 //! All Consul servers are lost: each starts from the same snapshot, which lists them as the voters.
 
 use super::ReseedChoice;
-use super::consul::is_node_id;
 use super::steps::ReseedSteps;
 use crate::facts::{ConsulSnapshot, FileFacts, Member};
+use crate::site::joining::is_node_id;
 
 use crate::plan::refusal::Refusal;
 use crate::plan::{LOCAL_HOST, Phase, UnpackBackup};

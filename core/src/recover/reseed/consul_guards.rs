@@ -2,11 +2,11 @@
 
 use super::ReseedChoice;
 use super::alone::StoppedSurvivor;
-use super::consul::is_node_id;
 use crate::facts::{ConsulFacts, ConsulSnapshot, FileFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::shell::{function_call, path_text};
-use crate::site::{KEYRING_FILE, Site};
+use crate::site::Site;
+use crate::site::joining::{check_can_join, refuse_start};
 
 pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(), Refusal> {
     check_bootstrap(chosen, facts)?;
@@ -22,14 +22,6 @@ pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> R
         chosen.joiners.iter().try_for_each(|(member, site)| check_record_types(member, site, snapshot))?;
     }
     Ok(())
-}
-
-fn refuse_start(why: String, repair: &str, site: &Site) -> Result<(), Refusal> {
-    Err(Refusal::new(
-        RefusalRule::CannotStart,
-        why,
-        format!("{repair} on {}. Then make the plan again.", site.host),
-    ))
 }
 
 /// Refuses a server that makes a cluster of its own when it starts without data: it would lead the survivor with an empty
@@ -77,52 +69,6 @@ pub(super) fn check_peers_info(survivor: &StoppedSurvivor<'_>) -> Result<(), Ref
     let file = path_text(&survivor.site.data_part().join("peers.info"));
     let why = format!("{file} was not found: without it, Consul deletes peers.json and does not read it");
     refuse_start(why, &format!("Run `{}`", function_call("touch", &[&file])), survivor.site)
-}
-
-/// Refuses a server that would start, and never get a vote.
-fn check_can_join(member: &Member, site: &Site, survivor: &Site) -> Result<(), Refusal> {
-    let name = member.label();
-    if let (Some(own), Some(known)) = (site.consul.gossip_keys(), survivor.consul.gossip_keys())
-        && own.first().map_or(!known.is_empty(), |key| !known.contains(key))
-    {
-        let [from, to] = [survivor, site].map(|site| path_text(&site.data_dir.join(KEYRING_FILE)));
-        let repair = match survivor.consul.keyring {
-            Some(_) => format!("Copy {from} from {}, with its owner, to {to}", survivor.host),
-            None => format!(
-                "Use the same `encrypt` setting as on {}, and move {to} away if it exists",
-                survivor.host
-            ),
-        };
-        return refuse_start(
-            format!("{name} has another gossip key than the server that is left"),
-            &repair,
-            site,
-        );
-    }
-    let Some(own) = &site.consul.setup else { return Ok(()) };
-    if let Some(id) =
-        own.node_id.as_ref().filter(|id| is_node_id(&member.id) && !id.eq_ignore_ascii_case(&member.id))
-    {
-        let why = format!("{name} is configured with the node id {id}, but raft knows it as {}", member.id);
-        return refuse_start(why, "Remove `node_id` from its configuration", site);
-    }
-    let Some(other) = &survivor.consul.setup else { return Ok(()) };
-    if own.datacenter != other.datacenter {
-        let why =
-            format!("{name} is configured for the datacenter {}, not {}", own.datacenter, other.datacenter);
-        return refuse_start(why, "Correct `datacenter` in its configuration", site);
-    }
-    let trusted = &site.consul.authorities;
-    let wanted = &survivor.consul.authorities;
-    if !trusted.is_empty() && !wanted.is_empty() && trusted.is_disjoint(wanted) {
-        let why = format!("{name} trusts another CA than the server that is left");
-        return refuse_start(
-            why,
-            "Install the CA of the cluster, and a certificate that it has signed,",
-            site,
-        );
-    }
-    Ok(())
 }
 
 /// A leader panics when it restores a type of record that it does not know.

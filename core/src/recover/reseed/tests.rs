@@ -290,7 +290,7 @@ fn a_survivor_that_started_empty_does_not_prove_that_nothing_is_lost() {
         };
         let members = vec![server(&members[0].id, 2), server("4", last_log_term)];
         situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
-        let loss = plan_recovery(&situation).expect("a plan").loss;
+        let loss = plan_recovery(&situation).expect("a plan").loss.expect("a loss");
         assert_eq!(loss.describe().starts_with("none"), is_lossless, "{loss:?}");
     }
 }
@@ -308,7 +308,7 @@ fn failed_elections_do_not_make_a_consul_log_better() {
     };
     let members = vec![server(&members[0].id, 90, 10), server("4", 3, 20)];
     situation.facts.native = NativeFacts::Consul(ConsulFacts { members, ..ConsulFacts::default() });
-    let loss = format!("{:?}", plan_recovery(&situation).expect("a plan").loss);
+    let loss = format!("{:?}", plan_recovery(&situation).expect("a plan").loss.expect("a loss"));
     assert!(loss.contains("n4 has the most data. Writes after index 20"), "{loss}");
 }
 

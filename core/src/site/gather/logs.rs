@@ -117,7 +117,13 @@ async fn read_log_owner(site: &Site, host: &dyn Host, dir: &Path, scratch: Optio
 /// Reads the disk again, now with its log.
 async fn use_log_dir(site: &mut Site, host: &dyn Host, wal_dir: PathBuf, scratch: Option<&Path>) {
     (site.wal_dir, site.wal_is_there, site.wal_unknown) = (Some(wal_dir), true, None);
-    site.disk = inspect_disk(site, host, scratch, Deadline::after(HOST_TIMEOUT)).await;
+    site.disk = inspect_disk(
+        site,
+        host,
+        scratch.map_or(super::FileReading::Local, super::FileReading::All),
+        Deadline::after(HOST_TIMEOUT),
+    )
+    .await;
     if site.running.known() == Some(&false) {
         site.locked_by = find_lock_holder(site, host, Deadline::after(HOST_TIMEOUT)).await;
     }

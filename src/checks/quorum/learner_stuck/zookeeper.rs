@@ -13,7 +13,7 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy)
     let observers = tally.judge_each(observers, |observer, tally| match &observer.trouble {
         Some(trouble) => tally.add_problem(
             Problem::new(Severity::Warning, "the observer does not answer ({trouble})")
-                .with_value("trouble", trouble.kind.name()),
+                .with_value("trouble", trouble.name()),
         ),
         None if zookeeper.find_server(observer).is_some_and(|server| server.not_serving) => {
             tally.add_problem(Problem::new(

@@ -8,6 +8,7 @@ mod key_absent;
 mod member_listed;
 mod member_serves;
 mod no_leftover_alarm;
+mod no_open_snapshot;
 mod only_our_writes;
 mod snapshot_whole;
 mod still_at_snapshot;
@@ -15,8 +16,8 @@ mod still_at_snapshot;
 pub use self::{
     cluster_silent::ClusterSilent, cluster_stuck::ClusterStuck, cluster_whole::ClusterWhole,
     directory_of::DirectoryOf, key_absent::KeyAbsent, member_listed::MemberListed,
-    member_serves::MemberServes, no_leftover_alarm::NoLeftoverAlarm, only_our_writes::OnlyOurWrites,
-    snapshot_whole::SnapshotWhole, still_at_snapshot::StillAtSnapshot,
+    member_serves::MemberServes, no_leftover_alarm::NoLeftoverAlarm, no_open_snapshot::NoOpenSnapshot,
+    only_our_writes::OnlyOurWrites, snapshot_whole::SnapshotWhole, still_at_snapshot::StillAtSnapshot,
 };
 
 pub(crate) use no_leftover_alarm::find_leftover_alarms;
@@ -42,5 +43,6 @@ variants! {
         Whole(ClusterWhole),
         NoLeftoverAlarm(NoLeftoverAlarm),
         KeyAbsent(KeyAbsent),
+        NoOpenSnapshot(NoOpenSnapshot),
     }
 }

@@ -1,10 +1,14 @@
 //! Operations that only etcd has.
 
 mod add_learner;
+mod compact;
 mod decide_log;
+mod defragment;
 mod delete_key;
 mod disarm_leftovers;
+mod disarm_nospace;
 mod end_locks;
+mod keep_snapshot;
 mod log_files;
 mod make_room;
 mod promote;
@@ -15,16 +19,21 @@ mod rewind_log;
 mod save_snapshot;
 mod seal_database;
 mod seed_joiner;
+mod seed_member;
 mod verify_directory;
 mod verify_whole;
 mod verify_writes;
 
 pub use self::{
     add_learner::AddLearner,
+    compact::Compact,
     decide_log::DecideLog,
+    defragment::Defragment,
     delete_key::DeleteKey,
     disarm_leftovers::DisarmLeftovers,
+    disarm_nospace::DisarmNospace,
     end_locks::EndLocks,
+    keep_snapshot::KeepSnapshot,
     make_room::MakeRoom,
     promote::Promote,
     raise_revision::RaiseRevision,
@@ -34,6 +43,7 @@ pub use self::{
     save_snapshot::SaveSnapshot,
     seal_database::SealDatabase,
     seed_joiner::SeedJoiner,
+    seed_member::SeedMember,
     verify_directory::VerifyDirectory,
     verify_whole::VerifyWhole,
     verify_writes::VerifyWrites,
@@ -65,6 +75,11 @@ variants! {
         Promote(Promote),
         VerifyWhole(VerifyWhole),
         DeleteKey(DeleteKey),
+        KeepSnapshot(KeepSnapshot),
+        Compact(Compact),
+        Defragment(Defragment),
+        DisarmNospace(DisarmNospace),
+        SeedMember(SeedMember),
     }
 }
 

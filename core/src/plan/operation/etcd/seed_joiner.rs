@@ -68,6 +68,24 @@ impl Operation for SeedJoiner {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        self.make_directory(driver, consent, |members| members).await
+    }
+
+    #[cfg(test)]
+    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
+        self.new_log.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
+        model.create_empty_replica(&self.dir, &self.cluster_id, 0)
+    }
+}
+
+impl SeedJoiner {
+    /// `known` chooses the members that its database lists.
+    pub(super) async fn make_directory(
+        &self,
+        driver: &LiveDriver,
+        consent: &Consent,
+        known: fn(&[MemberEntry]) -> &[MemberEntry],
+    ) -> Result<(), String> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
         let (cluster, members) =
             driver.etcd()?.fetch_members(&self.through, deadline).await.map_err(error_text)?;
@@ -78,7 +96,7 @@ impl Operation for SeedJoiner {
         let member = member.ok_or_else(|| format!("{} is not a member", self.peer_url))?;
         let identity = LogIdentity { member: parse_id(&member.id)?, cluster: parse_id(&cluster)? };
         let log = build_first_segment(identity);
-        let database = build_member_database(&to_records(&members)?).map_err(error_text)?;
+        let database = build_member_database(&to_records(known(&members))?).map_err(error_text)?;
         let host = driver.find_host(&self.host)?;
         if let Some(wal) = &self.new_log {
             move_earlier_log(host, consent, wal, &cluster).await?;
@@ -102,14 +120,6 @@ impl Operation for SeedJoiner {
         publish_dir(host, consent, &part, &self.dir, self.owner).await
     }
 
-    #[cfg(test)]
-    fn simulate(&self, model: &mut ModelState) -> Result<(), String> {
-        self.new_log.iter().try_for_each(|log| model.create_path(log, &self.cluster_id))?;
-        model.create_empty_replica(&self.dir, &self.cluster_id, 0)
-    }
-}
-
-impl SeedJoiner {
     /// As its server is given it.
     fn data_dir(&self) -> &Path {
         self.dir.ancestors().nth(self.part.components().count()).unwrap_or(&self.dir)

@@ -1,14 +1,22 @@
 //! Answers that real servers cannot be made to give at a chosen moment: none, with the change made or not.
 
-use super::*;
-use crate::backend::Backend;
+use super::find_forbidding_finding;
+use crate::backend::membership::*;
+use crate::backend::{Backend, ObserveOptions};
 use crate::checks::testing::{TestFacts, etcd_cluster};
-use crate::cli::GlobalArgs;
-use crate::membership::plan_changes;
+use crate::consent::{Consent, ConsentRequest};
+use crate::facts::{BackendKind, Facts, Trouble, TroubleKind};
+use crate::failure::{Failure, FailureKind};
+use crate::membership::{ChangeOutcome, MembershipChange};
+use crate::plan::executor::CheckResult;
+use crate::plan::member_change::ChangeExecution;
+use crate::plan::supervisor::Supervisor;
 use crate::target::{Target, TlsFiles};
+use crate::transport::Deadline;
 use async_trait::async_trait;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 /// A cluster that answers every question for a change by the script.
 struct ScriptedCluster {
@@ -36,7 +44,7 @@ impl Backend for ScriptedCluster {
         true
     }
 
-    async fn observe(&self, _: &crate::backend::ObserveOptions) -> Facts {
+    async fn observe(&self, _: &ObserveOptions) -> Facts {
         self.facts.clone()
     }
 }
@@ -77,6 +85,17 @@ impl Membership for ScriptedCluster {
         self.next_answer()
     }
 
+    async fn update_member(
+        &self,
+        _: &Consent,
+        _: &str,
+        _: &str,
+        _: &[String],
+        _: Deadline,
+    ) -> Result<(), MemberChangeError> {
+        self.next_answer()
+    }
+
     async fn move_leader(&self, _: &Consent, _: &str, _: &str, _: Deadline) -> Result<(), MemberChangeError> {
         self.next_answer()
     }
@@ -90,18 +109,27 @@ impl Membership for ScriptedCluster {
     }
 }
 
-fn test_context() -> Context {
-    Context {
-        options: GlobalArgs::default(),
-        env: BTreeMap::new(),
-        cwd: std::path::PathBuf::new(),
-        stdout_terminal: false,
-        stderr_terminal: false,
-        width: None,
+impl Supervisor for ScriptedCluster {
+    fn now(&self) -> jiff::Timestamp {
+        self.facts.taken_at
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.answers.borrow().is_empty()
+    }
+
+    fn notify(&self, _: &str) {}
+
+    fn judge_restart(&self, _: Facts, _: &str, _: &[String]) -> CheckResult {
+        unreachable!("no member restarts")
+    }
+
+    fn find_forbidding_finding(&self, facts: &Facts, changes: &[MembershipChange]) -> Option<String> {
+        find_forbidding_finding(facts, &Default::default(), changes).map(|finding| finding.why)
     }
 }
 
-/// Runs the changes; returns the outcome of each and how the command ends. The user interrupts when the answers are used up.
+/// Makes the first change; returns its outcome, how often it was asked for, and how it ends. The user interrupts when the answers are used up.
 fn run_changes(
     facts: &TestFacts,
     changes: &[MembershipChange],
@@ -109,8 +137,6 @@ fn run_changes(
     members: ListedMembers,
 ) -> (Vec<ChangeOutcome>, usize, Result<(), Failure>) {
     let facts = facts.0.clone();
-    let planned = plan_changes(&facts.common, changes);
-    let mut report = ChangeReport::new(facts.taken_at, &facts, &planned, false);
     let api = ScriptedCluster {
         facts: facts.clone(),
         answers: RefCell::new(answers.into()),
@@ -128,28 +154,27 @@ fn run_changes(
         members: BTreeMap::new(),
         found_here: false,
     };
-    let backend = ScriptedCluster {
-        facts: facts.clone(),
-        answers: RefCell::default(),
-        members: ListedMembers::new(),
-        asked: RefCell::new(0),
-    };
-    let subject = ObservedCluster { target, backend: Box::new(backend), facts, policy: Default::default() };
     let question = ConsentRequest { what: "", word: "x", yes: true };
     let consent = Consent::obtain(question, |_| Ok(None)).expect("consent");
     let (timeout, settle) = (Duration::from_millis(700), Duration::from_millis(400));
-    let context = test_context();
+    let look = crate::recover::planning::observe_options(None, facts.taken_at);
     let work = ChangeExecution {
-        subject: &subject,
+        target: &target,
+        backend: &api,
         api: &api,
+        supervisor: &api,
+        look: &look,
+        cluster_id: None,
         consent: &consent,
         timeout,
         settle,
-        is_interrupted: &|| api.answers.borrow().is_empty(),
-        context: &context,
     };
-    let done = block_on(work.run_steps(&mut report)).expect("a runtime");
-    (report.steps.iter().map(|s| s.outcome).collect(), *api.asked.borrow(), done)
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    let (outcome, done) = match runtime.block_on(work.make_change(&changes[0], &changes[1..])) {
+        Ok(_) => (ChangeOutcome::Done, Ok(())),
+        Err(stop) => (stop.outcome, Err(stop.failure)),
+    };
+    (vec![outcome], *api.asked.borrow(), done)
 }
 
 fn select_members(ids: &[&str]) -> ListedMembers {
@@ -215,22 +240,6 @@ fn what_the_server_refuses_is_not_asked_again() {
         run_changes(&etcd_cluster(3), &[removal("3")], answers, select_members(&["1", "2", "3"]));
     assert_eq!((outcomes, asked), (vec![ChangeOutcome::Refused], 1));
     assert_eq!(done.expect_err("refused").kind, FailureKind::Refused);
-}
-
-#[test]
-fn half_a_replacement_says_how_to_go_on() {
-    let url = vec!["https://10.0.0.9:2380".to_owned()];
-    let add = MembershipChange::Add { name: Some("n9".into()), peer_urls: url, learner: true };
-    let answers = vec![Ok(()), Err(MemberChangeError::Refused("too many learner members in cluster".into()))];
-    let sample = etcd_cluster(3).stop_member("n3");
-    let (outcomes, _, done) =
-        run_changes(&sample, &[removal("3"), add], answers, select_members(&["1", "2"]));
-    // The scripted cluster still lists the dead member, so nothing may be added; the removal counts anyway.
-    assert_eq!(outcomes, [ChangeOutcome::Done, ChangeOutcome::Refused]);
-    let failure = done.expect_err("half done");
-    assert_eq!(failure.kind, FailureKind::Resumable);
-    let hint = failure.hints.last().expect("a hint");
-    assert!(hint.contains("quorate member add --peer-urls=https://10.0.0.9:2380 sample n9"), "{hint}");
 }
 
 #[test]

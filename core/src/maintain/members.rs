@@ -1,0 +1,323 @@
+//! Changes of the members, and the work on the machine of a new one.
+
+mod guards;
+
+use super::Upkeep;
+use crate::facts::{BackendKind, Member};
+use crate::membership::MembershipChange;
+use crate::plan::refusal::Refusal;
+use crate::plan::{
+    AnyCondition, AwaitMember, ChangeMembers, ChangesAllowed, DirectoryOf, JoinGossip, LOCAL_HOST,
+    MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose, SeedJoiner, SeedMember,
+    StepList, Undo, WriteFile,
+};
+use crate::site::Site;
+use crate::site::planned_rename::PlannedRename;
+use crate::site::steps::path_exists;
+
+/// Seconds until a service manager reports a server that it has started.
+const START_TIMEOUT_S: u32 = 30;
+
+/// A place, and what is there.
+#[derive(Debug, Clone)]
+pub struct Machine {
+    pub site: Site,
+    /// The id of the member that its data is of.
+    pub identity: Option<String>,
+    /// An address of the new member at which its running server accepts connections.
+    pub open_port: Option<String>,
+}
+
+/// A new member whose machine is known.
+pub struct Joining<'a> {
+    /// As the config file calls it.
+    pub name: &'a str,
+    /// For ZooKeeper, its number.
+    pub server_id: Option<&'a str>,
+    pub peer_urls: &'a [String],
+    pub machine: &'a Machine,
+    /// The member that it replaces.
+    pub old: Option<&'a Member>,
+    /// The place of that one, if it is another.
+    pub old_machine: Option<&'a Machine>,
+    /// The place of a member that serves: new files get the same owner.
+    pub model: Option<&'a Site>,
+}
+
+/// Changes only the member list. Each change has its words.
+pub fn plan_list_changes(upkeep: &Upkeep<'_>, changes: &[(MembershipChange, String)]) -> Plan {
+    let mut steps = StepList::default();
+    (0..changes.len()).for_each(|at| change_members(&mut steps, &changes[at..]));
+    upkeep.new_plan(Purpose::Members, steps, |_| MemberOutcome::Unchanged).with_hash()
+}
+
+/// Adds the first of the changes.
+fn change_members(steps: &mut StepList, changes: &[(MembershipChange, String)]) {
+    let [(change, what), later @ ..] = changes else { return };
+    let later = later.iter().map(|(change, _)| change.clone()).collect();
+    let is_made = |is_made: bool| AnyCondition::from(MembersChanged { change: change.clone(), is_made });
+    let slug = match change {
+        MembershipChange::Add { .. } => "add",
+        MembershipChange::Remove { .. } => "remove",
+        MembershipChange::Promote { .. } => "promote",
+        MembershipChange::MoveLeader { .. } => "lead",
+        MembershipChange::Update { .. } => "update",
+    };
+    steps.add(slug, Phase::Rejoin, LOCAL_HOST, ChangeMembers { change: change.clone(), later }, |step| {
+        step.what.clone_from(what);
+        step.why = "The quorum and the checks are looked at again right before it.".into();
+        step.effect = vec![is_made(true)];
+        if !matches!(change, MembershipChange::MoveLeader { .. }) {
+            step.undo = Undo::Impossible("the member list is changed".into());
+            step.undo_pre = vec![is_made(false)];
+        }
+    });
+}
+
+/// `changes` has no addition for a server that adds itself, and is empty for a ZooKeeper server that keeps its line.
+pub fn plan_joining(
+    upkeep: &Upkeep<'_>,
+    changes: &[(MembershipChange, String)],
+    joining: &Joining<'_>,
+) -> Result<Plan, Refusal> {
+    joining.check(upkeep)?;
+    let mut list = JoinSteps { upkeep, joining, changes, steps: StepList::default() };
+    let is_addition =
+        |(change, _): &(MembershipChange, String)| matches!(change, MembershipChange::Add { .. });
+    let removals = changes.iter().position(is_addition).unwrap_or(changes.len());
+    // A member that serves may be needed to agree to its own removal. One of Consul would join again by itself.
+    let stops_first = match upkeep.target.backend {
+        BackendKind::Etcd | BackendKind::Zookeeper => {
+            removals == 0 || joining.old.is_none_or(|old| !old.reachable)
+        }
+        BackendKind::Consul => true,
+    };
+    if stops_first {
+        list.hold_servers(list.still_allowed());
+    }
+    (0..removals).for_each(|at| change_members(&mut list.steps, &changes[at..]));
+    if !stops_first {
+        list.hold_servers(Vec::new());
+    }
+    list.set_old_data_aside();
+    change_members(&mut list.steps, &changes[removals..]);
+    list.prepare_server();
+    list.start_server();
+    let is_old = |member: &Member| joining.old.is_some_and(|old| old.id == member.id);
+    let outcome =
+        |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
+    let plan = upkeep.new_plan(Purpose::Members, list.steps, outcome);
+    let notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
+    Ok(Plan { notes, ..plan }.with_hash())
+}
+
+struct JoinSteps<'a> {
+    upkeep: &'a Upkeep<'a>,
+    joining: &'a Joining<'a>,
+    changes: &'a [(MembershipChange, String)],
+    steps: StepList,
+}
+
+impl<'a> JoinSteps<'a> {
+    fn site(&self) -> &'a Site {
+        &self.joining.machine.site
+    }
+
+    /// What the old data is called after. With this end, no recovery takes it for that of an unfinished one.
+    fn aside_name(&self) -> String {
+        format!("{}.old", self.upkeep.run_id)
+    }
+
+    fn still_allowed(&self) -> Vec<AnyCondition> {
+        let old = self.joining.old;
+        let mut changes: Vec<MembershipChange> =
+            self.changes.iter().map(|(change, _)| change.clone()).collect();
+        // To empty a member is as much as to remove it.
+        changes.extend(
+            old.filter(|_| changes.is_empty()).map(|old| MembershipChange::Remove { id: old.id.clone() }),
+        );
+        let is_dead = old.is_some_and(|old| !old.reachable);
+        vec![ChangesAllowed { changes, stopped: old.map(MemberRef::from), is_dead }.into()]
+    }
+
+    fn hold_servers(&mut self, pre: Vec<AnyCondition>) {
+        let joining = self.joining;
+        let old = joining.old.zip(joining.old_machine).map(|(old, machine)| (old.label(), machine));
+        for (name, machine) in old.into_iter().chain([(joining.name.to_owned(), joining.machine)]) {
+            self.steps.hold_server(&name, &machine.site, None, |step| {
+                step.why = "It must not start with old data, or with none.".into();
+                step.pre.clone_from(&pre);
+            });
+        }
+    }
+
+    fn set_old_data_aside(&mut self) {
+        let site = self.site();
+        let run = self.aside_name();
+        let log = site.wal_dir.clone().unwrap_or_default();
+        // An emptied voter that keeps its place must find all data with the others.
+        let pre = if self.changes.is_empty() { self.still_allowed() } else { Vec::new() };
+        for (slug, from, change) in [
+            ("aside-log", log, site.set_log_aside(&run)),
+            ("aside-data", site.data_part(), site.set_data_aside(&run)),
+        ] {
+            let Some(change) = change else { continue };
+            let what = format!("Rename {} to {}", from.display(), change.to.display());
+            self.rename(slug, what, change, pre.clone());
+        }
+    }
+
+    fn rename(&mut self, slug: &str, what: String, change: PlannedRename, pre: Vec<AnyCondition>) {
+        let site = self.site();
+        self.steps.add(slug, Phase::Swap, &site.host, change.action, |step| {
+            step.what = what;
+            step.why = "The new member starts without data. Nothing is deleted.".into();
+            step.pre = [pre, site.unused_conditions(), change.pre].concat();
+            step.effect = change.effect;
+            step.undo = change.undo;
+        });
+    }
+
+    fn prepare_server(&mut self) {
+        match self.upkeep.target.backend {
+            BackendKind::Etcd => self.seed_member(),
+            BackendKind::Zookeeper => self.write_server_id(),
+            BackendKind::Consul => {}
+        }
+    }
+
+    fn seed_member(&mut self) {
+        let Joining { name, peer_urls, old, .. } = *self.joining;
+        let site = self.site();
+        let common = &self.upkeep.facts.common;
+        let run = self.aside_name();
+        let cluster_id = common.cluster_ids.first().cloned().unwrap_or_default();
+        let others = common.members.iter().filter(|member| old.is_none_or(|old| old.id != member.id));
+        let all =
+            others.map(|member| (member.name.as_str(), &member.peer_urls[..])).chain([(name, peer_urls)]);
+        let all = all.flat_map(|(name, urls)| urls.iter().map(move |url| format!("{name}={url}")));
+        let joiner = SeedJoiner {
+            host: site.host.clone(),
+            through: String::new(),
+            cluster_id: cluster_id.clone(),
+            name: name.to_owned(),
+            peer_url: peer_urls.first().cloned().unwrap_or_default(),
+            initial_cluster: all.collect::<Vec<_>>().join(","),
+            dir: site.data_part(),
+            part: site.part.clone(),
+            wal_dir: site.wal_dir.clone(),
+            new_log: site.new_log(&run),
+            owner: self.joining.owner(),
+        };
+        let seeded = DirectoryOf {
+            host: site.host.clone(),
+            at: vec![site.data_part()],
+            wal_at: vec![site.new_log(&run).unwrap_or_else(|| site.dirs().log_dir())],
+            cluster_id: cluster_id.clone(),
+            member_id: None,
+        };
+        self.steps.add(
+            &format!("prepare-{name}"),
+            Phase::Rejoin,
+            &site.host,
+            SeedMember { joiner },
+            |step| {
+                step.what =
+                    format!("Create {} with the identity of the new member", site.data_part().display());
+                step.why = "The server then joins this cluster, whatever its --initial-cluster says.".into();
+                step.pre = site.unused_conditions();
+                step.effect = vec![seeded.into()];
+            },
+        );
+        if let Some(change) = site.put_log_in_place(&run, &cluster_id) {
+            self.rename(
+                "place-log",
+                format!("Move its new log to {}", change.to.display()),
+                change,
+                Vec::new(),
+            );
+        }
+    }
+
+    fn write_server_id(&mut self) {
+        let site = self.site();
+        let Some(id) = self.joining.server_id.filter(|_| self.joining.machine.identity.is_none()) else {
+            return;
+        };
+        let path = site.data_dir.join("myid");
+        let owner = self.joining.owner();
+        let write = WriteFile {
+            host: site.host.clone(),
+            path: path.clone(),
+            text: format!("{id}\n"),
+            mode: 0o644,
+            owner,
+        };
+        self.steps.add(
+            &format!("identify-{}", self.joining.name),
+            Phase::Rejoin,
+            &site.host,
+            write,
+            |step| {
+                step.what = format!("Write {}", path.display());
+                step.why = "The server reads its own id from this file.".into();
+                step.effect = vec![path_exists(&site.host, &path)];
+            },
+        );
+    }
+
+    fn start_server(&mut self) {
+        let Joining { name, peer_urls, old, .. } = *self.joining;
+        let site = self.site();
+        self.steps.add(&format!("start-{name}"), Phase::Rejoin, &site.host, site.start_service(), |step| {
+            step.what = format!("Start {name}");
+            step.why = "The leader sends it all data.".into();
+            step.effect = vec![site.running_condition()];
+            step.settle_s = site.start_limit(START_TIMEOUT_S);
+            step.undo = Undo::Impossible("the new member has started".into());
+        });
+        self.join_gossip();
+        let started = site.start_service();
+        let keeps_line = self.upkeep.target.backend == BackendKind::Zookeeper && self.changes.is_empty();
+        if let Some(old) = old.filter(|_| keeps_line) {
+            let wait = AwaitMember { member: old.into(), started };
+            return self.steps.add(&format!("wait-{name}"), Phase::Rejoin, &site.host, wait, |step| {
+                step.what = format!("Wait until {name} has caught up");
+                step.why = "It keeps its line in the member list.".into();
+            });
+        }
+        let promote = PromoteJoiner { name: name.to_owned(), peer_urls: peer_urls.to_vec(), started };
+        self.steps.add(&format!("promote-{name}"), Phase::Rejoin, LOCAL_HOST, promote, |step| {
+            step.what = format!("Wait until {name} has caught up and has a vote");
+            step.why = "With a vote, it counts in the quorum.".into();
+        });
+    }
+
+    /// A Consul server without `retry_join` finds no other one.
+    fn join_gossip(&mut self) {
+        let facts = self.upkeep.facts;
+        let Some(consul) = facts.native.consul() else { return };
+        let name = self.joining.name;
+        let address_of = |member: &Member| {
+            let mut servers = consul.members.iter().filter_map(|native| native.gossip.known()).flatten();
+            let address = &servers.find(|server| server.id == member.id)?.gossip_address;
+            address.contains(':').then(|| address.clone())
+        };
+        let is_old = |member: &Member| self.joining.old.is_some_and(|old| old.id == member.id);
+        let Some(other) = facts.common.reachable_members().find(|member| !is_old(member)) else { return };
+        let same_place = self.joining.old.filter(|old| old.name == name).and_then(address_of);
+        let own_endpoint = || self.upkeep.target.members.get(name)?.endpoint.clone();
+        let pair = other.endpoint.clone().zip(same_place).or_else(|| own_endpoint().zip(address_of(other)));
+        let Some((through, address)) = pair else { return };
+        self.steps.add(
+            &format!("join-{name}"),
+            Phase::Rejoin,
+            LOCAL_HOST,
+            JoinGossip { through, address },
+            |step| {
+                step.what = format!("Connect {name} and {}", other.label());
+                step.why = "Its own settings may name no other server.".into();
+            },
+        );
+    }
+}

@@ -1,0 +1,144 @@
+//! Places at which a new member would harm another one, or could not join.
+
+use super::{Joining, Machine};
+use crate::facts::{BackendKind, Member, Observed};
+use crate::maintain::Upkeep;
+use crate::plan::Ownership;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::site::Site;
+use crate::site::declarations::{check_data_dir, check_service};
+use crate::site::startable::{check_mount_owners, check_startable};
+
+impl Machine {
+    /// Why nothing can be done there, as a phrase; `None` if its host and its service have answered.
+    pub fn find_silence(&self) -> Option<&str> {
+        self.site.running.reason()
+    }
+
+    /// The number of the ZooKeeper server that its own member list has at this address.
+    pub fn find_server_id(&self, quorum_address: &str) -> Option<String> {
+        let list = self.site.server_config.known()?.read_member_list()?;
+        list.servers.into_iter().find(|(_, server)| server.quorum == quorum_address).map(|(id, _)| id)
+    }
+}
+
+fn refuse(why: String, instead: impl Into<String>) -> Result<(), Refusal> {
+    Err(Refusal::new(RefusalRule::NoSite, why, instead))
+}
+
+impl Joining<'_> {
+    /// Whom its files have to belong to.
+    pub(super) fn owner(&self) -> Option<Ownership> {
+        self.machine.site.owner().or_else(|| self.model?.owner())
+    }
+
+    pub(super) fn check(&self, upkeep: &Upkeep<'_>) -> Result<(), Refusal> {
+        let site = &self.machine.site;
+        let new = Member { name: self.name.to_owned(), ..Member::default() };
+        let here = self.old.filter(|old| old.name == self.name).unwrap_or(&new);
+        let places = self.old.zip(self.old_machine).into_iter().chain([(here, self.machine)]);
+        for (member, machine) in places {
+            check_service(member, &machine.site)?;
+            check_data_dir(member, &machine.site)?;
+            self.check_data_is_free(upkeep, machine)?;
+        }
+        if let Observed::Unknown(why) = &site.disk {
+            let why = format!("the data directory of {} cannot be read: {why}", self.name);
+            return refuse(
+                why,
+                "Solve this problem, or correct `data_dir` of that member in the config file.",
+            );
+        }
+        let has_old_data = self
+            .old
+            .is_some_and(|old| old.name == self.name || Some(&old.id) == self.machine.identity.as_ref());
+        if let Some(address) = self.machine.open_port.as_ref().filter(|_| !has_old_data) {
+            let why = format!("a server already runs on {} and listens at {address}", site.host);
+            return refuse(
+                why,
+                format!("If no client needs it, stop it: `{}`.", site.service.stop_command()),
+            );
+        }
+        check_startable([(&new, site)])?;
+        check_mount_owners([(&new, site)], self.model.unwrap_or(site))?;
+        match site.backend {
+            BackendKind::Etcd => Ok(()),
+            BackendKind::Zookeeper => self.check_zookeeper(upkeep, site),
+            BackendKind::Consul => self.check_consul(upkeep, site, &new),
+        }
+    }
+
+    /// With a wrong `host`, another member would be stopped and emptied.
+    fn check_data_is_free(&self, upkeep: &Upkeep<'_>, machine: &Machine) -> Result<(), Refusal> {
+        let owner = machine.identity.as_ref().and_then(|id| upkeep.facts.common.find_member(id));
+        match owner.filter(|owner| self.old.is_none_or(|old| old.id != owner.id)) {
+            Some(owner) => refuse(
+                format!(
+                    "the data in {} on {} belongs to {}",
+                    machine.site.data_dir.display(),
+                    machine.site.host,
+                    owner.label()
+                ),
+                "Correct `host` and `data_dir` of these members in the config file.",
+            ),
+            None => Ok(()),
+        }
+    }
+
+    fn check_zookeeper(&self, upkeep: &Upkeep<'_>, site: &Site) -> Result<(), Refusal> {
+        let name = self.name;
+        let id = self.server_id.unwrap_or_default();
+        if let Some(found) = self.machine.identity.as_ref().filter(|found| *found != id) {
+            let file = site.data_dir.join("myid");
+            return refuse(
+                format!("{name} is server.{id}, but its myid has {found}"),
+                format!("Correct {} on {}.", file.display(), site.host),
+            );
+        }
+        if let (Some(why), Some(log)) =
+            (&site.wal_unknown, self.model.and_then(|model| model.wal_dir.as_ref()))
+        {
+            let why = format!(
+                "other servers have their logs in {}, but the `dataLogDir` of {name} is unknown: {why}",
+                log.display()
+            );
+            return refuse(why, "Set `wal_dir` of that member in the config file.");
+        }
+        // With another list, such as none in the zoo.cfg of a new package, the server serves an empty tree by itself.
+        let Some(config) = site.server_config.known() else { return Ok(()) };
+        let listed = config.read_member_list().unwrap_or_default().servers;
+        let voters = upkeep.facts.common.voters();
+        if listed.contains_key(id)
+            && voters.filter(|voter| voter.id != id).all(|voter| listed.contains_key(&voter.id))
+        {
+            return Ok(());
+        }
+        refuse(
+            format!(
+                "the member list of {name} lacks its own line, or that of a voter: it could serve apart from them"
+            ),
+            format!(
+                "Write the `server.N` lines of the ensemble, and its own, to {} on {}.",
+                config.path.display(),
+                site.host
+            ),
+        )
+    }
+
+    fn check_consul(&self, upkeep: &Upkeep<'_>, site: &Site, new: &Member) -> Result<(), Refusal> {
+        let natives = upkeep.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
+        let mut gossip = natives.filter_map(|native| native.gossip.known()).flatten();
+        let was_alone = gossip.any(|server| server.name == self.name && server.bootstrap);
+        if site.consul.setup.as_ref().map_or(was_alone, |setup| setup.bootstraps_alone) {
+            return refuse(
+                format!(
+                    "{} is configured with `bootstrap_expect = 1` or `bootstrap = true`: started without data, it makes a \
+                     cluster of its own",
+                    self.name
+                ),
+                format!("Remove that from its configuration on {}.", site.host),
+            );
+        }
+        self.model.map_or(Ok(()), |model| crate::site::joining::check_can_join(new, site, model))
+    }
+}

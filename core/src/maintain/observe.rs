@@ -1,0 +1,99 @@
+//! What plans of upkeep are made from, beside the facts.
+
+use super::defrag::FullDatabase;
+use super::live_files::read_live_files;
+use super::members::Machine;
+use crate::backend::etcd::Etcd;
+use crate::backend::{Backend, choose_voter};
+use crate::facts::{BackendKind, EtcdFiles, Facts, Member, Observed};
+use crate::failure::Failure;
+use crate::host::Hosts;
+use crate::plan::condition::find_open_port;
+use crate::plan::operation::read_log_identity;
+use crate::site::Site;
+use crate::site::gather::{FileReading, inspect_sites};
+use crate::snapshot::receive_snapshot;
+use crate::target::Target;
+use crate::transport::Deadline;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+/// The places of these members, where the config file or this machine tells them.
+pub async fn find_sites(
+    target: &Target,
+    names: &[&str],
+    hosts: &Hosts,
+    reading: FileReading<'_>,
+) -> BTreeMap<String, Site> {
+    let mut declared = target.members.clone();
+    declared.retain(|name, _| names.contains(&name.as_str()));
+    inspect_sites(hosts, target.backend, &declared, reading).await
+}
+
+/// What is in the data directory of an etcd member. `scratch` is a private directory.
+pub async fn read_member_files(
+    target: &Target,
+    member: &Member,
+    site: &Site,
+    hosts: &Hosts,
+    scratch: &Path,
+) -> Result<EtcdFiles, String> {
+    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    let mut why_not_live = None;
+    if let Some(endpoint) = member.endpoint.as_deref().filter(|_| member.reachable) {
+        match read_live_files(target, endpoint, site, host.as_ref(), scratch).await {
+            Ok(files) => return Ok(files),
+            Err(why) => why_not_live = Some(why),
+        }
+    }
+    // A member that is down, a learner, or one that sends this user no snapshot.
+    let mut sites = find_sites(target, &[&member.name], hosts, FileReading::All(scratch)).await;
+    let copy = match sites.remove(&member.name).map(|site| site.disk).unwrap_or_default() {
+        Observed::Known(Some(disk)) => disk.copy,
+        Observed::Known(None) => Observed::unknown("its data directory does not exist"),
+        Observed::Unknown(why) => Observed::Unknown(why),
+    };
+    match copy {
+        Observed::Known(files) => Ok(*files),
+        Observed::Unknown(why) => Err(why_not_live.unwrap_or(why)),
+    }
+}
+
+/// Adds to a place whose data is there, and whether a server answers there.
+pub async fn inspect_machine(site: Site, addresses: &[String], hosts: &Hosts) -> Machine {
+    let identity = match (site.backend, hosts.open(&site.spec)) {
+        (BackendKind::Etcd, Ok(host)) if site.running.known().is_some() => {
+            // A damaged log is the usual reason to replace a member.
+            let read = read_log_identity(host.as_ref(), &site.dirs().log_dir()).await;
+            read.ok().flatten().map(|identity| format!("{:x}", identity.member))
+        }
+        (BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul, _) => {
+            site.identity.known().cloned().flatten()
+        }
+    };
+    let is_running = site.running == Observed::Known(true);
+    let open_port = if is_running { find_open_port(addresses).await.cloned() } else { None };
+    Machine { site, identity, open_port }
+}
+
+/// Saves a snapshot in `scratch`: only its rows tell how much of a full database is live. `idle` limits each pause of the stream.
+pub async fn read_full_database(
+    target: &Target,
+    facts: &Facts,
+    scratch: &Path,
+    idle: Duration,
+) -> Result<FullDatabase, Failure> {
+    let etcd = Etcd::open(target.clone())?;
+    let voter = choose_voter(&etcd as &dyn Backend, facts, false).and_then(|voter| voter.endpoint.as_deref());
+    let endpoint = voter.ok_or_else(|| Failure::refused("no voter answers"))?;
+    let failed =
+        |why: String| Failure::failed(format!("no snapshot could be saved, and nothing was changed: {why}"));
+    let stream = etcd.open_snapshot(endpoint, Deadline::after(idle), idle).await;
+    let mut stream = stream.map_err(|trouble| failed(format!("{endpoint}: {trouble}")))?;
+    let path = scratch.join("snapshot.db");
+    let received = receive_snapshot(stream.as_mut(), scratch, &mut |_, _| {}).await;
+    let database =
+        received.and_then(|received| received.save_at(&path)).map_err(|error| failed(error.to_string()))?;
+    Ok(FullDatabase { path, database })
+}

@@ -1,0 +1,35 @@
+//! Names of runs and of their clusters.
+
+use crate::facts::CommonFacts;
+use crate::failure::Failure;
+use crate::value::format_hex;
+use jiff::Timestamp;
+use sha2::{Digest, Sha256};
+
+/// Hex digits of an id that is made of the member list.
+const ID_DIGITS: usize = 12;
+
+/// Ids sort by time.
+pub fn new_run_id(now: Timestamp) -> Result<String, Failure> {
+    Ok(format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), random_hex::<2>()?))
+}
+
+pub(crate) fn random_hex<const BYTES: usize>() -> Result<String, Failure> {
+    let mut random = [0u8; BYTES];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
+    Ok(format_hex(&random))
+}
+
+/// ZooKeeper has no id: there, the ensemble is who is in it.
+pub fn identify_cluster(common: &CommonFacts) -> String {
+    if let [id] = common.cluster_ids.as_slice() {
+        return id.clone();
+    }
+    let mut members: Vec<String> = common
+        .members
+        .iter()
+        .map(|member| format!("{} {}\n", member.id, member.peer_urls.join(" ")))
+        .collect();
+    members.sort();
+    format_hex(&Sha256::digest(members.concat()))[..ID_DIGITS].to_owned()
+}

@@ -1,0 +1,116 @@
+//! Members of a cluster that serves, as a plan names them, and whether they are as it expects.
+
+use super::driver::LiveDriver;
+use super::supervisor::Delay;
+use crate::facts::{CommonFacts, Facts, Member, Observed};
+use crate::quorum;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A member when the plan was made.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberRef {
+    /// Its id; empty if no server reports it.
+    pub id: String,
+    /// Its name, else its id or address.
+    pub name: String,
+    /// Its client address; empty if it has none.
+    pub endpoint: String,
+    /// Whether it had a vote.
+    pub voter: bool,
+}
+
+impl From<&Member> for MemberRef {
+    fn from(member: &Member) -> MemberRef {
+        let endpoint = member.endpoint.clone().unwrap_or_default();
+        MemberRef { id: member.id.clone(), name: member.label(), endpoint, voter: member.voter }
+    }
+}
+
+impl MemberRef {
+    /// By its id, else by its name: a member that is replaced during a run gets another id.
+    pub fn find<'a>(&self, facts: &'a CommonFacts) -> Option<&'a Member> {
+        let by_id = facts.find_member(&self.id).filter(|_| !self.id.is_empty());
+        let mut named = facts.members.iter().filter(|member| member.label() == self.name);
+        by_id.or_else(|| named.next().filter(|_| named.next().is_none()))
+    }
+
+    /// The member, if it answers, follows a leader, and has the vote that it had.
+    pub(crate) fn find_serving<'a>(&self, facts: &'a CommonFacts) -> Result<&'a Member, Delay> {
+        let name = &self.name;
+        let member =
+            self.find(facts).ok_or_else(|| Delay::Surprise(format!("{name} is not in the member list")))?;
+        match &member.trouble {
+            Some(trouble) if trouble.is_defragmenting() => {
+                Err(Delay::Expected(format!("{name} is being defragmented")))
+            }
+            Some(trouble) if !member.reachable => {
+                Err(Delay::Surprise(format!("{name} does not answer ({})", trouble.name())))
+            }
+            _ if !member.reachable => Err(Delay::Surprise(format!("{name} does not answer"))),
+            _ if member.leader == Observed::Known(None) => {
+                Err(Delay::Surprise(format!("{name} has no leader")))
+            }
+            _ if self.voter && !member.voter => Err(Delay::Expected(format!("{name} has no vote yet"))),
+            _ => Ok(member),
+        }
+    }
+}
+
+/// The cluster has a quorum, and all these members serve.
+pub(crate) fn check_members_serve<'a>(
+    facts: &CommonFacts,
+    members: impl IntoIterator<Item = &'a MemberRef>,
+) -> Result<(), Delay> {
+    members.into_iter().try_for_each(|member| member.find_serving(facts).map(drop))?;
+    let quorum = quorum::assess_quorum(facts);
+    if quorum.state.is_serving() { Ok(()) } else { Err(Delay::Surprise(quorum.why)) }
+}
+
+/// Waits for a member to have applied what the others had when it first answered. A busy cluster is always a little ahead.
+#[derive(Default)]
+pub(super) struct CatchUp {
+    goal: Option<u64>,
+}
+
+impl CatchUp {
+    pub(super) fn check(&mut self, facts: &Facts, member: &MemberRef) -> Result<(), Delay> {
+        // A server answers only when it has read its data.
+        let found =
+            member.find_serving(&facts.common).map_err(|delay| Delay::Expected(delay.into_reason()))?;
+        let applied = facts.list_applied();
+        let name = &member.name;
+        let own = applied.iter().find(|(id, _)| **id == found.id).map(|(_, own)| *own);
+        let own = own.ok_or_else(|| Delay::Expected(format!("{name} is not reported as up to date")))?;
+        let goal = *self.goal.get_or_insert(applied.iter().map(|(_, other)| *other).fold(own, u64::max));
+        if own < goal {
+            return Err(Delay::Expected(format!("{name} has applied {own} of {goal} log entries")));
+        }
+        check_members_serve(&facts.common, [])
+    }
+}
+
+impl LiveDriver {
+    /// The facts, unless the addresses now lead to another cluster.
+    pub(super) async fn observe_same_cluster(&self) -> Result<Facts, Delay> {
+        let facts = self.observe_members().await;
+        match (&self.cluster_id, facts.common.cluster_ids.first()) {
+            (Some(planned), Some(found)) if planned != found => {
+                Err(Delay::Surprise(format!("the endpoints now belong to cluster {found}, not {planned}")))
+            }
+            _ => Ok(facts),
+        }
+    }
+
+    /// The address of the leader if it takes the login, else that of another voter.
+    pub(super) async fn find_voter_endpoint(&self) -> Result<String, String> {
+        self.wait_until(async || {
+            let facts = self.observe_same_cluster().await?;
+            check_members_serve(&facts.common, [])?;
+            let voter = crate::backend::choose_voter(self.backend(), &facts, false);
+            voter.and_then(|voter| voter.endpoint.clone()).ok_or(Delay::Surprise("no voter answers".into()))
+        })
+        .await
+    }
+}

@@ -1,0 +1,46 @@
+use super::StartService;
+use crate::plan::member_ref::CatchUp;
+use crate::plan::prelude::*;
+use crate::plan::service::read_status;
+use crate::service::RunStatus;
+
+/// Waits until a member that was started serves and has caught up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AwaitMember {
+    /// The member.
+    pub member: MemberRef,
+    /// Its service: the wait ends early if that does not run.
+    pub started: StartService,
+}
+
+#[async_trait(?Send)]
+impl Operation for AwaitMember {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        self.started.resources()
+    }
+
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        let mut catch_up = CatchUp::default();
+        let look = async || {
+            let Err(delay) = catch_up.check(&driver.observe_same_cluster().await?, &self.member) else {
+                return Ok(());
+            };
+            self.started.check_runs(driver).await.and(Err(delay))
+        };
+        driver.wait_until(look).await.map_err(|why| format!("{} has not come back: {why}", self.member.name))
+    }
+}
+
+impl StartService {
+    pub(super) async fn check_runs(&self, driver: &LiveDriver) -> Result<(), Delay> {
+        match read_status(driver, &self.host, &self.service, true).await.map_err(Delay::Surprise)? {
+            RunStatus::Running => Ok(()),
+            other => Err(Delay::Surprise(format!(
+                "{} on {}: {other}; see its log",
+                self.service.describe(),
+                self.host
+            ))),
+        }
+    }
+}

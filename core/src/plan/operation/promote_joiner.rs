@@ -1,0 +1,51 @@
+use super::{ChangeMembers, StartService};
+use crate::facts::Member;
+use crate::membership::MembershipChange;
+use crate::plan::member_ref::CatchUp;
+use crate::plan::prelude::*;
+
+/// Waits until a new member has caught up, and gives it a vote. It has no id while the plan is made.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PromoteJoiner {
+    /// Its name.
+    pub name: String,
+    /// Its peer URLs; none for Consul, which knows it by its name.
+    pub peer_urls: Vec<String>,
+    /// Its service: the wait ends early if that does not run.
+    pub started: StartService,
+}
+
+#[async_trait(?Send)]
+impl Operation for PromoteJoiner {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        self.started.resources()
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let is_joiner = |member: &&Member| match self.peer_urls.as_slice() {
+            [] => member.name == self.name,
+            urls => member.peer_urls.iter().any(|url| urls.contains(url)),
+        };
+        let mut catch_up = CatchUp::default();
+        let look = async || {
+            let facts = driver.observe_same_cluster().await?;
+            let found = match facts.common.members.iter().find(is_joiner) {
+                Some(member) => {
+                    let joiner = MemberRef { name: self.name.clone(), ..member.into() };
+                    catch_up.check(&facts, &joiner).map(|()| joiner.id)
+                }
+                None => Err(Delay::Expected(format!("{} is not in the member list", self.name))),
+            };
+            if found.is_err() {
+                self.started.check_runs(driver).await?;
+            }
+            found
+        };
+        let id =
+            driver.wait_until(look).await.map_err(|why| format!("{} has not joined: {why}", self.name))?;
+        ChangeMembers { change: MembershipChange::Promote { id }, later: Vec::new() }
+            .apply(driver, consent)
+            .await
+    }
+}

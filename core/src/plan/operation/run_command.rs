@@ -1,0 +1,74 @@
+use crate::host::HostError;
+use crate::plan::prelude::*;
+use crate::service::{detached_argv, find_detached_process};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::time::Duration;
+
+/// Lines of its output that are shown.
+const SHOWN_LINES: usize = 10;
+
+/// Runs a command of the user with `sh -c`. If quorate is killed meanwhile, it is run again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RunCommand {
+    /// One of the plan's hosts.
+    pub host: String,
+    /// The command.
+    pub line: String,
+    /// Variables that it gets.
+    pub environment: BTreeMap<String, String>,
+    /// Seconds after which it is killed.
+    pub timeout_s: u64,
+}
+
+impl RunCommand {
+    fn set_variables(&self) -> impl Iterator<Item = String> {
+        let variables = self.environment.iter().map(|(name, value)| format!("{name}={value}"));
+        std::iter::once("env".to_owned()).chain(variables)
+    }
+}
+
+#[async_trait(?Send)]
+impl Operation for RunCommand {
+    fn commands(&self) -> Vec<Vec<String>> {
+        vec![self.set_variables().chain(to_argv(["sh", "-c", &self.line])).collect()]
+    }
+
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::Servers(&self.host)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let argv: Vec<OsString> =
+            self.set_variables().map(Into::into).chain(detached_argv(&self.line)).collect();
+        let limit = Duration::from_secs(self.timeout_s);
+        let output =
+            match driver.find_host(&self.host)?.run(consent, &argv, None, Deadline::after(limit)).await {
+                Ok(output) => output,
+                Err(HostError::TimedOut { .. }) => {
+                    let limit = humantime::format_duration(limit);
+                    return Err(format!(
+                        "the command has not ended on {} after {limit} (--run-timeout)",
+                        self.host
+                    ));
+                }
+                Err(error) => return Err(error_text(error)),
+            };
+        let text = String::from_utf8_lossy(&output.stderr);
+        let lines: Vec<&str> = text.lines().collect();
+        for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
+            driver.supervisor()?.notify(&format!("  | {line}"));
+        }
+        match output.code {
+            0 => Ok(()),
+            code => Err(format!("the command exited with {code} on {}", self.host)),
+        }
+    }
+
+    async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        let deadline = Deadline::after(driver.limits.host);
+        let found = find_detached_process(driver.find_host(&self.host)?, &[&self.line], deadline).await;
+        Ok(found.map_err(error_text)?.map_or(CheckResult::Yes, CheckResult::No))
+    }
+}

@@ -1,0 +1,39 @@
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What a plan is for. All but a recovery are upkeep: the cluster serves, and changes while the plan runs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Purpose {
+    /// A cluster without a quorum gets one again.
+    #[default]
+    Recovery,
+    /// Database files give their free pages back.
+    Defrag,
+    /// Members are restarted one at a time.
+    Restart,
+    /// The members change.
+    Members,
+}
+
+impl Purpose {
+    pub fn is_recovery(&self) -> bool {
+        *self == Purpose::Recovery
+    }
+
+    /// In lower case, for a sentence.
+    pub fn noun(self) -> &'static str {
+        match self {
+            Purpose::Recovery => "recovery",
+            Purpose::Defrag => "defragmentation",
+            Purpose::Restart => "restart",
+            Purpose::Members => "change of members",
+        }
+    }
+
+    /// `Restart of NAME`.
+    pub fn title(self, cluster: &str) -> String {
+        let noun = self.noun();
+        format!("{}{} of {cluster}", noun[..1].to_uppercase(), &noun[1..])
+    }
+}

@@ -1,0 +1,103 @@
+//! What a plan of upkeep needs from above: the judgement of the checks, and a person to tell why it waits.
+
+use super::driver::{LiveDriver, POLL_INTERVAL};
+use super::executor::CheckResult;
+use crate::facts::Facts;
+use crate::membership::MembershipChange;
+use crate::transport::Deadline;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// How long something unexpected may last before the run stops: an election is over by then.
+const SURPRISE_LIMIT: Duration = Duration::from_secs(15);
+
+/// A wait that is shorter than this is not reported.
+const QUIET_TIME: Duration = Duration::from_secs(2);
+
+const REMINDER_INTERVAL: Duration = Duration::from_secs(10);
+
+pub trait Supervisor {
+    fn now(&self) -> Timestamp;
+
+    fn is_interrupted(&self) -> bool;
+
+    /// A line of progress. Text from servers in it is not escaped.
+    fn notify(&self, line: &str);
+
+    /// As `check --before-restart`. Findings of the checks in `skipped` do not forbid the restart.
+    fn judge_restart(&self, facts: Facts, member: &str, skipped: &[String]) -> CheckResult;
+
+    /// Why a finding forbids one of these changes, which are made one after the other.
+    fn find_forbidding_finding(&self, facts: &Facts, changes: &[MembershipChange]) -> Option<String>;
+}
+
+/// Why a step cannot go on yet, as a lower-case phrase.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Delay {
+    /// It passes by itself, but can take as long as the database is large.
+    Expected(String),
+    Surprise(String),
+}
+
+impl Delay {
+    pub(crate) fn into_reason(self) -> String {
+        match self {
+            Delay::Expected(why) | Delay::Surprise(why) => why,
+        }
+    }
+}
+
+/// Says now and then why nothing happens.
+pub(super) struct Reminder<'a> {
+    supervisor: &'a dyn Supervisor,
+    next: Deadline,
+}
+
+impl<'a> Reminder<'a> {
+    pub(super) fn new(supervisor: &'a dyn Supervisor) -> Reminder<'a> {
+        Reminder { supervisor, next: Deadline::after(QUIET_TIME) }
+    }
+
+    pub(super) fn remind(&mut self, why: &str) {
+        if self.next.remaining().is_zero() {
+            self.supervisor.notify(&format!("waiting: {why}"));
+            self.next = Deadline::after(REMINDER_INTERVAL);
+        }
+    }
+}
+
+impl LiveDriver {
+    /// Looks until there is no delay. The error is the last one.
+    pub(super) async fn wait_until<T>(
+        &self,
+        mut look: impl AsyncFnMut() -> Result<T, Delay>,
+    ) -> Result<T, String> {
+        let supervisor = self.supervisor()?;
+        let limit = Deadline::after(self.limits.ready);
+        let mut surprised: Option<Deadline> = None;
+        let mut reminder = Reminder::new(supervisor);
+        loop {
+            let (why, until) = match look().await {
+                Ok(found) => return Ok(found),
+                Err(Delay::Expected(why)) => (why, limit),
+                // It is not reset: a server that crashes again and again runs in between.
+                Err(Delay::Surprise(why)) => {
+                    (why, *surprised.get_or_insert(limit.limited_to(SURPRISE_LIMIT)))
+                }
+            };
+            if supervisor.is_interrupted() {
+                return Err(format!("interrupted while waiting: {why}"));
+            }
+            if until.remaining().is_zero() {
+                return Err(why);
+            }
+            reminder.remind(&why);
+            tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await;
+        }
+    }
+}
+
+/// The result of a wait as that of a condition.
+pub(super) fn met_unless(waited: Result<(), String>) -> Result<CheckResult, String> {
+    Ok(waited.map_or_else(CheckResult::No, |()| CheckResult::Yes))
+}

@@ -1,0 +1,233 @@
+//! `member add` and `member replace` where the machine of the new member is known.
+
+use super::ObservedCluster;
+use super::change::ChangeOptions;
+use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
+use crate::cli::runs::{MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
+use crate::cli::{Context, OutputFormat, block_on};
+use crate::facts::{BackendKind, Member};
+use crate::failure::Failure;
+use crate::host::Hosts;
+use crate::maintain::members::{Joining, Machine, plan_joining};
+use crate::maintain::observe::{find_sites, inspect_machine};
+use crate::membership::{ChangeOutcome, MembershipChange, has_same_urls};
+use crate::plan::driver::Timeouts;
+use crate::plan::{Plan, Purpose};
+use crate::render;
+use crate::report::membership::ChangeReport;
+use crate::report::upkeep::RunProgress;
+use crate::site::Site;
+use crate::site::gather::FileReading;
+use clap::Args;
+
+#[derive(Debug, Args)]
+pub(super) struct MachineOptions {
+    /// Change only the member list, and print how to start the server
+    #[arg(long)]
+    list_only: bool,
+    #[command(flatten)]
+    limits: MachineArgs,
+}
+
+/// The member that is added.
+pub(super) struct NewServer<'a> {
+    /// In the config file.
+    pub(super) name: &'a str,
+    /// In the member list.
+    pub(super) listed_name: &'a str,
+    pub(super) peer_urls: &'a [String],
+    pub(super) learner: bool,
+    /// The member that it replaces.
+    pub(super) old: Option<&'a Member>,
+}
+
+impl NewServer<'_> {
+    fn list_changes(&self, listed_name: &str) -> Vec<MembershipChange> {
+        let removal = self.old.map(|old| MembershipChange::Remove { id: old.id.clone() });
+        let name = Some(listed_name.to_owned());
+        let addition =
+            MembershipChange::Add { name, peer_urls: self.peer_urls.to_vec(), learner: self.learner };
+        removal.into_iter().chain([addition]).collect()
+    }
+
+    /// The member whose name and addresses it takes over.
+    fn find_same_member(&self) -> Option<&Member> {
+        self.old.filter(|old| old.name == self.name && has_same_urls(&old.peer_urls, self.peer_urls))
+    }
+}
+
+/// The machines that a change works on.
+struct Machines {
+    new: Machine,
+    /// That of the replaced member, if it is another one and answers.
+    old: Option<Machine>,
+    model: Option<Site>,
+    server_id: Option<String>,
+}
+
+/// Without a machine that answers, only the list is changed.
+pub(super) fn change_with_machine(
+    subject: &ObservedCluster,
+    new: &NewServer<'_>,
+    options: &MachineOptions,
+    how: &ChangeOptions,
+    context: &Context,
+) -> Result<u8, Failure> {
+    let word = new.old.map_or_else(|| new.name.to_owned(), Member::label);
+    let is_declared = subject
+        .target
+        .members
+        .get(new.name)
+        .is_some_and(|member| member.host.is_some() && member.service.is_some());
+    let found = (is_declared && !options.list_only)
+        .then(|| block_on(find_machines(subject, new, options)))
+        .transpose()?;
+    let machines = match found.transpose() {
+        Ok(Some(machines)) => machines,
+        other => {
+            let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
+            let report = forecast_changes(subject, &order, true, context)?;
+            let machine_skipped = other.err();
+            // Before the confirmation too: the user may expect more.
+            if let Some(why) = machine_skipped.as_ref().filter(|_| !how.yes && !how.dry_run) {
+                context.notify(&format!("warning: only the member list can be changed: {why}"));
+            }
+            return change_list(subject, &order, ChangeReport { machine_skipped, ..report }, context);
+        }
+    };
+    // Raft does not let a member forget its log, but ZooKeeper needs no new line for it, and no reconfig.
+    let keeps_line = machines.server_id.is_some() && new.find_same_member().is_some();
+    let listed_name =
+        machines.server_id.as_ref().map_or_else(|| new.listed_name.to_owned(), |id| format!("server.{id}"));
+    let changes = new.list_changes(&listed_name);
+    let order =
+        ChangeRequest { changes: &changes[..if keeps_line { 1 } else { changes.len() }], word: &word, how };
+    let mut report = forecast_changes(subject, &order, !keeps_line, context)?;
+    if report.first_refusal().is_some() {
+        return change_list(subject, &order, report, context);
+    }
+    if keeps_line {
+        report.steps.clear();
+    }
+    let limits = options.limits.timeouts(how.timeout.unwrap_or(Timeouts::default().ready));
+    let run = UpkeepRun::begin(subject, Purpose::Members, how.dry_run, limits, context)?;
+    let joining = Joining {
+        name: new.name,
+        server_id: machines.server_id.as_deref(),
+        peer_urls: if subject.facts.native.consul().is_some() { &[] } else { new.peer_urls },
+        machine: &machines.new,
+        old: new.old,
+        old_machine: machines.old.as_ref(),
+        model: machines.model.as_ref(),
+    };
+    let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
+        .map_err(|refusal| run.refuse(&refusal).hint("or change only the member list, with --list-only"))?;
+    let progress = RunProgress::new(&plan, &[]);
+    if how.output == OutputFormat::Table {
+        context.print_page(|page| {
+            render::write_change_plan(&report, page);
+            render::upkeep::write_machine_steps(&progress, &plan, page);
+        })?;
+    }
+    report.machine = Some(progress);
+    let rehearsed = run.rehearse(&plan, |_| "find the problem: `quorate check`".to_owned());
+    let work = MachineWork { subject, order: &order, run: &run, plan: &plan, limits };
+    let ended = rehearsed
+        .and_then(|()| (!how.dry_run).then(|| work.confirm_and_run(&mut report, context)).transpose());
+    context.answer(how.output, &report, |page| {
+        render::write_change_outcome(&report, page);
+        if let Ok(Some(left)) = &ended {
+            write!(
+                page,
+                "{}",
+                render::escape_lines(&format!("{} has caught up, and serves.\n{left}", new.name))
+            );
+        }
+    })?;
+    ended.map(|_| 0)
+}
+
+/// The error says why nothing can be done on the machine of the new member.
+async fn find_machines(
+    subject: &ObservedCluster,
+    new: &NewServer<'_>,
+    options: &MachineOptions,
+) -> Result<Machines, String> {
+    let ObservedCluster { target, facts, .. } = subject;
+    let hosts = Hosts::new(options.limits.host_timeout);
+    let old_name = new.old.map(|old| old.name.as_str()).filter(|old| *old != new.name);
+    let mut serving =
+        facts.common.reachable_members().filter(|member| new.old.is_none_or(|old| old.id != member.id));
+    let model = serving
+        .find(|member| target.members.get(&member.name).is_some_and(|declared| declared.service.is_some()));
+    let model_name = model.map(|member| member.name.as_str()).filter(|name| *name != new.name);
+    let names: Vec<&str> = [new.name].into_iter().chain(old_name).chain(model_name).collect();
+    let mut sites = find_sites(target, &names, &hosts, FileReading::None).await;
+    let site =
+        sites.remove(new.name).ok_or_else(|| format!("the config file has no `data_dir` of {}", new.name))?;
+    let endpoint = target.members.get(new.name).and_then(|member| member.endpoint.clone());
+    let addresses: Vec<String> = new.peer_urls.iter().cloned().chain(endpoint).collect();
+    let machine = inspect_machine(site, &addresses, &hosts).await;
+    if let Some(why) = machine.find_silence() {
+        return Err(why.to_owned());
+    }
+    let has_old_data = |old: &&Member| old.name == new.name && machine.identity.as_ref() == Some(&old.id);
+    if new.old.filter(has_old_data).is_some() && new.find_same_member().is_none() {
+        return Err(format!(
+            "it gets other peer URLs, but the config file still has the old machine of {}",
+            new.name
+        ));
+    }
+    let server_id = match target.backend {
+        BackendKind::Etcd | BackendKind::Consul => None,
+        BackendKind::Zookeeper => {
+            let same = new.find_same_member().map(|old| old.id.clone());
+            let id = same.or_else(|| machine.find_server_id(new.peer_urls.first()?));
+            // Where only a start command names the zoo.cfg, the `myid` tells.
+            let id = id.or_else(|| {
+                machine.identity.clone().filter(|_| machine.site.server_config.known().is_none())
+            });
+            Some(id.ok_or("no zoo.cfg with its own line `server.N` was found there")?)
+        }
+    };
+    let is_elsewhere =
+        |old: &Site| (&old.host, &old.data_dir) != (&machine.site.host, &machine.site.data_dir);
+    let old = match old_name.and_then(|name| sites.remove(name)).filter(is_elsewhere) {
+        Some(site) => {
+            Some(inspect_machine(site, &[], &hosts).await).filter(|old| old.find_silence().is_none())
+        }
+        None => None,
+    };
+    Ok(Machines { new: machine, old, model: model_name.and_then(|name| sites.remove(name)), server_id })
+}
+
+struct MachineWork<'a> {
+    subject: &'a ObservedCluster,
+    order: &'a ChangeRequest<'a>,
+    run: &'a UpkeepRun<'a>,
+    plan: &'a Plan,
+    limits: Timeouts,
+}
+
+impl MachineWork<'_> {
+    /// Returns the lines about what the run has left on hosts.
+    fn confirm_and_run(&self, report: &mut ChangeReport, context: &Context) -> Result<String, Failure> {
+        let MachineWork { subject, order, plan, .. } = *self;
+        let target = &subject.target;
+        let consent = order
+            .ask_consent("This changes the members and works on their machines, as shown above.", context)?;
+        let driver = &open_driver(plan, target, self.limits, context)?;
+        let session =
+            RunSession { plan, driver, target, way: RunMode::Run, yes: order.how.yes, shows_steps: true };
+        let (journal, ended) = self.run.execute(&session, &consent)?;
+        report.machine = Some(RunProgress::new(plan, journal.lines()));
+        let refused = record_results(subject, report, driver.take_change_results(), context)?;
+        let left = ended.map_err(|stop| {
+            let hints = refused.into_iter().flat_map(|refused| refused.hints).chain(stop.hints).collect();
+            Failure { hints, ..stop }
+        })?;
+        let started = report.steps.iter_mut().filter(|step| step.outcome == ChangeOutcome::OnStart);
+        started.for_each(|step| step.outcome = ChangeOutcome::Done);
+        Ok(left)
+    }
+}

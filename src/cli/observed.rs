@@ -1,0 +1,160 @@
+//! The one cluster that a command is about.
+
+use super::settings::{Settings, load_settings};
+use super::{Context, TargetArgs, block_on};
+use crate::backend::{self, Backend, ObserveOptions};
+use crate::facts::{EndpointOrigin, Facts, Member};
+use crate::failure::Failure;
+use crate::host::HostSpec;
+use crate::host::local::LocalHost;
+use crate::inventory::{self, InstalledServer};
+use crate::nearest::closest_match;
+use crate::policy::Policy;
+use crate::recover::planning::QUERY_TIMEOUT;
+use crate::suggest::check_hint;
+use crate::target::{DeclaredMember, Target};
+use crate::transport::Deadline;
+use crate::transport::address::Address;
+use crate::{membership, quorum};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Time limit for a query of the cluster: the default of `check`.
+const OBSERVE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The cluster that a command is about, and what was seen of it.
+pub(super) struct ObservedCluster {
+    pub(super) target: Target,
+    pub(super) backend: Box<dyn Backend>,
+    pub(super) facts: Facts,
+    pub(super) policy: Policy,
+}
+
+impl ObservedCluster {
+    /// Looks at the one target.
+    pub(super) fn observe(args: &TargetArgs, context: &Context) -> Result<ObservedCluster, Failure> {
+        let Settings { mut targets, config, .. } = load_settings(args, context)?;
+        if targets.len() > 1 {
+            return Err(Failure::usage("this command works on one cluster at a time").hint("name one target"));
+        }
+        let Some(target) = targets.pop() else { return Err(Failure::usage("no target")) };
+        let backend = backend::open_backend(&target)?;
+        let facts = block_on(backend.observe(&observe_options(context)))?;
+        let policy = config.find_policy(&target.name).clone();
+        Ok(ObservedCluster { target, backend, facts, policy })
+    }
+
+    /// The same for a change: refused where it is not clear which cluster would be changed, or who is in it.
+    pub(super) fn observe_for_change(
+        args: &TargetArgs,
+        context: &Context,
+    ) -> Result<ObservedCluster, Failure> {
+        let subject = ObservedCluster::observe(args, context)?;
+        let common = &subject.facts.common;
+        // An address that only the member list has may by now belong to another cluster: that one is not meant.
+        let given = common.endpoints.iter().filter(|endpoint| endpoint.origin == EndpointOrigin::Given);
+        let clusters: BTreeSet<&str> = given.filter_map(|endpoint| endpoint.cluster_id.as_deref()).collect();
+        if clusters.len() > 1 {
+            return Err(Failure::refused(format!(
+                "the endpoints belong to {} clusters: {}",
+                clusters.len(),
+                clusters.into_iter().collect::<Vec<_>>().join(", ")
+            ))
+            .hint("give only endpoints of one cluster"));
+        }
+        if common.members.is_empty() {
+            let why = quorum::assess_quorum(common).why;
+            return Err(Failure::refused(format!("the quorum state is unknown: {why}"))
+                .hint(check_hint(&subject.target)));
+        }
+        Ok(subject)
+    }
+
+    /// The same for work on machines: with what this machine knows of its own member.
+    pub(super) fn observe_with_machines(
+        args: &TargetArgs,
+        context: &Context,
+    ) -> Result<ObservedCluster, Failure> {
+        let mut subject = ObservedCluster::observe_for_change(args, context)?;
+        add_local_members(&mut subject.target)?;
+        Ok(subject)
+    }
+
+    /// The one member that a word means: by id, else by name.
+    pub(super) fn find_member(&self, word: &str) -> Result<&Member, Failure> {
+        let members = &self.facts.common.members;
+        let meant = membership::find_members(&self.facts.common, word);
+        match meant.as_slice() {
+            [member] => Ok(member),
+            [] => {
+                let failure = Failure::usage(format!("{} has no member `{word}`", self.target.name));
+                let names =
+                    || members.iter().map(|m| if m.name.is_empty() { m.id.as_str() } else { &m.name });
+                Err(match closest_match(word, names()) {
+                    Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
+                    None => failure.hint(format!("members: {}", names().collect::<Vec<_>>().join(", "))),
+                })
+            }
+            several => {
+                let ids: Vec<&str> = several.iter().map(|m| m.id.as_str()).collect();
+                Err(Failure::usage(format!("`{word}` means {} members", several.len()))
+                    .hint(format!("give the id of one: {}", ids.join(", "))))
+            }
+        }
+    }
+}
+
+pub(super) fn observe_options(context: &Context) -> ObserveOptions {
+    ObserveOptions {
+        timeout: OBSERVE_TIMEOUT,
+        deep: false,
+        keyring: false,
+        window: None,
+        state_dir: context.state_dir(),
+        now: context.now(),
+    }
+}
+
+/// Completes what the config file does not say of the member on this machine. Whether the data found there is that
+/// member's is checked when the plan is made.
+pub(super) fn add_local_members(target: &mut Target) -> Result<(), Failure> {
+    let is_complete = |member: &DeclaredMember| {
+        member.host.is_some() && member.data_dir.is_some() && member.service.is_some()
+    };
+    if target.found_here || !target.members.is_empty() && target.members.values().all(is_complete) {
+        return Ok(());
+    }
+    let search = inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
+    // A machine that cannot be searched has no more to say than the config file.
+    let found = block_on(search)?.unwrap_or_default();
+    let backend = target.backend;
+    let endpoints = target.endpoints.clone();
+    let is_target = |server: &InstalledServer| {
+        server.backend == backend && endpoints.iter().any(|endpoint| is_same_port(endpoint, &server.endpoint))
+    };
+    for server in found.servers.into_iter().filter(is_target) {
+        let declared = target.members.entry(server.name).or_default();
+        if declared.host.is_none() || declared.host == server.member.host {
+            let own = declared.clone();
+            let found = server.member;
+            *declared = DeclaredMember {
+                endpoint: own.endpoint.or(found.endpoint),
+                host: found.host,
+                data_dir: own.data_dir.or(found.data_dir),
+                wal_dir: own.wal_dir.or(found.wal_dir),
+                service: own.service.or(found.service),
+                ..own
+            };
+        }
+    }
+    Ok(())
+}
+
+/// Whether an address of a target is that of a server on this machine.
+fn is_same_port(given: &str, found: &str) -> bool {
+    let (Ok(given), Ok(found)) = (Address::parse(given, false, 1), Address::parse(found, false, 1)) else {
+        return false;
+    };
+    let is_loopback = matches!(given.host.as_str(), "127.0.0.1" | "::1" | "localhost");
+    given.port == found.port && (is_loopback || given.host == found.host)
+}

@@ -1,0 +1,171 @@
+//! `quorate restart`: a rolling restart, or upgrade.
+
+use super::observed::ObservedCluster;
+use super::runs::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
+use super::settings::{hide_argument, load_config};
+use super::{Context, TargetArgs, block_on};
+use crate::config::values::duration;
+use crate::facts::Member;
+use crate::failure::Failure;
+use crate::guards::{self, UPGRADE_GATE};
+use crate::host::Hosts;
+use crate::maintain::observe::{find_sites, read_member_files};
+use crate::maintain::restart::{RestartOptions, choose_members, plan_restart};
+use crate::plan::Purpose;
+use crate::plan::executor::CheckResult;
+use crate::site::Site;
+use crate::site::gather::FileReading;
+use crate::suggest::suggest_command;
+use crate::value::{format_count, version_numbers};
+use crate::{checks, quote};
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+use std::time::Duration;
+
+/// The files of a running server change while they are read: a reading that forbids the upgrade is repeated.
+const GATE_READINGS: usize = 2;
+
+/// Restart or upgrade one member at a time
+///
+/// The leader is last, and hands over first where the system can. A member stops only if all others serve and `quorate check
+/// --before-restart` allows it, and the next one only when it has caught up. The run stops at the first surprise. The config
+/// file must have `host`, `data_dir` and `service` of each member.
+#[derive(Debug, Args)]
+#[command(mut_arg("all", hide_argument))]
+#[command(after_long_help = "Examples:\n  \
+    quorate restart prod-etcd --dry-run\n  \
+    quorate restart prod-zk --members n2\n  \
+    quorate restart prod-etcd --run 'cp /opt/etcd-3.6/etcd /usr/local/bin/'\n\n\
+    Exit codes: 0 done · 2 failed · 4 refused, or not confirmed · 64 usage or configuration · 75 incomplete: \
+    continue with `quorate recover resume`")]
+pub(super) struct RestartArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+    /// Shell command for each machine, while its member is stopped
+    ///
+    /// For an upgrade, or new certificates. It gets $QUORATE_MEMBER, $QUORATE_CLUSTER and $QUORATE_DATA_DIR, and for a static
+    /// pod $QUORATE_MANIFEST. If it fails or is interrupted, `quorate recover resume` runs it again. On etcd 3.5, the check
+    /// upgrade-gate first reads the data of each member.
+    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    run: Option<String>,
+    /// Restart only these members [default: all]
+    #[arg(long, value_delimiter = ',', value_name = "NAME,…", value_parser = NonEmptyStringValueParser::new())]
+    members: Vec<String>,
+    /// Go on despite findings of these checks
+    ///
+    /// Use it if --run corrects their cause. The quorum is checked regardless.
+    #[arg(long, value_delimiter = ',', value_name = "CHECK,…", value_parser = parse_check, hide_short_help = true)]
+    skip: Vec<String>,
+    /// How long the command may take on one machine
+    #[arg(long, default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    run_timeout: Duration,
+    #[command(flatten)]
+    how: UpkeepArgs,
+    #[command(flatten)]
+    machines: MachineArgs,
+}
+
+fn parse_check(slug: &str) -> Result<String, String> {
+    match checks::find_check(slug) {
+        Some(_) if slug == "before-restart" => Err("name the checks that it gives as its causes".to_owned()),
+        Some(_) => Ok(slug.to_owned()),
+        None => Err("there is no such check: see `quorate explain --list`".to_owned()),
+    }
+}
+
+pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> {
+    args.how.format()?;
+    let subject = ObservedCluster::observe_with_machines(&args.target, context)?;
+    let only = args.members.iter().map(|word| subject.find_member(word).map(Member::label));
+    let options = RestartOptions {
+        only: only.collect::<Result<_, _>>()?,
+        command: args.run.clone(),
+        command_timeout: args.run_timeout,
+        skipped: args.skip.clone(),
+    };
+    let limits = args.machines.timeouts(args.how.timeout);
+    let run = UpkeepRun::begin(&subject, Purpose::Restart, args.how.is_dry_run(), limits, context)?;
+    let members = choose_members(&run.upkeep, &options).map_err(|refusal| run.refuse(&refusal))?;
+    let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+    let hosts = || Hosts::new(args.machines.host_timeout);
+    let sites = block_on(async { find_sites(&subject.target, &names, &hosts(), FileReading::None).await })?;
+    let plan = plan_restart(&run.upkeep, &options, &sites).map_err(|refusal| run.refuse(&refusal))?;
+    if args.run.is_some() && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
+        let needs_gate = |member: &&&Member| {
+            member.version.known().is_some_and(|v| version_numbers(v).starts_with(&[3, 5]))
+        };
+        for member in members.iter().filter(needs_gate).filter(|_| subject.facts.native.etcd().is_some()) {
+            check_upgrade(member, &sites[&member.name], &subject, &run, &hosts, context)?;
+        }
+    }
+    // A run that cannot restart its last member is not begun. One that is down changes the answers when it is back.
+    for member in
+        members.iter().take(if members.iter().all(|member| member.reachable) { usize::MAX } else { 1 })
+    {
+        check_gate(&member.label(), &subject, &run, &options)?;
+    }
+    let name = &subject.target.name;
+    let count = format_count(members.len(), "member");
+    let words = UpkeepWords {
+        schema: "quorate.restart/v1",
+        question: format!("This restarts {count} of {name}, one at a time."),
+        summary: format!("Restarted {count} of {name}."),
+        nothing_to_do: "Nothing to do.",
+        advise: &|_| "find the problem: `quorate check`".to_owned(),
+    };
+    run.show_and_run(plan, &args.how, &words)
+}
+
+fn check_gate(
+    member: &str,
+    subject: &ObservedCluster,
+    run: &UpkeepRun<'_>,
+    options: &RestartOptions,
+) -> Result<(), Failure> {
+    let (CheckResult::No(why) | CheckResult::Unknown(why)) = run.judge_restart(member, &options.skipped)?
+    else {
+        return Ok(());
+    };
+    let option = quote::shell_join(&[format!("--before-restart={member}")]);
+    let failure = Failure::refused(format!("{member} may not restart: {why}")).hint(format!(
+        "see what to do: `{}`",
+        suggest_command(&format!("check {option}"), &subject.target, &[])
+    ));
+    let is_skippable = options.command.is_some() && !why.contains("check before-restart");
+    Err(if is_skippable {
+        failure.hint("if --run corrects this, name the check with --skip")
+    } else {
+        failure
+    })
+}
+
+fn check_upgrade(
+    member: &Member,
+    site: &Site,
+    subject: &ObservedCluster,
+    run: &UpkeepRun<'_>,
+    hosts: &dyn Fn() -> Hosts,
+    context: &Context,
+) -> Result<(), Failure> {
+    let name = &member.name;
+    context.notify(&format!("{UPGRADE_GATE}: reading the data of {name}"));
+    let waivers = load_config(context)?.waivers;
+    let mut obstacle = None;
+    for _ in 0..GATE_READINGS {
+        let scratch = run.run_dirs.create_scratch_dir()?;
+        let read = async { read_member_files(&subject.target, member, site, &hosts(), scratch.path()).await };
+        obstacle = match block_on(read)? {
+            Ok(files) => guards::find_upgrade_obstacle(files, &subject.facts, &subject.policy, &waivers),
+            Err(why) => Some((format!("its data cannot be read: {why}"), None)),
+        };
+        if obstacle.is_none() {
+            break;
+        }
+    }
+    let Some((why, remedy)) = obstacle else { return Ok(()) };
+    let failure = Failure::refused(format!("{name} is not known to be ready for etcd 3.6: {why}"));
+    Err(remedy
+        .into_iter()
+        .fold(failure, Failure::hint)
+        .hint(format!("if the command does not install 3.6, add --skip {UPGRADE_GATE}")))
+}

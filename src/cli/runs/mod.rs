@@ -1,0 +1,157 @@
+//! What all commands share that carry out a plan.
+
+mod session;
+mod supervisor;
+mod upkeep;
+
+pub(super) use session::{RunMode, RunSession, begin_journal, journal_failure, name_consent};
+pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
+
+use super::Context;
+use super::observed::observe_options;
+use crate::failure::Failure;
+use crate::plan::driver::{LiveDriver, Timeouts};
+use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
+use crate::plan::refusal::Refusal;
+use crate::plan::runs::RunDirs;
+use crate::plan::{Plan, Undo};
+use crate::quote;
+use crate::recover::planning;
+use crate::report::upkeep::list_held_members;
+use crate::suggest::suggest_command;
+use crate::target::Target;
+use std::rc::Rc;
+
+/// What carries the plan out.
+pub(super) fn open_driver(
+    plan: &Plan,
+    target: &Target,
+    limits: Timeouts,
+    context: &Context,
+) -> Result<LiveDriver, Failure> {
+    let is_recovery = plan.purpose.is_recovery();
+    let mut look = planning::observe_options(context.state_dir(), context.now());
+    if !is_recovery {
+        look = observe_options(context);
+        look.keyring = plan.purpose == crate::plan::Purpose::Restart;
+    }
+    let driver =
+        LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;
+    Ok(if is_recovery {
+        driver
+    } else {
+        driver.with_supervisor(Rc::new(supervisor::Checks::new(target, context)?))
+    })
+}
+
+/// What to type to continue a run, or to undo it, between backticks.
+pub(super) fn next_command(verb: &str, target: &Target, run: &str) -> String {
+    let run = quote::shell_join(&[format!("--run={run}")]);
+    format!("`{}`", suggest_command(&format!("recover {verb} {run}"), target, &[]))
+}
+
+/// By its name; by an address, if one of them was given without a name.
+pub(super) fn is_cluster_of(plan: &Plan, target: &Target) -> bool {
+    let has_no_name = |cluster: &str| cluster.contains(':');
+    let is_member = |endpoint: &String| plan.members.iter().any(|member| member.urls.contains(endpoint));
+    plan.cluster == target.name
+        || (has_no_name(&plan.cluster) || has_no_name(&target.name)) && target.endpoints.iter().any(is_member)
+}
+
+/// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
+/// journal.
+pub(super) fn refuse_unfinished_recovery(
+    run_dirs: &RunDirs,
+    target: &Target,
+    cluster_id: Option<&str>,
+    changes_nothing: bool,
+) -> Result<(), Failure> {
+    let unfinished = run_dirs.find_unfinished()?;
+    let is_of = |plan: &Plan| plan.cluster == target.name || cluster_id == Some(&plan.cluster_id);
+    if let Some((run, plan)) =
+        unfinished.intact.iter().find(|(_, plan)| plan.purpose.is_recovery() && is_of(plan))
+    {
+        return Err(run_dirs.find_busy_process(run, plan, &target.name).unwrap_or_else(|| {
+            Failure::refused(format!("run {run} of this cluster is not finished"))
+                .hint(format!("to continue it: {}", next_command("resume", target, run)))
+                .hint(format!("or roll it back: {}", next_command("rollback", target, run)))
+        }));
+    }
+    match unfinished.find_unreadable(&target.name, cluster_id) {
+        Some(unreadable) if unreadable.is_newer || !changes_nothing => Err(unreadable.to_failure()),
+        _ => Ok(()),
+    }
+}
+
+/// What an unfinished run of upkeep has left, and what to type.
+fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_rollback: bool) -> Vec<String> {
+    let command = |verb: &str| next_command(verb, target, &plan.run_id);
+    let held = list_held_members(plan, lines);
+    let mut ways: Vec<String> =
+        held.iter().map(|name| format!("{name} is stopped, and its start is disabled")).collect();
+    let is_final = |step: &crate::plan::Step| {
+        matches!(step.undo, Undo::Impossible(_))
+            && journal::step_progress(lines, &step.id) == StepProgress::Done
+    };
+    if journal::is_rolled_back(lines) {
+        ways.push(format!("after the repair: {}", command("rollback")));
+    } else {
+        ways.push(format!("to continue: {}", command("resume")));
+        if offers_rollback && !held.is_empty() && !plan.steps.iter().any(is_final) {
+            ways.push(format!("or start it again as it is now, and end the run: {}", command("rollback")));
+            return ways;
+        }
+    }
+    ways.push(format!("or end the run, and leave everything as it is: {}", command("abandon")));
+    ways
+}
+
+/// An unfinished run of upkeep, with what to tell about it.
+pub(super) struct OpenRun {
+    pub(super) plan: Plan,
+    pub(super) state: String,
+    pub(super) ways_on: Vec<String>,
+}
+
+/// Those of this cluster on which no process works. None if they cannot be read.
+pub(super) fn find_open_upkeep(run_dirs: &RunDirs, target: &Target) -> Vec<OpenRun> {
+    let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
+    let own = unfinished.filter(|(run, plan)| {
+        !plan.purpose.is_recovery()
+            && is_cluster_of(plan, target)
+            && run_dirs.find_busy_process(run, plan, "").is_none()
+    });
+    let describe = |(run, plan): (String, Plan)| {
+        let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).unwrap_or_default();
+        let state = format!("the {} {run} is not finished", plan.purpose.noun());
+        OpenRun { ways_on: list_ways_on(&plan, &lines, target, true), state, plan }
+    };
+    own.map(describe).collect()
+}
+
+/// An interrupted run of upkeep may be why a member is down, and blocks no repair.
+pub(super) fn warn_about_open_upkeep(target: &Target, context: &Context) {
+    let Ok(run_dirs) = RunDirs::in_state_dir(context.state_dir()) else { return };
+    for open in find_open_upkeep(&run_dirs, target) {
+        context.notify(&format!("warning: {}", open.state));
+        open.ways_on.iter().for_each(|way| context.notify(&format!("  hint: {way}")));
+    }
+}
+
+/// Several reasons are numbered, and so is what to do about each.
+pub(super) fn explain_refusal(refusal: &Refusal, target: &Target, context: &Context) -> Failure {
+    let advise = |reason: &Refusal| {
+        let mut instead = reason.instead.clone();
+        context.complete_advice(&mut instead, target);
+        instead
+    };
+    if refusal.others.is_empty() {
+        return Failure::refused(&refusal.why).hint(advise(refusal));
+    }
+    let numbered = || (1..).zip(refusal.list_reasons());
+    let reasons: Vec<String> =
+        numbered().map(|(number, reason)| format!("({number}) {}", reason.why)).collect();
+    let failure = Failure::refused(reasons.join("; "));
+    numbered()
+        .fold(failure, |failure, (number, reason)| failure.hint(format!("({number}) {}", advise(reason))))
+}

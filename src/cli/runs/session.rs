@@ -1,0 +1,247 @@
+//! One process at work on a plan: the journal, the progress, and what to type when it stops.
+
+use super::{list_ways_on, next_command};
+use crate::cli::{Context, block_on};
+use crate::consent::Consent;
+use crate::failure::{Failure, FailureKind};
+use crate::plan::driver::LiveDriver;
+use crate::plan::executor::{ExecutionError, Executor, StepEvent};
+use crate::plan::journal::{Journal, JournalError, JournalFile, JournalRecord};
+use crate::plan::runs::RunDirs;
+use crate::plan::{Phase, Plan};
+use crate::render::{self, Page, Style};
+use crate::target::Target;
+use crate::{interrupt, private, quote};
+
+/// Which way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::cli) enum RunMode {
+    Run,
+    /// From where it was.
+    Resume,
+    Rollback,
+}
+
+impl RunMode {
+    pub(in crate::cli) fn name(self) -> &'static str {
+        match self {
+            RunMode::Run => "run",
+            RunMode::Resume => "resume",
+            RunMode::Rollback => "rollback",
+        }
+    }
+}
+
+/// Writes the plan down.
+pub(in crate::cli) fn begin_journal(
+    plan: &Plan,
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<Journal, Failure> {
+    let dir = run_dirs.run_dir(&plan.run_id);
+    let file = JournalFile::lock(&dir).map_err(journal_failure)?;
+    let text = serde_json::to_vec_pretty(plan).map_err(|error| Failure::failed(error.to_string()))?;
+    private::write_private_file(&dir.join("plan.json"), &text)?;
+    Journal::open_for_plan(plan, Box::new(file), context.now()).map_err(journal_failure)
+}
+
+/// How a run was agreed to, for its journal.
+pub(in crate::cli) fn name_consent(yes: bool) -> &'static str {
+    if yes { "--yes" } else { "typed" }
+}
+
+pub(in crate::cli) struct RunSession<'a> {
+    pub(in crate::cli) plan: &'a Plan,
+    pub(in crate::cli) driver: &'a LiveDriver,
+    pub(in crate::cli) target: &'a Target,
+    pub(in crate::cli) way: RunMode,
+    pub(in crate::cli) yes: bool,
+    /// Whether each step is reported when it begins and ends.
+    pub(in crate::cli) shows_steps: bool,
+}
+
+impl RunSession<'_> {
+    /// Takes the steps, and then `finish`: connections to hosts do not outlive their runtime.
+    pub(in crate::cli) fn execute<T>(
+        &self,
+        journal: &mut Journal,
+        consent: &Consent,
+        context: &Context,
+        finish: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
+        let begun =
+            JournalRecord::Begun { verb: self.way.name().into(), consent: name_consent(self.yes).into() };
+        journal.append(begun, context.now()).map_err(|error| self.journal_write_failure(error))?;
+        let is_upkeep = !self.plan.purpose.is_recovery();
+        if is_upkeep {
+            // A job that is ended by its scheduler does not leave a step half done.
+            interrupt::catch_ctrl_c_and_term();
+        }
+        let mut emit = |event: StepEvent| {
+            if self.shows_steps && !(is_upkeep && matches!(event, StepEvent::Skipped { .. })) {
+                context.notify(&render::recover::progress_line(self.plan, &event));
+            }
+        };
+        let clock = || context.now();
+        let mut executor = Executor {
+            plan: self.plan,
+            driver: self.driver,
+            journal,
+            clock: &clock,
+            emit: &mut emit,
+            cancelled: &interrupt::is_requested,
+        };
+        let steps = async {
+            match self.way {
+                RunMode::Run | RunMode::Resume => executor.run(consent).await,
+                RunMode::Rollback => executor.rollback(consent).await,
+            }
+        };
+        let ended = block_on(async {
+            if self.shows_steps {
+                announce_ctrl_c(steps, context).await?
+            } else {
+                steps.await?
+            };
+            Ok((self.driver.find_leftovers(self.plan).await, finish.await))
+        })?;
+        let ((left, unseen), end) = ended.map_err(|stop| self.execution_failure(stop, journal, context))?;
+        journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
+        Ok(end)
+    }
+
+    /// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.
+    pub(in crate::cli) fn write_report(
+        &self,
+        journal: &Journal,
+        run_dirs: &RunDirs,
+    ) -> Result<String, Failure> {
+        let report = Page::draw(Style::FILE, |page| render::recover::write_report(journal.lines(), page))?;
+        private::write_private_file(&run_dirs.run_dir(&self.plan.run_id).join("report.md"), &report)?;
+        let mut text = String::new();
+        let aside = render::recover::list_leftovers(journal.lines());
+        if !aside.is_empty() {
+            text.push_str("Nothing was deleted. To delete the old data when you no longer need it:\n");
+        }
+        for left in aside {
+            text.push_str(&format!("  {}\n", render::recover::removal_command(self.plan, &left)));
+        }
+        for why in render::recover::unseen_reasons(journal.lines()) {
+            text.push_str(&format!("There may be more that could not be read: {why}\n"));
+        }
+        Ok(text)
+    }
+
+    fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
+        let hints = list_ways_on(self.plan, journal.lines(), self.target, self.way != RunMode::Rollback);
+        match stop {
+            ExecutionError::NoReturn { .. } => {
+                Failure { kind: FailureKind::Refused, message: stop.to_string(), hints }
+            }
+            _ => Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints },
+        }
+    }
+
+    /// The command and the host of a step that renames old data while the new cluster serves.
+    fn find_command_after_start(&self, id: &str) -> Option<String> {
+        let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
+        let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
+        Some(format!("`{}` on {}", quote::shell_join(step.commands.first()?), step.host))
+    }
+
+    /// Nothing is done of which there would be no record.
+    fn journal_write_failure(&self, error: JournalError) -> Failure {
+        if !matches!(error, JournalError::Io { .. }) {
+            return journal_failure(error);
+        }
+        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
+        let message = format!("{error}; quorate stops, because it cannot record the next step");
+        Failure { kind: FailureKind::Resumable, message, hints: vec![] }
+            .hint(format!("free disk space, or repair the disk, then continue: {}", on("resume")))
+            .hint(format!("or roll back: {}", on("rollback")))
+    }
+
+    fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, context: &Context) -> Failure {
+        let untouched =
+            !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
+        if untouched
+            && self.way != RunMode::Rollback
+            && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
+        {
+            // Nothing was done: this run is over, and the next plan begins afresh.
+            let over = journal.append(JournalRecord::RolledBack, context.now());
+            let failure = Failure::refused(format!("{stop}; nothing was changed"));
+            let needs_plan = over.is_ok() && self.plan.purpose.is_recovery();
+            return if needs_plan { failure.hint("make a new plan") } else { failure };
+        }
+        if !self.plan.purpose.is_recovery()
+            && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
+        {
+            return self.upkeep_failure(&stop, journal);
+        }
+        let on = |verb: &str| next_command(verb, self.target, &self.plan.run_id);
+        match stop {
+            ExecutionError::Journal(error) => self.journal_write_failure(error),
+            ExecutionError::WentBack => Failure::refused(stop.to_string()),
+            ExecutionError::NoReturn { .. } => {
+                Failure::refused(stop.to_string()).hint(format!("continue instead: {}", on("resume")))
+            }
+            ExecutionError::Outdated { ref step, .. } => {
+                let failure =
+                    Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }.hint(
+                        format!(
+                            "roll back, which keeps the new data, and make a new plan: {}",
+                            on("rollback")
+                        ),
+                    );
+                match self.find_command_after_start(step) {
+                    Some(command) => failure.hint(format!(
+                        "if clients have written to the new cluster too, copy what you need from the old data, run {command}, \
+                         and continue: {}",
+                        on("resume")
+                    )),
+                    None => failure,
+                }
+            }
+            ExecutionError::UndoFailed { .. } => {
+                Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }
+                    .hint(format!("after the repair: {}", on("rollback")))
+            }
+            other => {
+                let is_cancelled = matches!(other, ExecutionError::Cancelled { .. });
+                let next = if is_cancelled { "continue" } else { "after the repair" };
+                let failure =
+                    Failure { kind: FailureKind::Resumable, message: other.to_string(), hints: vec![] };
+                if self.way == RunMode::Rollback {
+                    return failure.hint(format!("{next}: {}", on("rollback")));
+                }
+                failure
+                    .hint(format!("{next}: {}", on("resume")))
+                    .hint(format!("or roll back: {}", on("rollback")))
+            }
+        }
+    }
+}
+
+/// The executor looks for Ctrl-C between steps, and a step can take minutes.
+async fn announce_ctrl_c<T>(steps: impl Future<Output = T>, context: &Context) -> T {
+    tokio::pin!(steps);
+    tokio::select! {
+        biased;
+        () = interrupt::wait_for_ctrl_c() => {}
+        ended = &mut steps => return ended,
+    }
+    context.notify("stopping after this step; press Ctrl-C again to stop now");
+    steps.await
+}
+
+pub(in crate::cli) fn journal_failure(error: JournalError) -> Failure {
+    match error {
+        JournalError::Busy
+        | JournalError::Damaged { .. }
+        | JournalError::Newer(_)
+        | JournalError::OtherPlan { .. } => Failure::refused(error.to_string()),
+        JournalError::Empty => Failure::usage(error.to_string()).hint("make a plan: `quorate recover run`"),
+        JournalError::Io { .. } => Failure::failed(error.to_string()),
+    }
+}

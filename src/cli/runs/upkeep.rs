@@ -1,0 +1,267 @@
+//! The course of a plan of upkeep: guards, dry run, confirmation, run.
+
+use super::supervisor::Checks;
+use super::{
+    RunMode, RunSession, begin_journal, explain_refusal, find_open_upkeep, journal_failure, name_consent,
+    open_driver, refuse_unfinished_recovery, warn_about_open_upkeep,
+};
+use crate::cli::observed::{ObservedCluster, observe_options};
+use crate::cli::recover::build_etcdctl_call;
+use crate::cli::{Context, OutputFormat, block_on};
+use crate::config::values::duration;
+use crate::consent::{Consent, ConsentRequest};
+use crate::failure::Failure;
+use crate::maintain::Upkeep;
+use crate::plan::driver::Timeouts;
+use crate::plan::executor::CheckResult;
+use crate::plan::journal::{Journal, JournalFile};
+use crate::plan::refusal::Refusal;
+use crate::plan::rehearse::{RehearsalResult, rehearse};
+use crate::plan::runs::RunDirs;
+use crate::plan::supervisor::Supervisor;
+use crate::plan::{Plan, Purpose, identify_cluster, new_run_id};
+use crate::recover::planning::check_credentials;
+use crate::render;
+use crate::report::upkeep::UpkeepReport;
+use clap::{Args, ValueEnum};
+use std::fs::File;
+use std::time::Duration;
+
+/// How long the checks before the confirmation wait for a cluster that is not as they need it.
+const REHEARSAL_PATIENCE: Duration = Duration::from_millis(1500);
+
+/// Options of `defrag` and `restart`.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct UpkeepArgs {
+    /// Show the plan and check it; change nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    /// How long a member may take to catch up
+    #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION")]
+    pub(in crate::cli) timeout: Duration,
+    /// Output: table or json
+    #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
+    output: UpkeepFormat,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+enum UpkeepFormat {
+    #[default]
+    Table,
+    Json,
+    /// Only to be refused with its reason.
+    #[value(hide = true)]
+    Script,
+}
+
+impl UpkeepArgs {
+    pub(in crate::cli) fn format(&self) -> Result<OutputFormat, Failure> {
+        match self.output {
+            UpkeepFormat::Table => Ok(OutputFormat::Table),
+            UpkeepFormat::Json => Ok(OutputFormat::Json),
+            UpkeepFormat::Script => Err(Failure::refused("only a recovery can be written as scripts")
+                .hint("to see the commands of each step, add --dry-run -v")),
+        }
+    }
+
+    pub(in crate::cli) fn is_dry_run(&self) -> bool {
+        self.dry_run
+    }
+}
+
+/// Limits of the work on machines.
+#[derive(Debug, Args)]
+pub(in crate::cli) struct MachineArgs {
+    /// How long a service may take to start or stop
+    #[arg(long, default_value = "2m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    service_timeout: Duration,
+    /// How long an SSH login or one query of a host may take
+    #[arg(long, default_value = "20s", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    pub(in crate::cli) host_timeout: Duration,
+}
+
+impl MachineArgs {
+    pub(in crate::cli) fn timeouts(&self, ready: Duration) -> Timeouts {
+        Timeouts { service: self.service_timeout, host: self.host_timeout, ready, ..Timeouts::default() }
+    }
+}
+
+/// A plan of upkeep from its making to its end. No other process works on the cluster meanwhile.
+pub(in crate::cli) struct UpkeepRun<'a> {
+    pub(in crate::cli) upkeep: Upkeep<'a>,
+    pub(in crate::cli) run_dirs: RunDirs,
+    subject: &'a ObservedCluster,
+    limits: Timeouts,
+    context: &'a Context,
+    _lock: Option<File>,
+}
+
+impl<'a> UpkeepRun<'a> {
+    /// Refuses beside an unfinished recovery, and beside an unfinished run of the same kind that has stopped a server or may.
+    pub(in crate::cli) fn begin(
+        subject: &'a ObservedCluster,
+        purpose: Purpose,
+        is_dry_run: bool,
+        limits: Timeouts,
+        context: &'a Context,
+    ) -> Result<UpkeepRun<'a>, Failure> {
+        let ObservedCluster { target, facts, .. } = subject;
+        let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
+        let cluster_id = identify_cluster(&facts.common);
+        refuse_unfinished_recovery(&run_dirs, target, Some(&cluster_id), is_dry_run)?;
+        let lock = (!is_dry_run).then(|| run_dirs.lock_cluster(&cluster_id)).transpose()?;
+        let works_on_servers =
+            |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().starts_server());
+        let open = find_open_upkeep(&run_dirs, target);
+        if let Some(open) =
+            open.iter().find(|open| open.plan.purpose == purpose && works_on_servers(&open.plan))
+        {
+            return Err(Failure { hints: open.ways_on.clone(), ..Failure::refused(&open.state) });
+        }
+        if open.iter().any(|open| open.plan.purpose != purpose) {
+            warn_about_open_upkeep(target, context);
+        }
+        let run_id = new_run_id(context.now())?;
+        let upkeep = Upkeep { target, facts, run_dir: run_dirs.run_dir(&run_id), run_id };
+        Ok(UpkeepRun { upkeep, run_dirs, subject, limits, context, _lock: lock })
+    }
+
+    pub(in crate::cli) fn refuse(&self, refusal: &Refusal) -> Failure {
+        explain_refusal(refusal, &self.subject.target, self.context)
+    }
+
+    /// What the gate of a restart says now.
+    pub(in crate::cli) fn judge_restart(
+        &self,
+        member: &str,
+        skipped: &[String],
+    ) -> Result<CheckResult, Failure> {
+        let checks = Checks::new(&self.subject.target, self.context)?;
+        Ok(checks.judge_restart(self.subject.facts.clone(), member, skipped))
+    }
+
+    /// With the commands of etcdctl as they work for the operator.
+    pub(in crate::cli) fn complete_commands(&self, mut plan: Plan) -> Plan {
+        let call = build_etcdctl_call(&self.subject.target, self.context);
+        let commands = plan.steps.iter_mut().flat_map(|step| &mut step.commands);
+        for argv in commands.filter(|argv| argv.first().is_some_and(|word| word == "etcdctl")) {
+            argv.splice(..1, call.iter().cloned());
+        }
+        plan.with_hash()
+    }
+
+    /// Checks all that can be checked before the first step. `advise` gives the hint for a condition that does not hold.
+    pub(in crate::cli) fn rehearse(
+        &self,
+        plan: &Plan,
+        advise: impl Fn(&str) -> String,
+    ) -> Result<(), Failure> {
+        let limits = Timeouts { ready: REHEARSAL_PATIENCE, ..self.limits };
+        let driver = open_driver(plan, &self.subject.target, limits, self.context)?;
+        for step in block_on(rehearse(plan, &driver))? {
+            let (message, what) = match step.verdict {
+                RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. } => continue,
+                RehearsalResult::Blocked { what, why } => {
+                    (format!("step {} requires that {what}, but {why}", step.step), what)
+                }
+                RehearsalResult::Unseen { what, why } => {
+                    (format!("step {}: cannot check whether {what}: {why}", step.step), what)
+                }
+            };
+            let mut hint = advise(&what);
+            self.context.complete_advice(&mut hint, &self.subject.target);
+            return Err(Failure::refused(message).hint(hint));
+        }
+        Ok(())
+    }
+
+    /// Takes the steps. Returns the journal, and the lines about what the run has left on hosts.
+    pub(in crate::cli) fn execute(
+        &self,
+        session: &RunSession<'_>,
+        consent: &Consent,
+    ) -> Result<(Journal, Result<String, Failure>), Failure> {
+        // A defragmentation leaves nothing half done: the new one takes the place of an interrupted one.
+        for open in find_open_upkeep(&self.run_dirs, session.target) {
+            if open.plan.purpose == Purpose::Defrag && session.plan.purpose == Purpose::Defrag {
+                let file = JournalFile::lock(&self.run_dirs.run_dir(&open.plan.run_id));
+                let ended = file.and_then(|file| {
+                    Journal::open(Box::new(file))?.abandon(name_consent(session.yes), self.context.now())
+                });
+                ended.map_err(journal_failure)?;
+            }
+        }
+        let mut journal = begin_journal(session.plan, &self.run_dirs, self.context)?;
+        let ended = session.execute(&mut journal, consent, self.context, async {});
+        let left = ended.and_then(|()| session.write_report(&journal, &self.run_dirs));
+        Ok((journal, left))
+    }
+
+    /// The rest of `defrag` and `restart`, once the plan is made.
+    pub(in crate::cli) fn show_and_run(
+        &self,
+        plan: Plan,
+        args: &UpkeepArgs,
+        words: &UpkeepWords<'_>,
+    ) -> Result<u8, Failure> {
+        let UpkeepRun { subject, context, .. } = self;
+        let plan = &self.complete_commands(plan);
+        let format = args.format()?;
+        check_credentials(plan, &subject.target)?;
+        let mut report = UpkeepReport::new(words.schema, &subject.facts, plan, args.dry_run);
+        if format == OutputFormat::Table {
+            context.print_page(|page| render::upkeep::write_plan(&report, plan, page))?;
+        }
+        let ended =
+            self.rehearse(plan, words.advise).and_then(|()| match args.dry_run || plan.steps.is_empty() {
+                true => Ok(()),
+                false => self.confirm_and_run(plan, args, words, &mut report),
+            });
+        context.answer(format, &report, |page| match &ended {
+            Err(_) => {}
+            Ok(()) if plan.steps.is_empty() => page.paragraph(words.nothing_to_do),
+            Ok(()) if args.dry_run => writeln!(page, "Nothing was changed."),
+            Ok(()) => {
+                render::upkeep::write_result(&report, plan.purpose, page);
+                page.paragraph(&render::escape(&words.summary));
+            }
+        })?;
+        ended.map(|()| 0)
+    }
+
+    fn confirm_and_run(
+        &self,
+        plan: &Plan,
+        args: &UpkeepArgs,
+        words: &UpkeepWords<'_>,
+        report: &mut UpkeepReport,
+    ) -> Result<(), Failure> {
+        let UpkeepRun { subject, context, .. } = self;
+        let target = &subject.target;
+        let question = ConsentRequest { what: &words.question, word: &target.name, yes: args.yes };
+        let consent = Consent::obtain(question, |prompt| context.prompt(prompt))?;
+        let driver = &open_driver(plan, target, self.limits, context)?;
+        let session =
+            RunSession { plan, driver, target, way: RunMode::Run, yes: args.yes, shows_steps: true };
+        let (journal, ended) = self.execute(&session, &consent)?;
+        report.add_result(
+            &block_on(subject.backend.observe(&observe_options(context)))?,
+            plan,
+            journal.lines(),
+        );
+        ended.map(drop)
+    }
+}
+
+/// What a command says about its plan.
+pub(in crate::cli) struct UpkeepWords<'a> {
+    pub(in crate::cli) schema: &'static str,
+    pub(in crate::cli) question: String,
+    pub(in crate::cli) summary: String,
+    pub(in crate::cli) nothing_to_do: &'a str,
+    /// The hint for a condition that does not hold, by its description.
+    pub(in crate::cli) advise: &'a dyn Fn(&str) -> String,
+}
