@@ -111,6 +111,11 @@ impl Address {
         }
     }
 
+    /// The same scheme at another place.
+    pub fn at_socket(&self, socket: std::net::SocketAddr) -> Address {
+        Address { tls: self.tls, host: socket.ip().to_string(), port: socket.port() }
+    }
+
     /// With scheme.
     pub fn url(&self) -> String {
         format!("{}://{}", if self.tls { "https" } else { "http" }, self.authority())

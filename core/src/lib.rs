@@ -20,6 +20,7 @@ pub mod private;
 pub mod input;
 pub mod interrupt;
 pub mod deadline;
+pub mod dialer;
 pub mod format;
 pub mod files;
 pub mod host;

@@ -1,5 +1,6 @@
 //! A cluster with the credentials for it. `cli::settings` builds it from flags, environment and config file.
 
+use crate::dialer::Dialer;
 use crate::facts::BackendKind;
 use crate::host::HostSpec;
 use crate::service::ServiceManager;
@@ -23,6 +24,7 @@ pub struct Target {
     pub members: BTreeMap<String, DeclaredMember>,
     /// Whether it is the server of this machine: commands find it again without a TARGET.
     pub found_here: bool,
+    pub dialer: Dialer,
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]

@@ -24,7 +24,7 @@ pub(super) fn group_commands(tree: Command) -> Command {
         }
     }
     let template = format!(
-        "{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}\n\n{{options}}{{after-help}}",
+        "{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}\n{{options}}{{after-help}}",
         ""
     );
     tree.help_template(template)

@@ -373,6 +373,7 @@ fn ad_hoc_target(
         snapshots: None,
         members: Default::default(),
         found_here: false,
+        dialer: Default::default(),
     })
 }
 
@@ -419,5 +420,6 @@ fn declared_target(name: &str, cluster: &ClusterConfig, args: &TargetArgs) -> Re
         snapshots: cluster.snapshots.clone(),
         members: cluster.members.clone(),
         found_here: false,
+        dialer: Default::default(),
     })
 }

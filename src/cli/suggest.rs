@@ -127,6 +127,7 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            dialer: Default::default(),
         }
     }
 

@@ -1,7 +1,5 @@
 //! What the checks say about a change: which findings forbid it.
 
-#[cfg(test)]
-mod change_tests;
 mod member_changes;
 #[cfg(test)]
 mod quorum_tests;

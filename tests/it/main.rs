@@ -20,6 +20,7 @@ mod consul_files;
 mod consul_local;
 mod destinations;
 mod diagnosis;
+mod dialer;
 mod drill;
 mod drill_locks;
 mod drill_restore;

@@ -59,7 +59,14 @@ impl Connection {
                 | TroubleKind::TlsFailure
         );
         let trouble = if vague {
-            diagnose_port(address, self.credentials.tls_for(address), expected, deadline).await
+            diagnose_port(
+                &self.credentials.dialer,
+                address,
+                self.credentials.tls_for(address),
+                expected,
+                deadline,
+            )
+            .await
         } else {
             trouble
         };

@@ -412,7 +412,7 @@ fn not_ready_error(member: &LabMember, what: String) -> LabError {
 async fn is_ready(http: &HttpClient, material: &TlsMaterial, member: &LabMember, deadline: Deadline) -> bool {
     let readiness = &member.spec.readiness;
     if let Some((address, word)) = four_letter::parse_word_url(&readiness.url) {
-        let answer = four_letter::ask_word(&address, &word, material, deadline).await;
+        let answer = four_letter::ask_word(&Default::default(), &address, &word, material, deadline).await;
         return answer.is_ok_and(|answer| answer.contains(&readiness.contains));
     }
     // A server that makes its certificate itself has one soon after its start.

@@ -2,6 +2,7 @@
 //! presents.
 
 use super::{certificate, legacy};
+use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, Certificate, Listener, ListenerKind, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -43,6 +44,7 @@ impl Socket {
 
 /// Probes one socket of the server that answered at `answered`; `None` if it is unsure and cannot be reached.
 pub async fn probe_socket(
+    dialer: &Dialer,
     socket: &Socket,
     answered: &Address,
     deep: bool,
@@ -52,22 +54,22 @@ pub async fn probe_socket(
     if socket.answered || (!answered.tls && socket.address == *answered) {
         return Some(plaintext_listener(socket, true));
     }
-    let listener = probe_listener(socket, deep, deadline).await;
+    let listener = probe_listener(dialer, socket, deep, deadline).await;
     (!socket.unsure || listener.plaintext.known().is_some()).then_some(listener)
 }
 
 /// A plaintext answer settles the matter: TLS is then not tried. `deep` also asks for protocol versions older than
 /// TLS 1.2, which costs three more connections.
-async fn probe_listener(socket: &Socket, deep: bool, deadline: Deadline) -> Listener {
+async fn probe_listener(dialer: &Dialer, socket: &Socket, deep: bool, deadline: Deadline) -> Listener {
     let connecting = deadline.limited_to(CONNECT_TIMEOUT);
-    let plain = probe_plaintext(&socket.address, socket.path, connecting, deadline).await;
+    let plain = probe_plaintext(dialer, &socket.address, socket.path, connecting, deadline).await;
     if let PlaintextReply::Answered { anonymous } = plain {
         return plaintext_listener(socket, anonymous);
     }
     if let PlaintextReply::Unreachable(trouble) = &plain {
         return unknown_listener(socket, &trouble.to_string());
     }
-    let tls = probe_tls(&socket.address, socket.path, None, deadline).await;
+    let tls = probe_tls(dialer, &socket.address, socket.path, None, deadline).await;
     let speaks_tls = tls.version.is_some() || !tls.chain.is_empty();
     Listener {
         plaintext: match &plain {
@@ -79,7 +81,7 @@ async fn probe_listener(socket: &Socket, deep: bool, deadline: Deadline) -> List
         anonymous: tls.serves_anonymous(),
         chain: tls.certificates(),
         legacy_tls: match deep {
-            true => legacy::find_accepted_versions(&socket.address, deadline).await,
+            true => legacy::find_accepted_versions(dialer, &socket.address, deadline).await,
             false => Observed::unknown(ASKED_ONLY_BY_DEEP),
         },
         name_mismatch: tls.name_mismatch(&socket.address.host),
@@ -127,12 +129,13 @@ pub enum PlaintextReply {
 
 /// Connects before `connecting` ends, and asks for a page in plaintext.
 pub async fn probe_plaintext(
+    dialer: &Dialer,
     address: &Address,
     path: &str,
     connecting: Deadline,
     deadline: Deadline,
 ) -> PlaintextReply {
-    let mut stream = match connect_tcp(address, connecting).await {
+    let mut stream = match connect_tcp(dialer, address, connecting).await {
         Ok(stream) => stream,
         Err(trouble) => return PlaintextReply::Unreachable(trouble),
     };
@@ -159,6 +162,7 @@ pub struct TlsProbe {
 
 /// Connects and asks. `only` offers one protocol version; `None` offers TLS 1.3 and 1.2.
 pub async fn probe_tls(
+    dialer: &Dialer,
     address: &Address,
     path: &str,
     only: Option<&'static SupportedProtocolVersion>,
@@ -167,7 +171,7 @@ pub async fn probe_tls(
     let capture = ChainCapture::default();
     let asked = CertificateRequest::default();
     let config = anonymous_config(&capture, &asked, &["http/1.1"], only);
-    let connected = match connect_tcp(address, deadline).await {
+    let connected = match connect_tcp(dialer, address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };

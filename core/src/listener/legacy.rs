@@ -2,6 +2,7 @@
 //! 1.2 and 1.3 only, with sound ciphers), so the question is written by hand: one ClientHello, and the first bytes of the
 //! answer.
 
+use crate::dialer::Dialer;
 use crate::facts::{Observed, TroubleKind, WEAK_CIPHER};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -36,8 +37,12 @@ const ANSWER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Names of the old versions that the listener accepts. Unknown when it could not be asked for one of them and
 /// accepted none.
-pub async fn find_accepted_versions(address: &Address, deadline: Deadline) -> Observed<Vec<String>> {
-    let answers = probe_versions(address, deadline).await;
+pub async fn find_accepted_versions(
+    dialer: &Dialer,
+    address: &Address,
+    deadline: Deadline,
+) -> Observed<Vec<String>> {
+    let answers = probe_versions(dialer, address, deadline).await;
     let accepted: Vec<String> = answers
         .iter()
         .filter(|(_, answer)| *answer == Observed::Known(true))
@@ -52,9 +57,13 @@ pub async fn find_accepted_versions(address: &Address, deadline: Deadline) -> Ob
 }
 
 /// Each of them, the worst first after the weak ciphers, and whether the listener accepts it.
-pub async fn probe_versions(address: &Address, deadline: Deadline) -> Vec<(&'static str, Observed<bool>)> {
+pub async fn probe_versions(
+    dialer: &Dialer,
+    address: &Address,
+    deadline: Deadline,
+) -> Vec<(&'static str, Observed<bool>)> {
     let asked = VERSIONS.map(|version| async move {
-        let answer = match probe_version(address, version, deadline).await {
+        let answer = match probe_version(dialer, address, version, deadline).await {
             Ok(accepts) => Observed::Known(accepts),
             Err(kind) => Observed::unknown(kind.name()),
         };
@@ -64,12 +73,13 @@ pub async fn probe_versions(address: &Address, deadline: Deadline) -> Vec<(&'sta
 }
 
 async fn probe_version(
+    dialer: &Dialer,
     address: &Address,
     version: LegacyVersion,
     deadline: Deadline,
 ) -> Result<bool, TroubleKind> {
     let deadline = deadline.limited_to(ANSWER_TIMEOUT);
-    let mut stream = connect_tcp(address, deadline).await.map_err(|trouble| trouble.kind)?;
+    let mut stream = connect_tcp(dialer, address, deadline).await.map_err(|trouble| trouble.kind)?;
     let mut reply = Vec::new();
     let exchange = async {
         stream.write_all(&client_hello(version, &address.host)).await?;

@@ -2,6 +2,7 @@
 
 use super::anonymous::{PlaintextReply, TlsProbe, probe_plaintext, probe_tls};
 use super::{certificate, legacy};
+use crate::dialer::Dialer;
 use crate::facts::{Certificate, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -62,16 +63,17 @@ pub struct TlsSurvey {
 
 /// An error if the address cannot be reached, or speaks neither TLS nor HTTP nor ZooKeeper's four-letter words.
 pub async fn survey_tls(
+    dialer: &Dialer,
     address: &Address,
     material: &TlsMaterial,
     now: Timestamp,
     deadline: Deadline,
 ) -> Result<TlsSurvey, Trouble> {
     let probes = futures_util::future::join4(
-        probe_plaintext(address, "/", deadline, deadline),
-        probe_tls(address, "/", Some(&TLS13), deadline),
-        probe_tls(address, "/", Some(&TLS12), deadline),
-        legacy::probe_versions(address, deadline),
+        probe_plaintext(dialer, address, "/", deadline, deadline),
+        probe_tls(dialer, address, "/", Some(&TLS13), deadline),
+        probe_tls(dialer, address, "/", Some(&TLS12), deadline),
+        legacy::probe_versions(dialer, address, deadline),
     );
     let (plain, newer, older, legacy) = probes.await;
     if let PlaintextReply::Unreachable(trouble) = plain {
@@ -87,7 +89,7 @@ pub async fn survey_tls(
     // ZooKeeper closes an HTTP connection without an answer, but answers its own words.
     let plaintext = if spoken || plaintext == Observed::Known(true) {
         plaintext
-    } else if answers_four_letter_word(address, deadline).await {
+    } else if answers_four_letter_word(dialer, address, deadline).await {
         Observed::Known(true)
     } else {
         return Err(explain_unknown_protocol(&newer.reply, plaintext.reason()));
@@ -109,9 +111,9 @@ pub async fn survey_tls(
 }
 
 /// Whether a four-letter word is answered, if only with a refusal.
-async fn answers_four_letter_word(address: &Address, deadline: Deadline) -> bool {
+async fn answers_four_letter_word(dialer: &Dialer, address: &Address, deadline: Deadline) -> bool {
     let plain = Address { tls: false, ..address.clone() };
-    let answer = four_letter::ask_word(&plain, "srvr", &TlsMaterial::anonymous(), deadline).await;
+    let answer = four_letter::ask_word(dialer, &plain, "srvr", &TlsMaterial::anonymous(), deadline).await;
     let ours =
         ["Zookeeper version", "READ-ONLY mode", "srvr is not executed", "This ZooKeeper instance is not"];
     answer.is_ok_and(|text| ours.iter().any(|start| text.starts_with(start)))

@@ -61,7 +61,7 @@ pub async fn read_member_files(
 }
 
 /// Adds to a place whose data is there, and whether a server answers there.
-pub async fn inspect_machine(site: Site, addresses: &[String], hosts: &Hosts) -> Machine {
+pub async fn inspect_machine(target: &Target, site: Site, addresses: &[String], hosts: &Hosts) -> Machine {
     let identity = match (site.backend, hosts.open(&site.spec)) {
         (BackendKind::Etcd, Ok(host)) if site.running.known().is_some() => {
             // A damaged log is the usual reason to replace a member.
@@ -73,7 +73,7 @@ pub async fn inspect_machine(site: Site, addresses: &[String], hosts: &Hosts) ->
         }
     };
     let is_running = site.running == Observed::Known(true);
-    let open_port = if is_running { find_open_port(addresses).await.cloned() } else { None };
+    let open_port = if is_running { find_open_port(&target.dialer, addresses).await.cloned() } else { None };
     Machine { site, identity, open_port }
 }
 

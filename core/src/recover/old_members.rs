@@ -82,10 +82,11 @@ async fn find_by_member_list(
     let with_outcome = |outcome| plan.members.iter().filter(move |member| member.becomes == outcome);
     let endpoints =
         with_outcome(MemberOutcome::Alone).filter_map(|member| member.urls.first().cloned()).collect();
+    let dialer = target.dialer.clone();
     let survivor = open_backend(&Target { endpoints, members: Default::default(), ..target })?;
     let now = survivor.observe(&ObserveOptions { state_dir: None, ..options.clone() }).await.common;
     let looks = with_outcome(MemberOutcome::LeftOut).map(async |member| {
-        let url = find_open_port(&member.urls).await.cloned();
+        let url = find_open_port(&dialer, &member.urls).await.cloned();
         let is_listed =
             now.members.iter().flat_map(|listed| &listed.peer_urls).any(|url| member.urls.contains(url));
         let (found, says) = match now.unconfirmed_membership_reason() {

@@ -3,6 +3,7 @@
 
 use super::address::Address;
 use super::tls::{TlsFileError, TlsMaterial};
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::{Auth, Target};
 use std::collections::BTreeSet;
@@ -18,6 +19,8 @@ pub struct Credentials {
     with_certificate: TlsMaterial,
     without_certificate: TlsMaterial,
     recipients: Arc<Recipients>,
+    /// The way on which they are sent.
+    pub dialer: Dialer,
 }
 
 /// Addresses that may receive credentials: those that the user named, and any that proves its identity over TLS with the target's
@@ -63,6 +66,7 @@ impl Credentials {
             without_certificate: with_certificate.without_certificate(),
             with_certificate,
             recipients: Arc::new(recipients),
+            dialer: target.dialer.clone(),
         })
     }
 
@@ -149,6 +153,7 @@ mod tests {
             snapshots: None,
             members: BTreeMap::from([("n2".into(), declared)]),
             found_here: false,
+            dialer: Default::default(),
         }
     }
 

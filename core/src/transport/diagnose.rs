@@ -4,6 +4,7 @@ use super::Deadline;
 use super::address::Address;
 use super::exchange::{Reply, connect_tcp, connect_tls, request_page};
 use super::tls::{CertificateRequest, ChainCapture, TlsMaterial, anonymous_config};
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -40,6 +41,7 @@ pub fn over_connection_limit() -> Trouble {
 
 /// Requests the expected page, in plaintext or with the target's TLS material as the address says, and classifies the answer.
 pub async fn diagnose_port(
+    dialer: &Dialer,
     address: &Address,
     material: &TlsMaterial,
     expected: ExpectedService,
@@ -47,9 +49,9 @@ pub async fn diagnose_port(
 ) -> Trouble {
     let deadline = deadline.limited_to(SILENCE_TIMEOUT);
     let outcome = if address.tls {
-        diagnose_tls(address, material, expected, deadline).await
+        diagnose_tls(dialer, address, material, expected, deadline).await
     } else {
-        diagnose_plaintext(address, expected, deadline).await
+        diagnose_plaintext(dialer, address, expected, deadline).await
     };
     outcome.unwrap_or_else(|trouble| trouble)
 }
@@ -58,12 +60,13 @@ pub async fn diagnose_port(
 type Diagnosis = Result<Trouble, Trouble>;
 
 async fn diagnose_tls(
+    dialer: &Dialer,
     address: &Address,
     material: &TlsMaterial,
     expected: ExpectedService,
     deadline: Deadline,
 ) -> Diagnosis {
-    let stream = connect_tcp(address, deadline).await?;
+    let stream = connect_tcp(dialer, address, deadline).await?;
     let host = material.server_name().unwrap_or(&address.host);
     let config = material.client_config(&["h2", "http/1.1"]);
     let mut stream = match connect_tls(config, host, stream, deadline).await {
@@ -74,7 +77,7 @@ async fn diagnose_tls(
                 TroubleKind::TlsOnPlaintext | TroubleKind::EmptyReply | TroubleKind::ConnectionReset
             ) =>
         {
-            return Err(diagnose_missing_tls(trouble, address, expected, deadline).await);
+            return Err(diagnose_missing_tls(dialer, trouble, address, expected, deadline).await);
         }
         other => other?,
     };
@@ -104,13 +107,14 @@ async fn diagnose_tls(
 
 /// For a port that closed a TLS connection or does not speak TLS. Returns `trouble` if the port speaks TLS after all.
 async fn diagnose_missing_tls(
+    dialer: &Dialer,
     trouble: Trouble,
     address: &Address,
     expected: ExpectedService,
     deadline: Deadline,
 ) -> Trouble {
     let closed = trouble.kind != TroubleKind::TlsOnPlaintext;
-    let detail = match diagnose_plaintext(address, expected, deadline).await {
+    let detail = match diagnose_plaintext(dialer, address, expected, deadline).await {
         Ok(found) if found.kind == TroubleKind::ServerError => {
             format!("the port speaks plaintext: use http://, or turn TLS on in {}", expected.name)
         }
@@ -121,21 +125,26 @@ async fn diagnose_missing_tls(
     Trouble::new(TroubleKind::TlsOnPlaintext, detail)
 }
 
-async fn diagnose_plaintext(address: &Address, expected: ExpectedService, deadline: Deadline) -> Diagnosis {
-    let mut stream: TcpStream = connect_tcp(address, deadline).await?;
+async fn diagnose_plaintext(
+    dialer: &Dialer,
+    address: &Address,
+    expected: ExpectedService,
+    deadline: Deadline,
+) -> Diagnosis {
+    let mut stream: TcpStream = connect_tcp(dialer, address, deadline).await?;
     let reply = request_page(&mut stream, address, expected.path, deadline).await;
     // etcd's TLS port closes a plaintext connection without an answer.
-    if matches!(reply, Reply::Closed(_)) && !address.tls && speaks_tls(address, deadline).await {
+    if matches!(reply, Reply::Closed(_)) && !address.tls && speaks_tls(dialer, address, deadline).await {
         return Ok(name_reply(Reply::WantsTls, expected));
     }
     Ok(name_reply(reply, expected))
 }
 
 /// Whether the port presents a certificate, even if the handshake fails.
-async fn speaks_tls(address: &Address, deadline: Deadline) -> bool {
+async fn speaks_tls(dialer: &Dialer, address: &Address, deadline: Deadline) -> bool {
     let capture = ChainCapture::default();
     let config = anonymous_config(&capture, &CertificateRequest::default(), &[], None);
-    let Ok(stream) = connect_tcp(address, deadline).await else { return false };
+    let Ok(stream) = connect_tcp(dialer, address, deadline).await else { return false };
     let _ = connect_tls(config, &address.host, stream, deadline).await;
     !capture.chain().is_empty()
 }

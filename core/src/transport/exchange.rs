@@ -3,6 +3,7 @@
 use super::Deadline;
 use super::address::Address;
 use super::trouble::classify_error;
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
@@ -36,8 +37,12 @@ pub enum Reply {
     Silent,
 }
 
-pub async fn connect_tcp(address: &Address, deadline: Deadline) -> Result<TcpStream, Trouble> {
-    match deadline.run(TcpStream::connect((address.host.as_str(), address.port))).await {
+pub async fn connect_tcp(
+    dialer: &Dialer,
+    address: &Address,
+    deadline: Deadline,
+) -> Result<TcpStream, Trouble> {
+    match deadline.run(dialer.connect(address)).await {
         None => Err(Trouble::new(TroubleKind::ConnectTimeout, "no answer to the connection attempt")),
         Some(Err(error)) => Err(classify_error(&error)
             .unwrap_or_else(|| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))),

@@ -4,6 +4,7 @@ use super::Deadline;
 use super::address::Address;
 use super::exchange::{RawReply, connect_tcp, connect_tls, request_until_closed};
 use super::tls::TlsMaterial;
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 
 /// `mntr` has about 15 kB. `cons` grows with the number of clients, and is not used.
@@ -44,12 +45,13 @@ pub fn parse_word_url(url: &str) -> Option<(Address, String)> {
 
 /// An incomplete answer is an error, because it could be misread.
 pub async fn ask_word(
+    dialer: &Dialer,
     address: &Address,
     word: &str,
     material: &TlsMaterial,
     deadline: Deadline,
 ) -> Result<String, Trouble> {
-    let mut stream = connect_tcp(address, deadline).await?;
+    let mut stream = connect_tcp(dialer, address, deadline).await?;
     let reply = if address.tls {
         let host = material.server_name().unwrap_or(&address.host);
         let mut stream = connect_tls(material.client_config(&[]), host, stream, deadline).await?;

@@ -9,6 +9,9 @@ use super::tls::TlsMaterial;
 use super::trouble::{classify_error, format_error_chain};
 use crate::facts::{Trouble, TroubleKind};
 use futures_util::StreamExt;
+use reqwest::Method;
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::io::AsyncReadExt;
 
@@ -21,6 +24,8 @@ pub struct HttpClient {
     client: reqwest::Client,
     /// The addresses that receive the client certificate, and the client for all others.
     others: Option<(Arc<Recipients>, reqwest::Client)>,
+    /// By address with a route, in lower case: where its requests go, and their client.
+    routed: Arc<BTreeMap<Address, (SocketAddr, reqwest::Client)>>,
     budget: Option<Budget>,
 }
 
@@ -48,17 +53,27 @@ impl HttpResponse {
 impl HttpClient {
     /// Presents the client certificate to every address.
     pub fn new(material: &TlsMaterial) -> Result<HttpClient, Trouble> {
-        Ok(HttpClient { client: build_client(material)?, others: None, budget: None })
+        Ok(HttpClient {
+            client: build_client(material, None)?,
+            others: None,
+            routed: Arc::default(),
+            budget: None,
+        })
     }
 
     /// Presents the client certificate only to addresses that may receive credentials.
     pub fn with_credentials(credentials: &Credentials) -> Result<HttpClient, Trouble> {
         let (with, without, recipients) = credentials.http_material();
         let others = match with.client_certificate() {
-            Some(_) => Some((recipients, build_client(without)?)),
+            Some(_) => Some((recipients, build_client(without, None)?)),
             None => None,
         };
-        Ok(HttpClient { others, ..HttpClient::new(with)? })
+        let mut routed = BTreeMap::new();
+        for (address, through) in credentials.dialer.list_routes() {
+            let client = build_client(credentials.tls_for(&address), Some(&address.host))?;
+            routed.insert(address, (through, client));
+        }
+        Ok(HttpClient { others, routed: Arc::new(routed), ..HttpClient::new(with)? })
     }
 
     /// An observation keeps what it reads from many addresses, so all its answers share one limit. The limit is never refilled:
@@ -68,17 +83,28 @@ impl HttpClient {
         Ok(HttpClient { budget, ..HttpClient::with_credentials(credentials)? })
     }
 
-    fn client_for(&self, url: &str) -> &reqwest::Client {
-        let Some((recipients, other)) = &self.others else { return &self.client };
-        match Address::parse(url, false, 80) {
-            Ok(address) if recipients.contains(&address) => &self.client,
-            _ => other,
+    fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+        let address = Address::parse(url, false, 80).ok();
+        let address = address.map(|address| Address { host: address.host.to_ascii_lowercase(), ..address });
+        if let Some((address, (through, client))) =
+            address.as_ref().and_then(|address| self.routed.get_key_value(address))
+        {
+            let path = url.splitn(4, '/').nth(3).unwrap_or_default();
+            let url = format!("{}/{path}", address.at_socket(*through).url());
+            return client.request(method, url).header(reqwest::header::HOST, address.authority());
         }
+        match &self.others {
+            Some((recipients, other)) if address.is_none_or(|address| !recipients.contains(&address)) => {
+                other
+            }
+            _ => &self.client,
+        }
+        .request(method, url)
     }
 
     /// No HTTP status is an error.
     pub async fn get(&self, url: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
-        self.send(self.client_for(url).get(url), append, deadline).await
+        self.send(self.request(Method::GET, url), append, deadline).await
     }
 
     /// The header may hold a secret. No HTTP status is an error.
@@ -88,14 +114,14 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.client_for(url).get(url), header)?;
+        let request = add_secret_header(self.request(Method::GET, url), header)?;
         self.send(request, append, deadline).await
     }
 
     /// For data that goes to disk: its length is not limited here. Ends when the headers have come. The header may hold a secret.
     /// No HTTP status is an error.
     pub async fn open_stream(&self, url: &str, header: Option<(&str, &str)>) -> Result<HttpStream, Trouble> {
-        let request = add_secret_header(self.client_for(url).get(url), header)?;
+        let request = add_secret_header(self.request(Method::GET, url), header)?;
         let response = request.send().await.map_err(|error| classify_http_error(&error))?;
         Ok(HttpStream { response, budget: self.budget.clone() })
     }
@@ -108,7 +134,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.client_for(url).put(url).body(body.to_vec()), header)?;
+        let request = add_secret_header(self.request(Method::PUT, url).body(body.to_vec()), header)?;
         self.send(request, append, deadline).await
     }
 
@@ -126,7 +152,7 @@ impl HttpClient {
             piece.truncate(count);
             Ok::<_, std::io::Error>((count > 0).then_some((piece, file)))
         });
-        let request = self.client_for(url).put(url).body(reqwest::Body::wrap_stream(pieces));
+        let request = self.request(Method::PUT, url).body(reqwest::Body::wrap_stream(pieces));
         self.send(add_secret_header(request, header)?, append, deadline).await
     }
 
@@ -138,7 +164,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.client_for(url).post(url).body(body.to_vec()), header)?;
+        let request = add_secret_header(self.request(Method::POST, url).body(body.to_vec()), header)?;
         self.send(request, append, deadline).await
     }
 
@@ -149,7 +175,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.client_for(url).delete(url), header)?;
+        let request = add_secret_header(self.request(Method::DELETE, url), header)?;
         self.send(request, append, deadline).await
     }
 
@@ -162,8 +188,9 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let mut lines = LineFilter { begun: Vec::new(), wanted };
-        let mut answer =
-            self.send(self.client_for(url).get(url), |piece, body| lines.push(piece, body), deadline).await?;
+        let mut answer = self
+            .send(self.request(Method::GET, url), |piece, body| lines.push(piece, body), deadline)
+            .await?;
         lines.finish(&mut answer.body);
         Ok(answer)
     }
@@ -180,7 +207,7 @@ impl HttpClient {
         body: &serde_json::Value,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        self.send(self.client_for(url).post(url).json(body), append, deadline).await
+        self.send(self.request(Method::POST, url).json(body), append, deadline).await
     }
 
     async fn send(
@@ -232,8 +259,8 @@ fn append(piece: &[u8], body: &mut Vec<u8>) {
     body.extend_from_slice(piece);
 }
 
-fn build_client(material: &TlsMaterial) -> Result<reqwest::Client, Trouble> {
-    let config = material.client_config(&["http/1.1"]);
+fn build_client(material: &TlsMaterial, host: Option<&str>) -> Result<reqwest::Client, Trouble> {
+    let config = material.http_config(host)?;
     reqwest::Client::builder()
         .tls_backend_preconfigured((*config).clone())
         .no_proxy()
@@ -373,6 +400,7 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            dialer: Default::default(),
         };
         let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");
         let clients = [

@@ -3,6 +3,7 @@
 
 use super::pem::{check_pair, parse_certificates, parse_key, parse_roots, read_pem};
 use super::probe_random::probe_provider;
+use crate::facts::{Trouble, TroubleKind};
 use crate::target::TlsFiles;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{ResolvesClientCert, WebPkiServerVerifier};
@@ -172,7 +173,12 @@ impl TlsMaterial {
 
     /// A verifier that accepts what the target's CA signed (or anything, with `insecure_skip_verify`).
     pub fn verifier(&self) -> Arc<Verifier> {
+        self.verifier_of(None)
+    }
+
+    fn verifier_of(&self, name: Option<ServerName<'static>>) -> Arc<Verifier> {
         Arc::new(Verifier {
+            name,
             trust: self.trust.clone(),
             accept_all: self.skip_verify,
             roots: self.roots.clone(),
@@ -183,6 +189,13 @@ impl TlsMaterial {
     /// A client configuration with our certificate, for the given application protocols.
     pub fn client_config(&self, alpn: &[&str]) -> Arc<ClientConfig> {
         build_client_config(self.verifier(), self.identity(), alpn)
+    }
+
+    /// For HTTP, whose library takes the name from the URL. `host` is verified in its place, unless the target names another.
+    pub(super) fn http_config(&self, host: Option<&str>) -> Result<Arc<ClientConfig>, Trouble> {
+        let name = self.server_name().or(host).map(|name| ServerName::try_from(name.to_owned())).transpose();
+        let name = name.map_err(|_| Trouble::new(TroubleKind::DnsFailure, "the host is not a valid name"))?;
+        Ok(build_client_config(self.verifier_of(name), self.identity(), &["http/1.1"]))
     }
 
     fn identity(&self) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
@@ -220,7 +233,8 @@ pub fn anonymous_config(
     only: Option<&'static SupportedProtocolVersion>,
 ) -> Arc<ClientConfig> {
     let trust = Arc::new(TrustedRoots { roots: None, verifier: OnceLock::new() });
-    let verifier = Arc::new(Verifier { trust, accept_all: true, roots: None, capture: capture.clone() });
+    let verifier =
+        Arc::new(Verifier { name: None, trust, accept_all: true, roots: None, capture: capture.clone() });
     let versions = only.as_ref().map_or(rustls::DEFAULT_VERSIONS, std::slice::from_ref);
     let mut config = ClientConfig::builder_with_provider(probe_provider())
         .with_protocol_versions(versions)
@@ -299,6 +313,8 @@ impl ChainCapture {
 /// 3.6; Go clients accept them).
 #[derive(Debug)]
 pub struct Verifier {
+    /// Verified in place of the name that was dialled.
+    name: Option<ServerName<'static>>,
     trust: Arc<TrustedRoots>,
     accept_all: bool,
     roots: Option<Arc<RootCertStore>>,
@@ -351,6 +367,7 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        let name = self.name.as_ref().unwrap_or(name);
         self.capture.store_chain(leaf, intermediates);
         if self.accept_all {
             return Ok(ServerCertVerified::assertion());

@@ -284,6 +284,7 @@ mod tests {
             snapshots: None,
             members: BTreeMap::new(),
             found_here: false,
+            dialer: Default::default(),
         };
         let text = draw_config("c", &target, &facts, &BTreeMap::new(), &BTreeMap::new(), "2026-01-01");
         let config = parse_config(&text, Path::new("quorate.toml")).expect(&text);

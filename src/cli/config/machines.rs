@@ -128,7 +128,9 @@ pub(super) fn replace_loopback_endpoints(target: &Target, members: &mut [Member]
             continue;
         };
         let public = Address { host, ..own.clone() };
-        if block_on(async { connect_tcp(&public, Deadline::after(OBSERVE_TIMEOUT)).await.is_ok() })? {
+        if block_on(async {
+            connect_tcp(&Default::default(), &public, Deadline::after(OBSERVE_TIMEOUT)).await.is_ok()
+        })? {
             *endpoint = endpoint.replace(&own.authority(), &public.authority());
         }
     }

@@ -23,7 +23,7 @@ pub(super) struct ChangeOptions {
     /// A change that would stop the cluster, or that a finding of `quorate check` forbids, is refused anyway.
     #[arg(long)]
     pub(super) yes: bool,
-    /// Show the effect on the quorum only
+    /// Show the effect and the steps; change nothing
     #[arg(long)]
     pub(super) dry_run: bool,
     /// Maximum wait for the servers [default: 60s; on a machine, 5m]

@@ -252,6 +252,7 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            dialer: Default::default(),
         };
         let explain =
             |report: &ChangeReport| explain_incomplete_replacement(&target, report, Failure::refused("no"));

@@ -167,7 +167,7 @@ async fn find_machines(
         sites.remove(new.name).ok_or_else(|| format!("the config file has no `data_dir` of {}", new.name))?;
     let endpoint = target.members.get(new.name).and_then(|member| member.endpoint.clone());
     let addresses: Vec<String> = new.peer_urls.iter().cloned().chain(endpoint).collect();
-    let machine = inspect_machine(site, &addresses, &hosts).await;
+    let machine = inspect_machine(target, site, &addresses, &hosts).await;
     if let Some(why) = machine.find_silence() {
         return Err(why.to_owned());
     }
@@ -194,7 +194,7 @@ async fn find_machines(
         |old: &Site| (&old.host, &old.data_dir) != (&machine.site.host, &machine.site.data_dir);
     let old = match old_name.and_then(|name| sites.remove(name)).filter(is_elsewhere) {
         Some(site) => {
-            Some(inspect_machine(site, &[], &hosts).await).filter(|old| old.find_silence().is_none())
+            Some(inspect_machine(target, site, &[], &hosts).await).filter(|old| old.find_silence().is_none())
         }
         None => None,
     };

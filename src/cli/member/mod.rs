@@ -2,6 +2,8 @@
 
 mod execute;
 mod change;
+#[cfg(test)]
+mod change_tests;
 mod list;
 mod machine;
 mod plan;

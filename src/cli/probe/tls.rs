@@ -66,9 +66,10 @@ pub(super) fn run(args: &TlsArgs, context: &Context) -> Result<u8, Failure> {
         ..TlsFiles::default()
     })?;
     let now = context.now();
-    let survey =
-        block_on(async { survey_tls(&address, &material, now, Deadline::after(args.timeout)).await })?
-            .map_err(|trouble| Failure::failed(format!("{}: {trouble}", address.authority())))?;
+    let survey = block_on(async {
+        survey_tls(&Default::default(), &address, &material, now, Deadline::after(args.timeout)).await
+    })?
+    .map_err(|trouble| Failure::failed(format!("{}: {trouble}", address.authority())))?;
     let report = TlsReport::new(&address, args, &survey, now);
     context.answer(args.output, &report, |page| write_report(&report, page))
 }

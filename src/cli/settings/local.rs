@@ -86,6 +86,7 @@ fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context
         snapshots: None,
         members: servers.iter().map(|server| (server.name.clone(), server.member.clone())).collect(),
         found_here: false,
+        dialer: Default::default(),
     })
 }
 

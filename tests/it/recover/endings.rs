@@ -107,6 +107,7 @@ fn no_ending_of_a_connection_is_an_answer_of_etcd() {
                 snapshots: None,
                 members: Default::default(),
                 found_here: false,
+                dialer: Default::default(),
             };
             let etcd = Etcd::open(target).expect("opens");
             let found =

@@ -67,7 +67,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
                     for address in listed.iter().filter_map(|(_, text)| Address::parse(text, false, 8300).ok()) {
                         if tried_rpc.len() < MAX_ADDRESSES && tried_rpc.insert(address.authority()) {
-                            rpc_ports.push(rpc_port::probe_rpc_port(address, deadline));
+                            rpc_ports.push(rpc_port::probe_rpc_port(&consul.connection.credentials.dialer, address, deadline));
                         }
                     }
                     let member = status.clone();
@@ -78,7 +78,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                         (member.address.url(), details.await)
                     });
                     sockets.push(async move {
-                        let listeners = listeners::probe_listeners(&status, options.deep, deadline).await;
+                        let listeners = listeners::probe_listeners(&consul.connection.credentials.dialer, &status, options.deep, deadline).await;
                         (status.address.url(), listeners)
                     });
                 }

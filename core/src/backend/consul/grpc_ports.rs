@@ -1,6 +1,7 @@
 //! The gRPC ports, for proxies and peers. An HTTP/2 server sends its SETTINGS first, to any client that connects in the right way,
 //! in plaintext or with TLS.
 
+use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, Observed, TroubleKind};
 use crate::listener::certificate;
 use crate::transport::Deadline;
@@ -34,14 +35,18 @@ pub(super) fn grpc_addresses(settings: &ConsulSettings, answered: &Address) -> V
 }
 
 /// Connects without credentials; `None` if the address cannot be reached, because it is only a guess.
-pub(super) async fn probe_grpc((address, everywhere): GrpcAddress, deadline: Deadline) -> Option<Listener> {
+pub(super) async fn probe_grpc(
+    dialer: &Dialer,
+    (address, everywhere): GrpcAddress,
+    deadline: Deadline,
+) -> Option<Listener> {
     let deadline = deadline.limited_to(PROBE_TIMEOUT);
-    let mut stream = connect_tcp(&address, deadline).await.ok()?;
+    let mut stream = connect_tcp(dialer, &address, deadline).await.ok()?;
     let plaintext = sends_settings(&mut stream, deadline).await;
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &["h2"], None);
-    let stream = connect_tcp(&address, deadline).await.ok()?;
+    let stream = connect_tcp(dialer, &address, deadline).await.ok()?;
     let tls = match connect_tls(config, &address.host, stream, deadline).await {
         Ok(mut stream) => Ok(sends_settings(&mut stream, deadline).await),
         Err(trouble) => Err(trouble),

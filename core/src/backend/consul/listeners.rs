@@ -3,18 +3,24 @@
 
 use super::grpc_ports;
 use super::response::MemberStatus;
+use crate::dialer::Dialer;
 use crate::facts::{ConsulSettings, Listener, ListenerKind};
 use crate::listener::anonymous::{Socket, probe_socket};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use futures_util::future::{join, join_all};
 
-pub(super) async fn probe_listeners(status: &MemberStatus, deep: bool, deadline: Deadline) -> Vec<Listener> {
+pub(super) async fn probe_listeners(
+    dialer: &Dialer,
+    status: &MemberStatus,
+    deep: bool,
+    deadline: Deadline,
+) -> Vec<Listener> {
     let settings = status.agent.as_ref().map(|agent| agent.settings()).unwrap_or_default();
     let sockets = client_sockets(&settings, &status.address);
-    let http = sockets.iter().map(|socket| probe_socket(socket, &status.address, deep, deadline));
+    let http = sockets.iter().map(|socket| probe_socket(dialer, socket, &status.address, deep, deadline));
     let grpc = grpc_ports::grpc_addresses(&settings, &status.address);
-    let grpc = grpc.into_iter().map(|address| grpc_ports::probe_grpc(address, deadline));
+    let grpc = grpc.into_iter().map(|address| grpc_ports::probe_grpc(dialer, address, deadline));
     let (http, grpc) = join(join_all(http), join_all(grpc)).await;
     http.into_iter().chain(grpc).flatten().collect()
 }

@@ -1,6 +1,7 @@
 //! The RPC port, on which servers and clients connect to a server. The first byte selects a protocol. A server that accepts the
 //! connection answers a yamux ping, which has no other effect.
 
+use crate::dialer::Dialer;
 use crate::facts::{
     ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, Observed, Trouble, TroubleKind,
 };
@@ -40,10 +41,10 @@ pub(super) struct RpcPort {
 }
 
 /// Connects without credentials: in plaintext, then in TLS.
-pub(super) async fn probe_rpc_port(address: Address, deadline: Deadline) -> RpcPort {
+pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: Deadline) -> RpcPort {
     let deadline = deadline.limited_to(PROBE_TIMEOUT);
     let mut listener = unknown_listener(&address, "");
-    let plain = match connect_tcp(&address, deadline).await {
+    let plain = match connect_tcp(dialer, &address, deadline).await {
         Err(trouble) => {
             let listener = unknown_listener(&address, &trouble.to_string());
             return RpcPort {
@@ -61,7 +62,7 @@ pub(super) async fn probe_rpc_port(address: Address, deadline: Deadline) -> RpcP
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[MULTIPLEX_ALPN], None);
-    let connected = match connect_tcp(&address, deadline).await {
+    let connected = match connect_tcp(dialer, &address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };

@@ -1,5 +1,6 @@
 //! A gRPC client for one member. The balanced client is never used, because it hides which member answers.
 
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Auth;
 use crate::transport::address::Address;
@@ -18,12 +19,16 @@ pub(super) async fn connect_without_login(
     credentials: &Credentials,
     deadline: Deadline,
 ) -> Result<Client, Trouble> {
-    build_client(address, credentials.tls_for(address), None, deadline).await
+    build_client(&credentials.dialer, address, credentials.tls_for(address), None, deadline).await
 }
 
 /// Presents no certificate, and accepts any server.
-pub(super) async fn connect_anonymously(address: &Address, deadline: Deadline) -> Result<Client, Trouble> {
-    build_client(address, &TlsMaterial::anonymous(), None, deadline).await
+pub(super) async fn connect_anonymously(
+    dialer: &Dialer,
+    address: &Address,
+    deadline: Deadline,
+) -> Result<Client, Trouble> {
+    build_client(dialer, address, &TlsMaterial::anonymous(), None, deadline).await
 }
 
 /// Logs in with a password. A login is a linearizable read and a proposal: it never succeeds without a quorum.
@@ -41,20 +46,29 @@ pub(super) async fn connect_with_login(
     };
     let material = credentials.tls_for(address);
     let options = ConnectOptions::new().with_user(user.clone(), password.expose());
-    match deadline.run(build_client(address, material, Some(options), deadline)).await {
+    match deadline.run(build_client(&credentials.dialer, address, material, Some(options), deadline)).await {
         Some(result) => result,
         None => Err(Trouble::new(TroubleKind::Unauthenticated, LOGIN_UNANSWERED)),
     }
 }
 
 async fn build_client(
+    dialer: &Dialer,
     address: &Address,
     material: &TlsMaterial,
     options: Option<ConnectOptions>,
     deadline: Deadline,
 ) -> Result<Client, Trouble> {
-    let endpoint = tonic::transport::Endpoint::from_shared(address.url())
-        .map_err(|error| Trouble::new(TroubleKind::DnsFailure, format_error_chain(&error)))?
+    let invalid = |error| Trouble::new(TroubleKind::DnsFailure, format_error_chain(&error));
+    let own = tonic::transport::Endpoint::from_shared(address.url()).map_err(invalid)?;
+    let endpoint = match dialer.find_route(address) {
+        Some(through) => {
+            let routed = tonic::transport::Endpoint::from_shared(address.at_socket(through).url());
+            routed.map_err(invalid)?.origin(own.uri().clone())
+        }
+        None => own,
+    };
+    let endpoint = endpoint
         // Shorter than the deadline, to distinguish a host that drops packets from one that accepts and does not answer.
         .connect_timeout(deadline.remaining().mul_f32(0.9))
         .tcp_nodelay(true);

@@ -245,7 +245,13 @@ impl<'a> Collector<'a> {
         let lists = statuses.chain(self.peer_list.as_deref()).chain(self.last.map(|last| &last.members));
         let peer_urls = find_peer_urls(address, lists);
         peer_urls.iter().for_each(|url| self.query_peer(url));
-        let probe = listeners::probe_unanswered(address.clone(), own, peer_urls, self.deadline);
+        let probe = listeners::probe_unanswered(
+            &self.etcd.connection.credentials.dialer,
+            address.clone(),
+            own,
+            peer_urls,
+            self.deadline,
+        );
         self.start_query(probe.map(Response::Listeners));
     }
 
@@ -312,7 +318,13 @@ impl<'a> Collector<'a> {
     }
 
     fn probe_sockets(&mut self, status: &Arc<MemberStatus>, sockets: Vec<Socket>) {
-        if let Some(probe) = listeners::probe_sockets(status, sockets, self.options.deep, self.deadline) {
+        if let Some(probe) = listeners::probe_sockets(
+            &self.etcd.connection.credentials.dialer,
+            status,
+            sockets,
+            self.options.deep,
+            self.deadline,
+        ) {
             self.start_query(probe.map(Response::Listeners));
         }
     }
@@ -341,7 +353,13 @@ impl<'a> Collector<'a> {
                 peer_list,
                 &mut self.claimed,
             )?;
-            listeners::probe_sockets(&status, sockets, self.options.deep, self.deadline)
+            listeners::probe_sockets(
+                &self.etcd.connection.credentials.dialer,
+                &status,
+                sockets,
+                self.options.deep,
+                self.deadline,
+            )
         });
         let found = join_all(probes.collect::<Vec<_>>()).await;
         self.responses.listeners.extend(found);

@@ -6,6 +6,7 @@ use super::peer_port::PeerResponse;
 use super::response::MemberStatus;
 use super::{connect, query};
 use crate::backend::membership::ListedMembers;
+use crate::dialer::Dialer;
 use crate::facts::*;
 use crate::listener::anonymous::{Socket, probe_socket};
 use crate::transport::Deadline;
@@ -124,6 +125,7 @@ pub(super) fn peer_urls_in_arguments(vars: &EtcdVars) -> Vec<String> {
 
 /// Probes sockets of one member; `None` if there are none.
 pub(super) fn probe_sockets(
+    dialer: &Dialer,
     status: &Arc<MemberStatus>,
     sockets: Vec<Socket>,
     deep: bool,
@@ -133,8 +135,11 @@ pub(super) fn probe_sockets(
         return None;
     }
     let status = status.clone();
+    let dialer = dialer.clone();
     Some(async move {
-        let probes = sockets.iter().map(|socket| probe_socket(socket, &status.address, deep, deadline));
+        let dialer = &dialer;
+        let probes =
+            sockets.iter().map(|socket| probe_socket(dialer, socket, &status.address, deep, deadline));
         let listeners: Vec<Listener> = join_all(probes).await.into_iter().flatten().collect();
         let Ok(answer) = &status.answer else {
             return MemberListeners { listeners, ..MemberListeners::default() };
@@ -142,9 +147,9 @@ pub(super) fn probe_sockets(
         let peer_socket = sockets.iter().find(|socket| socket.kind == ListenerKind::Peer);
         let peer_listener = listeners.iter().find(|listener| listener.kind == ListenerKind::Peer);
         let serves_clients = match (peer_socket, peer_listener) {
-            (Some(socket), Some(listener)) => {
-                Some(probe_client_api(&answer.version, socket.address.clone(), listener, deadline).await)
-            }
+            (Some(socket), Some(listener)) => Some(
+                probe_client_api(dialer, &answer.version, socket.address.clone(), listener, deadline).await,
+            ),
             _ => None,
         };
         MemberListeners { member_id: answer.member_id.clone(), client: None, listeners, serves_clients }
@@ -153,6 +158,7 @@ pub(super) fn probe_sockets(
 
 /// Probes the TLS sockets of a member that gives no status at `client`: its certificates may be the reason.
 pub(super) async fn probe_unanswered(
+    dialer: &Dialer,
     client: Address,
     own: bool,
     peer_urls: Vec<String>,
@@ -161,7 +167,7 @@ pub(super) async fn probe_unanswered(
     let own = own.then(|| new_socket(ListenerKind::Client, client.clone()));
     let peers = parse_sockets(ListenerKind::Peer, &peer_urls, 2380);
     let sockets: Vec<Socket> = own.into_iter().chain(peers).filter(|socket| socket.address.tls).collect();
-    let probes = sockets.iter().map(|socket| probe_socket(socket, &client, false, deadline));
+    let probes = sockets.iter().map(|socket| probe_socket(dialer, socket, &client, false, deadline));
     let listeners = join_all(probes).await.into_iter().flatten().collect();
     MemberListeners { client: Some(client), listeners, ..MemberListeners::default() }
 }
@@ -181,6 +187,7 @@ fn listens_on_all_interfaces(vars: &EtcdVars, listener: &Listener) -> bool {
 
 /// Whether the peer port serves the gRPC client API without credentials.
 async fn probe_client_api(
+    dialer: &Dialer,
     version: &str,
     address: Address,
     listener: &Listener,
@@ -196,7 +203,7 @@ async fn probe_client_api(
         return Observed::Known(false);
     }
     let address = Address { tls: listener.plaintext.known() == Some(&false), ..address };
-    let client = match connect::connect_anonymously(&address, deadline).await {
+    let client = match connect::connect_anonymously(dialer, &address, deadline).await {
         Ok(client) => client,
         Err(trouble) => return Observed::unknown(trouble.to_string()),
     };

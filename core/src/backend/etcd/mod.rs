@@ -75,6 +75,7 @@ fn open_sample() -> Etcd {
         snapshots: None,
         members: std::collections::BTreeMap::new(),
         found_here: false,
+        dialer: Default::default(),
     };
     Etcd::open(target).expect("an address")
 }

@@ -3,18 +3,20 @@
 
 use super::Zookeeper;
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
+use crate::dialer::Dialer;
 use crate::facts::Trouble;
 use crate::transport::address::Address;
 use crate::transport::tls::TlsMaterial;
 use crate::transport::{Deadline, four_letter};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{Mutex as TurnLock, OwnedMutexGuard};
 
 /// The client ports of an ensemble.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct ClientPorts {
+    dialer: Dialer,
     /// By `HOST:PORT`: two of them may be the same port.
     resolved: Mutex<BTreeMap<String, BTreeSet<SocketAddr>>>,
     turns: Mutex<BTreeMap<SocketAddr, Arc<TurnLock<()>>>>,
@@ -25,6 +27,10 @@ pub(super) struct ClientPorts {
 pub(super) struct PortPermit(#[expect(dead_code, reason = "held, not read")] Vec<OwnedMutexGuard<()>>);
 
 impl ClientPorts {
+    pub(super) fn new(dialer: Dialer) -> ClientPorts {
+        ClientPorts { dialer, resolved: Mutex::default(), turns: Mutex::default() }
+    }
+
     /// Waits until no other connection of ours to this port is open, or until the deadline.
     pub(super) async fn take_turn(&self, address: &Address, deadline: Deadline) -> PortPermit {
         let mut held = Vec::new();
@@ -37,16 +43,12 @@ impl ClientPorts {
     }
 
     async fn resolve(&self, address: &Address, deadline: Deadline) -> BTreeSet<SocketAddr> {
-        let host = address.host.trim_matches(['[', ']']);
-        if let Ok(ip) = host.parse::<IpAddr>() {
-            return BTreeSet::from([SocketAddr::new(ip, address.port)]);
-        }
         let authority = address.authority();
         if let Some(known) = lock(&self.resolved).get(&authority) {
             return known.clone();
         }
-        let found = match deadline.run(tokio::net::lookup_host((host, address.port))).await {
-            Some(Ok(sockets)) => sockets.collect(),
+        let found = match deadline.run(self.dialer.resolve(&address.host, address.port)).await {
+            Some(Ok(sockets)) => sockets.into_iter().collect(),
             Some(Err(_)) | None => BTreeSet::new(),
         };
         lock(&self.resolved).insert(authority, found.clone());
@@ -67,7 +69,7 @@ pub(super) async fn try_word(
     deadline: Deadline,
 ) -> Result<String, Trouble> {
     let _turn = zookeeper.client_ports.take_turn(address, deadline).await;
-    four_letter::ask_word(address, word, material, deadline).await
+    four_letter::ask_word(&zookeeper.connection.credentials.dialer, address, word, material, deadline).await
 }
 
 /// Asks again as long as the server closes the connection without an answer.

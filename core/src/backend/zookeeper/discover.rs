@@ -13,6 +13,7 @@ use super::wildcard_line::replace_wildcard_lines;
 use super::{Zookeeper, digest, listeners, members, query};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
+use crate::dialer::Dialer;
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
@@ -53,9 +54,10 @@ async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, option
         query_all_addresses(zookeeper, http.as_ref(), options, last.as_ref(), deadline).await;
     replace_wildcard_lines(&mut servers);
     replace_outdated_lists(&mut servers);
-    let hosts = resolve_hosts(&servers, deadline).await;
+    let hosts = resolve_hosts(&zookeeper.connection.credentials.dialer, &servers, deadline).await;
     let members = members::find_members(zookeeper, &servers, &hosts, last.as_ref());
-    let (peer_ports, quorum_port) = probe_peer_ports(&servers, &members, deadline).await;
+    let (peer_ports, quorum_port) =
+        probe_peer_ports(&zookeeper.connection.credentials.dialer, &servers, &members, deadline).await;
     let unknown_addresses = port_probe.finish(&members, &mut servers, deadline).await;
     let rechecks = servers.iter_mut().map(|server| {
         let page = admin_address(zookeeper, &server.address);
@@ -91,7 +93,7 @@ async fn query_all_addresses(
     let mut servers: Vec<ServerResponse> = Vec::new();
     let mut remembered = last;
     let mut limit_reported = false;
-    let mut port_probe = PortProbe::default();
+    let mut port_probe = PortProbe::new(zookeeper.connection.credentials.dialer.clone());
     let mut guessed = GuessedPorts::default();
     let mut half_time = std::pin::pin!(tokio::time::sleep(options.timeout / 2));
     while !(untried.is_empty() && first_queries.is_empty() && second_queries.is_empty()) {
@@ -183,7 +185,7 @@ fn listed_client_addresses(server: &ServerResponse) -> Vec<(Address, EndpointOri
 const NAME_LOOKUP_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Resolves the hosts of the member list and of the addresses, which may have different names for the same host.
-async fn resolve_hosts(servers: &[ServerResponse], deadline: Deadline) -> ResolvedHosts {
+async fn resolve_hosts(dialer: &Dialer, servers: &[ServerResponse], deadline: Deadline) -> ResolvedHosts {
     let lists = servers.iter().filter_map(|server| super::response::own_member_list(server).known().copied());
     let entries = lists.flat_map(|list| list.servers.values());
     let listed = entries.flat_map(|entry| [Some(&entry.quorum), entry.client.as_ref()]);
@@ -195,8 +197,8 @@ async fn resolve_hosts(servers: &[ServerResponse], deadline: Deadline) -> Resolv
     }
     let lookups = hosts.into_iter().map(|host| async move {
         let deadline = deadline.limited_to(NAME_LOOKUP_TIMEOUT);
-        let ips = match deadline.run(tokio::net::lookup_host((host.as_str(), 0))).await {
-            Some(Ok(addresses)) => addresses.map(|address| address.ip()).collect(),
+        let ips = match deadline.run(dialer.resolve(&host, 0)).await {
+            Some(Ok(addresses)) => addresses.iter().map(|address| address.ip()).collect(),
             Some(Err(_)) | None => Vec::new(),
         };
         (host, ips)
@@ -207,6 +209,7 @@ async fn resolve_hosts(servers: &[ServerResponse], deadline: Deadline) -> Resolv
 /// The peer port of each member, by client address, and the leader's quorum port: it shows for all of them whether they speak
 /// TLS.
 async fn probe_peer_ports(
+    dialer: &Dialer,
     servers: &[ServerResponse],
     members: &Members,
     deadline: Deadline,
@@ -224,7 +227,7 @@ async fn probe_peer_ports(
     }
     let leads = |server: &ServerResponse| server.latest_srvr().is_some_and(|srvr| srvr.mode == "leader");
     let (protocol, quorum_port) = match matched.iter().find(|(server, ..)| leads(server)) {
-        Some((_, quorum, _)) => listeners::probe_quorum_port(quorum, deadline).await,
+        Some((_, quorum, _)) => listeners::probe_quorum_port(dialer, quorum, deadline).await,
         None => {
             let why = "the leader is unknown, and only its quorum port shows this";
             (listeners::QuorumProtocol::Unknown(why.into()), Observed::unknown(why))
@@ -233,7 +236,7 @@ async fn probe_peer_ports(
     let probes = matched.iter().map(|(server, _, election)| {
         let protocol = &protocol;
         async move {
-            let listener = listeners::probe_peer_port(election, protocol, deadline).await;
+            let listener = listeners::probe_peer_port(dialer, election, protocol, deadline).await;
             (server.address.authority(), listener)
         }
     });

@@ -4,6 +4,7 @@
 use super::parse::{self, WordAnswer};
 use super::response::ServerResponse;
 use super::{Zookeeper, client_port};
+use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, TroubleKind, ZookeeperQuorumPort};
 use crate::listener::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
 use crate::transport::Deadline;
@@ -52,7 +53,7 @@ async fn probe_client_tls(zookeeper: &Zookeeper, address: &Address, deadline: De
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[], None);
-    let connected = match connect_tcp(address, deadline).await {
+    let connected = match connect_tcp(&zookeeper.connection.credentials.dialer, address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };
@@ -88,12 +89,15 @@ pub(super) enum QuorumProtocol {
 }
 
 pub(super) async fn probe_quorum_port(
+    dialer: &Dialer,
     leader: &Address,
     deadline: Deadline,
 ) -> (QuorumProtocol, Observed<ZookeeperQuorumPort>) {
-    let (session, own_machine) =
-        futures_util::future::join(probe_tls(leader, "/", None, deadline), is_own_machine(leader, deadline))
-            .await;
+    let (session, own_machine) = futures_util::future::join(
+        probe_tls(dialer, leader, "/", None, deadline),
+        is_own_machine(dialer, leader, deadline),
+    )
+    .await;
     let tls = !session.chain.is_empty() || session.version.is_some();
     let to_port = |open| {
         let port = own_machine.map(|own_machine| ZookeeperQuorumPort {
@@ -128,9 +132,12 @@ pub(super) async fn probe_quorum_port(
 }
 
 /// Whether the address is one of this machine's: then the local end of a socket to it has the same one. Nothing is sent.
-async fn is_own_machine(address: &Address, deadline: Deadline) -> Option<bool> {
-    let host = address.host.trim_matches(['[', ']']);
-    let target = deadline.run(tokio::net::lookup_host((host, address.port))).await?.ok()?.next()?;
+async fn is_own_machine(dialer: &Dialer, address: &Address, deadline: Deadline) -> Option<bool> {
+    // The local end of a tunnel says nothing about the machine behind it.
+    if dialer.find_route(address).is_some() {
+        return None;
+    }
+    let target = *deadline.run(dialer.resolve(&address.host, address.port)).await?.ok()?.first()?;
     let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
     let socket = std::net::UdpSocket::bind(any).ok()?;
     socket.connect(target).ok()?;
@@ -138,6 +145,7 @@ async fn is_own_machine(address: &Address, deadline: Deadline) -> Option<bool> {
 }
 
 pub(super) async fn probe_peer_port(
+    dialer: &Dialer,
     election: &Address,
     protocol: &QuorumProtocol,
     deadline: Deadline,
@@ -146,7 +154,7 @@ pub(super) async fn probe_peer_port(
     match protocol {
         QuorumProtocol::Plain => plaintext_listener(&socket, true),
         QuorumProtocol::Unknown(why) => unknown_listener(&socket, why),
-        QuorumProtocol::Tls => tls_listener(&socket, &probe_tls(election, "/", None, deadline).await),
+        QuorumProtocol::Tls => tls_listener(&socket, &probe_tls(dialer, election, "/", None, deadline).await),
     }
 }
 

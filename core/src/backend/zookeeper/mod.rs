@@ -55,7 +55,7 @@ impl Zookeeper {
     pub fn open(target: Target) -> Result<Zookeeper, OpenError> {
         let tls = uses_tls(&target);
         let connection = Connection::open(target, |text| four_letter::parse_server_address(text, tls))?;
-        Ok(Zookeeper { connection, client_ports: ClientPorts::default() })
+        Ok(Zookeeper { client_ports: ClientPorts::new(connection.credentials.dialer.clone()), connection })
     }
 
     /// The address of a member by its `HOST:PORT` in facts, with TLS if the target uses it there.

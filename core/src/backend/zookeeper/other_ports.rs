@@ -4,6 +4,7 @@
 
 use super::member_list::Members;
 use super::response::ServerResponse;
+use crate::dialer::Dialer;
 use crate::facts::{ListedMember, MembershipSource, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -26,6 +27,7 @@ const SECURE_CLIENT_PORT: &str = "usual for TLS";
 
 #[derive(Default)]
 pub(super) struct PortProbe {
+    dialer: Dialer,
     /// Every client address that was queried.
     addresses: Vec<Address>,
     /// Authorities of those that have not answered.
@@ -37,6 +39,10 @@ pub(super) struct PortProbe {
 }
 
 impl PortProbe {
+    pub(super) fn new(dialer: Dialer) -> PortProbe {
+        PortProbe { dialer, ..PortProbe::default() }
+    }
+
     pub(super) fn add_address(&mut self, address: &Address) {
         self.silent.insert(address.authority());
         self.addresses.push(address.clone());
@@ -63,7 +69,8 @@ impl PortProbe {
         self.started = true;
         for address in self.addresses.iter().filter(|address| self.silent.contains(&address.authority())) {
             let ports = address_ports(address, members, &self.addresses);
-            self.running.push(try_ports(address.authority(), ports, deadline).boxed_local());
+            self.running
+                .push(try_ports(self.dialer.clone(), address.authority(), ports, deadline).boxed_local());
         }
     }
 
@@ -88,7 +95,9 @@ impl PortProbe {
         let without_address: Vec<(&String, &ListedMember)> =
             members.listed.iter().filter(|(key, _)| !members.responses.contains_key(*key)).collect();
         for (key, member) in &without_address {
-            self.running.push(try_ports((*key).clone(), member_ports(member), deadline).boxed_local());
+            self.running.push(
+                try_ports(self.dialer.clone(), (*key).clone(), member_ports(member), deadline).boxed_local(),
+            );
         }
         while self.store_next().await.is_some() {}
         let mut answered = responses.iter().filter(|response| response.state.is_ok()).peekable();
@@ -161,10 +170,16 @@ fn address_ports(address: &Address, members: &Members, others: &[Address]) -> Ve
 type PortResults = Vec<(OtherPort, Result<(), Trouble>)>;
 
 /// Connects to each port once, and sends nothing.
-async fn try_ports(key: String, ports: Vec<OtherPort>, deadline: Deadline) -> (String, PortResults) {
+async fn try_ports(
+    dialer: Dialer,
+    key: String,
+    ports: Vec<OtherPort>,
+    deadline: Deadline,
+) -> (String, PortResults) {
+    let dialer = &dialer;
     let deadline = deadline.limited_to(CONNECT_TIMEOUT);
     let attempts = ports.into_iter().map(|port| async move {
-        let outcome = connect_tcp(&port.address, deadline).await.map(drop);
+        let outcome = connect_tcp(dialer, &port.address, deadline).await.map(drop);
         (port, outcome)
     });
     (key, join_all(attempts).await)

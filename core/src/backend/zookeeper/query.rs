@@ -261,7 +261,7 @@ async fn refine_trouble(
 ) -> Trouble {
     let closed = is_closed_without_answer(&trouble);
     if !address.tls && (closed || trouble.kind == TroubleKind::NoAnswer) {
-        let session = probe_tls(address, "/", None, deadline).await;
+        let session = probe_tls(&zookeeper.connection.credentials.dialer, address, "/", None, deadline).await;
         if !session.chain.is_empty() || session.version.is_some() {
             return Trouble::new(TroubleKind::PlaintextOnTls, "the port speaks TLS: use zk+tls://");
         }

@@ -1,6 +1,7 @@
 //! Connects zookeeper-client to one server through a local port, with our own TLS and a limit on what the server sends. The library
 //! itself accepts frames of any length.
 
+use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::address::Address;
 use crate::transport::exchange::{connect_tcp, connect_tls};
@@ -103,6 +104,7 @@ impl Drop for Relay {
 }
 
 struct RelayedServer {
+    dialer: Dialer,
     address: Address,
     tls: Option<(Arc<ClientConfig>, String)>,
     /// By our certificate: other users must not speak to it as us.
@@ -118,6 +120,7 @@ impl RelayedServer {
         let tls = credentials.tls_for(address);
         let name = tls.server_name().unwrap_or(&address.host).to_owned();
         RelayedServer {
+            dialer: credentials.dialer.clone(),
             address: address.clone(),
             tls: address.tls.then(|| (tls.client_config(&[]), name)),
             knows_us: address.tls && tls.client_certificate().is_some(),
@@ -128,7 +131,7 @@ impl RelayedServer {
     }
 
     async fn connect(&self, deadline: Deadline) -> Result<Box<dyn ByteStream>, Trouble> {
-        let stream = connect_tcp(&self.address, deadline).await?;
+        let stream = connect_tcp(&self.dialer, &self.address, deadline).await?;
         Ok(match &self.tls {
             Some((config, name)) => Box::new(connect_tls(config.clone(), name, stream, deadline).await?),
             None => Box::new(stream),
@@ -276,6 +279,7 @@ mod tests {
         let frozen = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = frozen.local_addr().expect("an address").to_string();
         let server = RelayedServer {
+            dialer: Dialer::default(),
             address: Address::parse(&address, false, 1).expect("an address"),
             tls: None,
             knows_us: false,

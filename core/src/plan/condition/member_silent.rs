@@ -17,7 +17,8 @@ impl Condition for MemberSilent {
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
         // A look at all members waits for the election that the stop may have caused.
-        if find_open_port(std::slice::from_ref(&self.member.endpoint)).await.is_none() {
+        if find_open_port(&driver.target.dialer, std::slice::from_ref(&self.member.endpoint)).await.is_none()
+        {
             return Ok(CheckResult::Yes);
         }
         let facts = driver.observe_members().await;

@@ -1,3 +1,4 @@
+use crate::dialer::Dialer;
 use crate::plan::prelude::*;
 use crate::transport::address::Address;
 use crate::transport::exchange::connect_tcp;
@@ -28,8 +29,8 @@ impl Condition for PortsClosed {
         Scope::AnyHost
     }
 
-    async fn check(&self, _: &LiveDriver) -> Result<CheckResult, String> {
-        Ok(match find_open_port(&self.addresses).await {
+    async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
+        Ok(match find_open_port(&driver.target.dialer, &self.addresses).await {
             Some(open) => CheckResult::No(format!("{open} accepts connections")),
             None => CheckResult::Yes,
         })
@@ -42,10 +43,10 @@ impl Condition for PortsClosed {
 }
 
 /// The first of the addresses, each as `HOST:PORT`, that accepts a connection.
-pub(crate) async fn find_open_port(addresses: &[String]) -> Option<&String> {
+pub(crate) async fn find_open_port<'a>(dialer: &Dialer, addresses: &'a [String]) -> Option<&'a String> {
     let attempts = addresses.iter().map(async |text| {
         let address = Address::parse(text, false, 0).ok()?;
-        connect_tcp(&address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
+        connect_tcp(dialer, &address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
     });
     join_all(attempts).await.into_iter().flatten().next()
 }

@@ -10,7 +10,7 @@ use crate::service::RunStatus;
 pub struct AwaitMember {
     /// The member.
     pub member: MemberRef,
-    /// Its service: the wait ends early if that does not run.
+    /// Its service: it is started if it does not run, and the wait ends early if it does not stay so.
     pub started: StartService,
 }
 
@@ -20,7 +20,9 @@ impl Operation for AwaitMember {
         self.started.resources()
     }
 
-    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        // After a repair, its service manager may have given up on it.
+        self.started.apply(driver, consent).await?;
         let mut catch_up = CatchUp::default();
         let look = async || {
             let Err(delay) = catch_up.check(&driver.observe_same_cluster().await?, &self.member) else {

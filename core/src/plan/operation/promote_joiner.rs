@@ -12,7 +12,7 @@ pub struct PromoteJoiner {
     pub name: String,
     /// Its peer URLs; none for Consul, which knows it by its name.
     pub peer_urls: Vec<String>,
-    /// Its service: the wait ends early if that does not run.
+    /// Its service: it is started if it does not run, and the wait ends early if it does not stay so.
     pub started: StartService,
 }
 
@@ -23,6 +23,7 @@ impl Operation for PromoteJoiner {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        self.started.apply(driver, consent).await?;
         let is_joiner = |member: &&Member| match self.peer_urls.as_slice() {
             [] => member.name == self.name,
             urls => member.peer_urls.iter().any(|url| urls.contains(url)),

@@ -26,6 +26,7 @@ fn zookeeper(addresses: &[&str]) -> Zookeeper {
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        dialer: Default::default(),
     };
     Zookeeper::open(target).expect("addresses")
 }

@@ -1,12 +1,12 @@
 //! Answers that real servers cannot be made to give at a chosen moment: none, with the change made or not.
 
-use super::find_forbidding_finding;
 use crate::backend::membership::*;
 use crate::backend::{Backend, ObserveOptions};
 use crate::checks::testing::{TestFacts, etcd_cluster};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
+use crate::guards::find_forbidding_finding;
 use crate::membership::{ChangeOutcome, MembershipChange};
 use crate::plan::executor::CheckResult;
 use crate::plan::member_change::ChangeExecution;
@@ -153,6 +153,7 @@ fn run_changes(
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        dialer: Default::default(),
     };
     let question = ConsentRequest { what: "", word: "x", yes: true };
     let consent = Consent::obtain(question, |_| Ok(None)).expect("consent");
