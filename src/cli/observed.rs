@@ -90,6 +90,13 @@ impl ObservedCluster {
                 let failure = Failure::usage(format!("{} has no member `{word}`", self.target.name));
                 let names =
                     || members.iter().map(|m| if m.name.is_empty() { m.id.as_str() } else { &m.name });
+                if let Some(new) = members.iter().find(|member| member.name.is_empty() && !member.started) {
+                    let urls = new.peer_urls.join(",");
+                    return Err(failure.hint(format!(
+                        "a member has no name until it has started; the id of that at {urls} is {}",
+                        new.id
+                    )));
+                }
                 Err(match closest_match(word, names()) {
                     Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
                     None => failure.hint(format!("members: {}", names().collect::<Vec<_>>().join(", "))),

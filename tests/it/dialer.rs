@@ -6,7 +6,7 @@ use quorate::backend::open_backend;
 use quorate::dialer::Dialer;
 use quorate::facts::{BackendKind, Facts, TroubleKind};
 use quorate::recover::planning::observe_options;
-use quorate::target::{Target, TlsFiles};
+use quorate::target::{Auth, Secret, Target, TlsFiles};
 
 /// Nothing listens there.
 const CLOSED_PORT: u16 = 1;
@@ -21,7 +21,10 @@ fn observe_by_route(cluster: &Cluster, backend: BackendKind, host: &str) -> Fact
         backend,
         endpoints: vec![real.replace(&address.authority(), &format!("{host}:{CLOSED_PORT}"))],
         tls: TlsFiles { ca: file("ca"), cert: file("cert"), key: file("key"), ..TlsFiles::default() },
-        auth: None,
+        auth: cluster.lab["token_file"].as_str().map(|file| {
+            let token = std::fs::read_to_string(file).expect("a token");
+            Auth::Token { token: Secret::new(token.trim()), file: None }
+        }),
         kubernetes_prefix: None,
         snapshots: None,
         members: Default::default(),
@@ -41,13 +44,11 @@ fn every_connection_takes_the_route(backend: BackendKind, version: &str) {
         let member =
             facts.common.answering_servers().find(|member| member.endpoint.as_deref().is_some_and(is_routed));
         let has_pages = facts.native.etcd().is_none_or(|etcd| etcd.members[0].metrics.known().is_some());
-        // Consul reports its own listeners.
         let has_listener = |member: &quorate::facts::Member| {
-            backend == BackendKind::Consul
-                || member
-                    .listeners
-                    .iter()
-                    .any(|listener| is_routed(&listener.address) && listener.chain.known().is_some())
+            member
+                .listeners
+                .iter()
+                .any(|listener| is_routed(&listener.address) && listener.chain.known().is_some())
         };
         has_pages && member.is_some_and(|member| member.quorum_read.known().is_some() && has_listener(member))
     });

@@ -5,6 +5,7 @@ mod guards;
 use super::Upkeep;
 use crate::facts::{BackendKind, Member};
 use crate::membership::MembershipChange;
+use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
 use crate::plan::{
     AnyCondition, AwaitMember, ChangeMembers, ChangesAllowed, DirectoryOf, JoinGossip, LOCAL_HOST,
@@ -107,7 +108,14 @@ pub fn plan_joining(
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
     let plan = upkeep.new_plan(Purpose::Members, list.steps, outcome);
-    let notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
+    let mut notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
+    let site = &joining.machine.site;
+    if joining.has_old_data() && matches!(site.disk.known(), Some(None)) {
+        notes.push(format!(
+            "There is no old data in {}. If its server has another directory, correct `data_dir` first.",
+            site.data_dir.display()
+        ));
+    }
     Ok(Plan { notes, ..plan }.with_hash())
 }
 
@@ -142,9 +150,20 @@ impl<'a> JoinSteps<'a> {
 
     fn hold_servers(&mut self, pre: Vec<AnyCondition>) {
         let joining = self.joining;
-        let old = joining.old.zip(joining.old_machine).map(|(old, machine)| (old.label(), machine));
-        for (name, machine) in old.into_iter().chain([(joining.name.to_owned(), joining.machine)]) {
-            self.steps.hold_server(&name, &machine.site, None, |step| {
+        let old = joining.old.map(MemberRef::from);
+        let new = MemberRef {
+            id: String::new(),
+            name: joining.name.to_owned(),
+            endpoint: String::new(),
+            voter: false,
+        };
+        let here =
+            old.clone().filter(|_| joining.old_machine.is_none() && joining.has_old_data()).unwrap_or(new);
+        for (member, machine) in old.into_iter().zip(joining.old_machine).chain([(here, joining.machine)]) {
+            let site = &machine.site;
+            self.steps.hold_server(&member.name.clone(), site, None, |step| {
+                step.action =
+                    StopMember { member, finished: Vec::new(), stop: site.stop_service(None) }.into();
                 step.why = "It must not start with old data, or with none.".into();
                 step.pre.clone_from(&pre);
             });

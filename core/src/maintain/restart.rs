@@ -2,13 +2,14 @@
 
 use super::{Upkeep, join_names, state_skipped};
 use crate::facts::{BackendKind, Member, Observed};
+use crate::plan::MembersServe;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AwaitMember, MayRestart, MemberOutcome, MemberRef, MemberSilent, Phase, Plan, Purpose, RunCommand,
     StepList, StopMember, Undo,
 };
 use crate::site::Site;
-use crate::site::declarations::check_declarations;
+use crate::site::declarations::{check_declarations, check_service_is_own};
 use crate::site::startable::check_startable;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -54,6 +55,7 @@ pub fn plan_restart(
     let members = choose_members(upkeep, options)?;
     let turns = find_turns(&members, sites)?;
     check_declarations(sites, &upkeep.facts.common)?;
+    turns.iter().try_for_each(|(member, site)| check_service_is_own(upkeep.target, member, site))?;
     check_startable(turns.iter().copied())?;
     let mut list = RestartSteps {
         upkeep,
@@ -86,8 +88,7 @@ fn find_turns<'a>(
         return Err(Refusal::new(
             RefusalRule::NoSite,
             format!("it is not known how to restart {unknown}"),
-            "Declare `host`, `data_dir` and `service` of each member in the config file: `quorate config init` writes one. \
-             Or name the members to restart with --members.",
+            "Declare `host`, `data_dir` and `service` of each member in the config file: `quorate config init` writes one.",
         ));
     }
     let turns: Vec<_> = members.iter().map(|member| (*member, &sites[&member.name])).collect();
@@ -187,6 +188,12 @@ impl RestartSteps<'_> {
             step.effect = vec![site.stopped_condition(), MemberSilent { member: member.clone() }.into()];
             step.settle_s = site.start_limit(START_TIMEOUT_S);
             step.undo = if site.running.known() == Some(&true) { site.undo_stop() } else { site.undo_hold() };
+            if let Undo::By { effect, .. } = &mut step.undo
+                && self.serving.contains(member)
+            {
+                // A server that cannot read its data runs for a moment too.
+                effect.push(MembersServe { members: vec![member.clone()] }.into());
+            }
             step.danger = member.voter.then(|| "One voter is missing until it has caught up.".into());
         });
     }
@@ -208,7 +215,9 @@ impl RestartSteps<'_> {
         self.steps.add(&format!("run-{name}"), Phase::Upkeep, &site.host, run, |step| {
             step.what = format!("Run the command for {name}");
             step.why = "If it fails or is interrupted, the member stays stopped, and `recover resume` runs it again.".into();
-            step.pre = vec![site.stopped_condition()];
+            // Without the others, this member is needed sooner than the command may end.
+            let members = self.serving.iter().filter(|other| *other != member).cloned().collect();
+            step.pre = vec![site.stopped_condition(), MembersServe { members }.into()];
             step.undo = Undo::NotNeeded("what the command has changed stays".into());
         });
     }

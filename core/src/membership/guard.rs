@@ -359,7 +359,12 @@ fn check_update(facts: &CommonFacts, id: &str, peer_urls: &[String]) -> GuardRes
             format!(
                 "the other voters have no quorum without {name}: if it does not listen at the new URL, every write stops"
             ),
-            "Start the voters that are down. With etcd, you can give the old URL beside the new one, and drop it later.",
+            match facts.backend {
+                BackendKind::Etcd => {
+                    "Start the voters that are down. Or give the old URL beside the new one, and drop it later."
+                }
+                BackendKind::Zookeeper | BackendKind::Consul => "Start the voters that are down first.",
+            },
         );
     }
     let mut notes = vec![format!(

@@ -42,6 +42,7 @@ impl MemberRef {
         let member =
             self.find(facts).ok_or_else(|| Delay::Surprise(format!("{name} is not in the member list")))?;
         match &member.trouble {
+            _ if !member.started => Err(Delay::Surprise(format!("{name} has never started"))),
             Some(trouble) if trouble.is_defragmenting() => {
                 Err(Delay::Expected(format!("{name} is being defragmented")))
             }

@@ -240,7 +240,7 @@ impl<'a> Service<'a> {
                 Err(error) => return Err(error),
             }
             if deadline.remaining() <= POLL {
-                let after = Duration::from_millis(deadline.elapsed_ms() as u64);
+                let after = Duration::from_secs((deadline.elapsed_ms() / 1000.0).ceil() as u64);
                 return Err(ServiceError::StillRunning { service: self.to_string(), status: last, after });
             }
             tokio::time::sleep(POLL).await;

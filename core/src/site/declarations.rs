@@ -5,7 +5,9 @@ use crate::facts::{BackendKind, CommonFacts, Member, Observed};
 use crate::host::cgroup::ProcessOrigin;
 use crate::offline::EtcdFiles;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::service::ServiceState;
 use crate::site::{ServiceMismatch, Site};
+use crate::target::{DeclaredMember, Target};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -35,6 +37,35 @@ pub(crate) fn check_declarations(
                 "Correct `data_dir` and `wal_dir` of these members in the config file.",
             ));
         }
+    }
+    Ok(())
+}
+
+/// Before upkeep stops the service of a member: it must not be that of another one, which serves.
+pub(crate) fn check_service_is_own(target: &Target, member: &Member, site: &Site) -> Result<(), Refusal> {
+    let name = member.label();
+    let instead = format!("Correct `host` and `service` of {name} in the config file.");
+    let is_same = |other: &DeclaredMember| {
+        other.host.as_ref() == Some(&site.spec)
+            && other.service.as_ref() == Some(&site.service.manager)
+            && other.data_dir.as_ref() != Some(&site.data_dir)
+    };
+    if let Some((other, _)) =
+        target.members.iter().find(|(other, declared)| **other != member.name && is_same(declared))
+    {
+        return Err(refuse(
+            format!("{name} and {other} have the same `host` and `service` in the config file"),
+            instead,
+        ));
+    }
+    // A unit or a pod can be between two starts.
+    let runs = site.service.standing == ServiceState::Commands && site.running.known() == Some(&true);
+    if runs && site.process.is_none() && site.is_in_use.known() == Some(&false) {
+        let dir = site.data_dir.display();
+        return Err(refuse(
+            format!("the `status` command of {name} says that it runs, but no server uses {dir}"),
+            instead,
+        ));
     }
     Ok(())
 }

@@ -64,7 +64,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                  removed any more. One voter alone would be safer",
             )
             .with_value("voters", voters)
-            .with_remedy("Add a third voter now, while both voters serve."),
+            .with_remedy("Add a third voter now, while both voters serve: `quorate member add`."),
         ),
         _ if facts.votes != VoteRule::Majority => Outcome::NotApplicable(
             "the voters are in weighted groups: the number of voters alone does not decide".into(),

@@ -104,7 +104,18 @@ pub(super) fn change_list(
     if done.is_err() && report.steps.iter().any(|step| step.outcome == ChangeOutcome::OnStart) {
         report.start = None;
     }
-    context.answer(order.how.output, &report, |page| render::write_change_outcome(&report, page))?;
+    context.answer(order.how.output, &report, |page| {
+        render::write_change_outcome(&report, page);
+        for step in report.steps.iter().filter(|step| step.outcome == ChangeOutcome::Done) {
+            if let MembershipChange::Add { learner: true, .. } = step.change {
+                let member = step.id.as_deref().unwrap_or(&step.member);
+                let mut promote =
+                    format!("`{}`", suggest_command("member promote --wait", &subject.target, &[member]));
+                context.complete_advice(&mut promote, &subject.target);
+                writeln!(page, "Then give it a vote: {}", render::escape(&promote));
+            }
+        }
+    })?;
     done.map(|()| 0)
 }
 

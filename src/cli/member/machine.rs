@@ -88,8 +88,7 @@ pub(super) fn change_with_machine(
             let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
             let report = forecast_changes(subject, &order, true, context)?;
             let machine_skipped = other.err();
-            // Before the confirmation too: the user may expect more.
-            if let Some(why) = machine_skipped.as_ref().filter(|_| !how.yes && !how.dry_run) {
+            if let Some(why) = machine_skipped.as_ref().filter(|_| !how.dry_run) {
                 context.notify(&format!("warning: only the member list can be changed: {why}"));
             }
             return change_list(subject, &order, ChangeReport { machine_skipped, ..report }, context);
@@ -187,7 +186,13 @@ async fn find_machines(
             let id = id.or_else(|| {
                 machine.identity.clone().filter(|_| machine.site.server_config.known().is_none())
             });
-            Some(id.ok_or("no zoo.cfg with its own line `server.N` was found there")?)
+            Some(id.ok_or_else(|| {
+                let file = machine.site.data_dir.join("myid");
+                format!(
+                    "its number is unknown: neither a zoo.cfg that its service names nor {} has it",
+                    file.display()
+                )
+            })?)
         }
     };
     let is_elsewhere =

@@ -87,16 +87,21 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
     for name in list_held_members(&plan, journal.lines()) {
-        let members = quote::shell_join(&[format!("--members={name}")]);
-        let next = match plan.purpose {
-            Purpose::Restart => {
-                format!("start it with `{}`", suggest_command(&format!("restart {members}"), &target, &[]))
-            }
-            Purpose::Recovery | Purpose::Defrag | Purpose::Members => {
-                format!("see whether it is a member with `{}`", suggest_command("member list", &target, &[]))
-            }
-        };
-        text.push_str(&format!("{name} stays stopped, and its start is disabled: {next}.\n"));
+        text.push_str(&format!("{name} stays stopped.\n"));
+        if plan.purpose == Purpose::Restart {
+            let restart = format!("restart {}", quote::shell_join(&[format!("--members={name}")]));
+            text.push_str(&format!("To start it: `{}`\n", suggest_command(&restart, &target, &[])));
+        }
+    }
+    if plan.purpose == Purpose::Members {
+        let command = |verb: &str, operands: &[&str]| suggest_command(verb, &target, operands);
+        text.push_str(&format!(
+            "The member list may be changed in part: `{}`\nTo begin again with a member that has never started: `{}`\n\
+             If the member is not in the list: `{}`\n",
+            command("member list", &[]),
+            command("member replace --name=NAME", &["ID"]),
+            command("member add --peer-urls=URL", &["NAME"])
+        ));
     }
     context.complete_advice(&mut text, &target);
     context.print(render::escape_lines(&text).as_bytes())?;

@@ -1,11 +1,13 @@
 //! Runs that were begun, and how far they came.
 
 use super::{StatusArgs, StatusFormat, planning};
+use crate::cli::suggest::complete_commands;
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::failure::Failure;
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress, recorded_plan};
 use crate::plan::runs::{RunDirs, UnreadableRun};
 use crate::plan::{MemberOutcome, Plan, Purpose};
+use crate::quote;
 use crate::recover::old_members::{self, OldMember, OldMemberState};
 use crate::render::{self, Page, escape};
 use crate::report::upkeep::{StepReport, list_steps, name_run_state, progress_name};
@@ -102,23 +104,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
             StatusFormat::Table => {
                 write!(page, "{}", render::escape_lines(&format_table(&shown, one)));
                 if shown.state == "unfinished" {
-                    let option = crate::quote::shell_join(&[format!("--run={run}")]);
-                    let mut resume = format!(
-                        "`{}`",
-                        crate::quote::command_line(
-                            &format!(
-                                "quorate recover {} {option}",
-                                if journal::is_rolled_back(&lines) { "rollback" } else { "resume" }
-                            ),
-                            &[&plan.cluster]
-                        )
-                    );
-                    resume = crate::cli::suggest::complete_commands(
-                        &resume,
-                        None,
-                        context.options.config.as_deref(),
-                    );
-                    writeln!(page, "  To continue it: {}", escape(&resume));
+                    writeln!(page, "  {}", escape(&describe_way_on(&run_dirs, plan, &lines, context)));
                 }
                 for (members, command) in left_out {
                     writeln!(
@@ -140,7 +126,7 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     match args.output {
         StatusFormat::Json => page.json(&report),
         StatusFormat::Table if !found && has_hidden_runs => {
-            writeln!(page, "There is no recovery run. --all lists other runs.")
+            writeln!(page, "There is no recovery run, and all other runs have ended: --all lists them.")
         }
         StatusFormat::Table if !found => writeln!(page, "There is no recovery run."),
         StatusFormat::Table | StatusFormat::Markdown => {}
@@ -151,6 +137,16 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         OldMemberState::Unseen => 3,
         OldMemberState::Lives | OldMemberState::Unlisted | OldMemberState::Serves => 2,
     })
+}
+
+fn describe_way_on(run_dirs: &RunDirs, plan: &Plan, lines: &[JournalLine], context: &Context) -> String {
+    if let Some(busy) = run_dirs.find_busy_process(&plan.run_id, plan, &plan.cluster) {
+        return format!("Running: {}.", busy.message);
+    }
+    let verb = if journal::is_rolled_back(lines) { "rollback" } else { "resume" };
+    let option = quote::shell_join(&[format!("--run={}", plan.run_id)]);
+    let command = quote::command_line(&format!("quorate recover {verb} {option}"), &[&plan.cluster]);
+    complete_commands(&format!("To continue it: `{command}`"), None, context.options.config.as_deref())
 }
 
 fn report_unreadable_run(

@@ -87,8 +87,10 @@ pub(super) fn refuse_unfinished_recovery(
 fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_rollback: bool) -> Vec<String> {
     let command = |verb: &str| next_command(verb, target, &plan.run_id);
     let held = list_held_members(plan, lines);
-    let mut ways: Vec<String> =
-        held.iter().map(|name| format!("{name} is stopped, and its start is disabled")).collect();
+    let mut ways: Vec<String> = held
+        .iter()
+        .map(|name| format!("this run has stopped {name}, or begun to, and has not started it"))
+        .collect();
     let is_final = |step: &crate::plan::Step| {
         matches!(step.undo, Undo::Impossible(_))
             && journal::step_progress(lines, &step.id) == StepProgress::Done

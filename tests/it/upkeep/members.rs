@@ -178,3 +178,57 @@ fn a_peer_url_is_updated_unless_the_quorum_needs_the_old_one() {
     assert!(update("n3", &new).exits(0).stdout.contains("nothing to do"));
     clients.verify();
 }
+
+#[test]
+fn a_wrong_peer_url_is_named_and_the_run_goes_on_when_it_is_corrected() {
+    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let right = listed(&cluster, "n3")["peer_urls"][0].as_str().expect("a URL").to_owned();
+    cluster.run(&["member", "remove", "n3", "--yes"]).exits(0);
+    let wrong = url();
+    let add =
+        cluster.run(&["member", "add", "n3", "--peer-urls", &wrong, "--yes", "--timeout=10s", "-o", "json"]);
+    let id = add.exits(75).says(&[&format!("must listen at {wrong}")]).json()["steps"][0]["id"].take();
+    let update = |member: &str| cluster.run(&["member", "update", member, "--peer-urls", &right, "--yes"]);
+    update("n3").exits(64).says(&["no name until it has started", id.as_str().expect("an id")]);
+    update(id.as_str().expect("an id")).exits(0);
+    cluster.lab("kill", &["n3"]);
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    verify_third(&cluster, clients);
+}
+
+#[test]
+fn a_log_in_an_unknown_place_is_refused() {
+    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let log = cluster.home.path("elsewhere");
+    std::fs::rename(data_dir(&cluster, 2).join("member/wal"), &log).expect("moved");
+    cluster
+        .run(&["member", "replace", "n3", "--yes"])
+        .exits(4)
+        .says(&["a database and no log", "Set `wal_dir`"]);
+    let dir = format!("data_dir = \"{}\"", data_dir(&cluster, 2).display());
+    let declared = format!("{dir}\nwal_dir = \"{}/member/wal\"", data_dir(&cluster, 2).display());
+    with(
+        &cluster,
+        &config_with(&cluster, "log.toml", &[(&dir, &declared)]),
+        &["member", "replace", "n3", "--yes"],
+    )
+    .exits(0);
+    verify_third(&cluster, clients);
+}
+
+#[test]
+fn a_rollback_needs_no_quorum_while_the_list_is_unchanged() {
+    let (cluster, clients) = lose_third("etcd", "3.6.16");
+    let lose = format!(
+        "{{}}; {} lab kill --dir {} n2; sleep 5",
+        env!("CARGO_BIN_EXE_quorate"),
+        cluster.lab["dir"].as_str().expect("a path")
+    );
+    let config = crate::recover::helpers::config_with_command(&cluster, "losing.toml", "n3", "stop", &lose);
+    with(&cluster, &config, &["member", "replace", "n3", "--yes"])
+        .exits(75)
+        .says(&["02-remove", "recover rollback"]);
+    cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+    cluster.lab("start", &["n2"]);
+    clients.verify();
+}

@@ -1,6 +1,6 @@
 use super::*;
 use crate::cluster::pids;
-use crate::recover::helpers::{Running, config_with_command, with};
+use crate::recover::helpers::{Running, config_with, config_with_command, with};
 use crate::recover::ssh::Ssh;
 
 fn current_pids(cluster: &Cluster) -> Vec<u64> {
@@ -122,12 +122,7 @@ fn a_failed_command_leaves_one_member_stopped_and_says_how_to_go_on() {
     let cluster = start_cluster("etcd", "3.6.16");
     let failing = ["restart", "--yes", "--members=n2,n3", "--run", "echo no such package; exit 3"];
     let stopped = cluster.run(&failing).exits(75);
-    stopped.says(&[
-        "| no such package",
-        "exited with 3",
-        "is stopped, and its start is disabled",
-        "recover rollback",
-    ]);
+    stopped.says(&["| no such package", "exited with 3", "and has not started it", "recover rollback"]);
     cluster.run(&["recover", "plan"]).exits(4).says(&["the restart", "is not finished"]);
     cluster.run(&["recover", "rollback", "--yes"]).exits(0);
     cluster.wait_for_quorum_state("healthy");
@@ -192,4 +187,57 @@ fn what_is_not_safe_is_refused_before_the_first_stop() {
         .exits(4)
         .says(&["not known how to restart", "config init"]);
     assert_eq!(current_pids(&cluster), before);
+}
+
+#[test]
+fn the_service_of_another_member_is_not_left_stopped() {
+    let cluster = start_cluster("etcd", "3.6.16");
+    let clients = start_clients(&cluster);
+    let text = std::fs::read_to_string(cluster.config()).expect("a config file");
+    let services: Vec<&str> = text.lines().filter(|line| line.starts_with("service")).collect();
+    let copied = config_with(&cluster, "copied.toml", &[(services[2], services[1])]);
+    // Other words for the same service.
+    let hidden =
+        config_with(&cluster, "hidden.toml", &[(services[2], &services[1].replace(" n2\"", " n2 \""))]);
+    let restart = ["restart", "--members=n3", "--yes"];
+    with(&cluster, &copied, &restart).exits(4).says(&["n3 and n2 have the same"]);
+    with(&cluster, &hidden, &restart)
+        .exits(75)
+        .says(&["n2 went down when the service of n3 was stopped", "started again"]);
+    cluster.wait_for_quorum_state("healthy");
+    cluster.run(&["recover", "abandon", "--yes"]).exits(0);
+
+    cluster.lab("kill", &["n3"]);
+    cluster.wait_for_quorum_state("at-risk");
+    let before = current_pids(&cluster)[..2].to_vec();
+    for command in [&restart[..], &["member", "replace", "n3", "--yes"]] {
+        with(&cluster, &copied, command).exits(4).says(&["n3 and n2 have the same"]);
+        with(&cluster, &hidden, command).exits(4).says(&["says that it runs, but no server uses"]);
+    }
+    assert_eq!(current_pids(&cluster)[..2], before);
+    clients.verify();
+}
+
+#[test]
+fn a_server_that_runs_and_does_not_serve_is_not_taken_for_back() {
+    let cluster = start_cluster("etcd", "3.6.16");
+    let config = config_with_command(
+        &cluster,
+        "paused.toml",
+        "n2",
+        "start",
+        &format!(
+            "{{}} --wait && {} lab pause --dir {} n2",
+            env!("CARGO_BIN_EXE_quorate"),
+            cluster.lab["dir"].as_str().expect("a path")
+        ),
+    );
+    with(&cluster, &config, &["restart", "--members=n2", "--yes", "--timeout=1s"])
+        .exits(75)
+        .says(&["n2 has not come back"]);
+    with(&cluster, &config, &["recover", "rollback", "--yes", "--timeout=1s"])
+        .exits(75)
+        .says(&["n2 does not answer"]);
+    cluster.lab("resume", &["n2"]);
+    with(&cluster, &config, &["recover", "rollback", "--yes"]).exits(0);
 }

@@ -60,8 +60,7 @@ impl Membership for Consul {
         _: &str,
         _: Deadline,
     ) -> Result<(), MemberChangeError> {
-        let why =
-            "autopilot gives it a vote when it has been healthy for its stabilization time (10 s by default)";
+        let why = "autopilot gives it a vote in its first round after the stabilization time: after 10 to 20 s by default";
         Err(MemberChangeError::NotYet(why.to_owned()))
     }
 
@@ -180,7 +179,7 @@ impl Consul {
         }
         // Gossip takes some seconds to notice that a server is gone.
         Err(MemberChangeError::NotYet(format!(
-            "gossip says that {} is alive, but none of the endpoints is this server (if it runs, use `consul leave` on its \
+            "gossip still says that {} is alive, which takes some seconds after a stop (if it runs, use `consul leave` on its \
              machine)",
             member.name
         )))

@@ -13,6 +13,7 @@ use crate::facts::{
     ZookeeperSettings,
 };
 use crate::transport::Deadline;
+use crate::transport::address::Address;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -65,6 +66,7 @@ impl Membership for Zookeeper {
                 return Err(MemberChangeError::Refused(format!("there is already a server.{id}")));
             }
             let server = new_server(member, &list).map_err(MemberChangeError::Refused)?;
+            let server = bind_like_others(server, &list);
             Ok((id.clone(), Update::Join(format_server(&id, &server))))
         })
         .await
@@ -363,6 +365,22 @@ fn new_server(member: NewMember<'_>, config: &ZookeeperConfig) -> Result<Zookeep
         client: Some(client.unwrap_or(default)),
         observer: member.learner,
     })
+}
+
+/// A port alone means all interfaces. Where each of the others listens on one address, so does the new server.
+fn bind_like_others(server: ZookeeperServer, config: &ZookeeperConfig) -> ZookeeperServer {
+    let is_specific =
+        |client: &String| Address::parse(client, false, 1).is_ok_and(|address| !address.is_unspecified());
+    let are_specific = config
+        .servers
+        .values()
+        .all(|other| other.client.iter().any(|client| client.contains(':') && is_specific(client)));
+    match (server.quorum.rsplit_once(':'), &server.client) {
+        (Some((host, _)), Some(port)) if are_specific && !port.contains(':') => {
+            ZookeeperServer { client: Some(format!("{host}:{port}")), ..server.clone() }
+        }
+        _ => server,
+    }
 }
 
 /// A line of the member list. A client address may be a port alone, which means all interfaces.

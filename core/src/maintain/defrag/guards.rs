@@ -206,6 +206,7 @@ impl Defrag<'_> {
         let mut prefixes: Vec<_> = database.prefixes.iter().filter(|(_, prefix)| prefix.keys > 0).collect();
         prefixes.sort_by_key(|(_, prefix)| Reverse(prefix.bytes));
         let largest = prefixes.iter().take(LISTED_PREFIXES).map(|(name, prefix)| {
+            let name = if name.is_empty() { "keys without a /" } else { name.as_str() };
             format!("{name} ({} in {})", format_bytes(prefix.bytes), format_count(prefix.keys, "key"))
         });
         Err(Refusal::new(

@@ -6,7 +6,7 @@ use crate::maintain::Upkeep;
 use crate::plan::Ownership;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::site::Site;
-use crate::site::declarations::{check_data_dir, check_service};
+use crate::site::declarations::{check_data_dir, check_service, check_service_is_own};
 use crate::site::startable::{check_mount_owners, check_startable};
 
 impl Machine {
@@ -32,6 +32,11 @@ impl Joining<'_> {
         self.machine.site.owner().or_else(|| self.model?.owner())
     }
 
+    /// Whether the place is that of the member that is replaced.
+    pub(super) fn has_old_data(&self) -> bool {
+        self.old.is_some_and(|old| old.name == self.name || Some(&old.id) == self.machine.identity.as_ref())
+    }
+
     pub(super) fn check(&self, upkeep: &Upkeep<'_>) -> Result<(), Refusal> {
         let site = &self.machine.site;
         let new = Member { name: self.name.to_owned(), ..Member::default() };
@@ -41,6 +46,7 @@ impl Joining<'_> {
             check_service(member, &machine.site)?;
             check_data_dir(member, &machine.site)?;
             self.check_data_is_free(upkeep, machine)?;
+            check_service_is_own(upkeep.target, member, &machine.site)?;
         }
         if let Observed::Unknown(why) = &site.disk {
             let why = format!("the data directory of {} cannot be read: {why}", self.name);
@@ -49,16 +55,14 @@ impl Joining<'_> {
                 "Solve this problem, or correct `data_dir` of that member in the config file.",
             );
         }
-        let has_old_data = self
-            .old
-            .is_some_and(|old| old.name == self.name || Some(&old.id) == self.machine.identity.as_ref());
-        if let Some(address) = self.machine.open_port.as_ref().filter(|_| !has_old_data) {
+        if let Some(address) = self.machine.open_port.as_ref().filter(|_| !self.has_old_data()) {
             let why = format!("a server already runs on {} and listens at {address}", site.host);
             return refuse(
                 why,
                 format!("If no client needs it, stop it: `{}`.", site.service.stop_command()),
             );
         }
+        self.check_log_is_known(site)?;
         check_startable([(&new, site)])?;
         check_mount_owners([(&new, site)], self.model.unwrap_or(site))?;
         match site.backend {
@@ -85,6 +89,30 @@ impl Joining<'_> {
         }
     }
 
+    /// With its old log, the server would start as the old member, or not at all.
+    fn check_log_is_known(&self, site: &Site) -> Result<(), Refusal> {
+        let Some(why) = site.wal_unknown.as_ref().filter(|_| site.backend != BackendKind::Consul) else {
+            return Ok(());
+        };
+        let has_database = matches!(site.disk.known(), Some(Some(disk)) if disk.db_bytes > 0);
+        let sign = match self.model.and_then(|model| model.wal_dir.as_ref()) {
+            Some(log) => format!("another member has its log in {}", log.display()),
+            None if site.backend == BackendKind::Etcd && has_database && !site.wal_is_there => {
+                "its data directory has a database and no log".to_owned()
+            }
+            None => return Ok(()),
+        };
+        let inside =
+            if site.backend == BackendKind::Etcd { site.dirs().log_dir() } else { site.data_dir.clone() };
+        refuse(
+            format!("{sign}, and it is not known where {} has its own: {why}", self.name),
+            format!(
+                "Set `wal_dir` of that member in the config file; if it has no directory for its log, to {}.",
+                inside.display()
+            ),
+        )
+    }
+
     fn check_zookeeper(&self, upkeep: &Upkeep<'_>, site: &Site) -> Result<(), Refusal> {
         let name = self.name;
         let id = self.server_id.unwrap_or_default();
@@ -94,15 +122,6 @@ impl Joining<'_> {
                 format!("{name} is server.{id}, but its myid has {found}"),
                 format!("Correct {} on {}.", file.display(), site.host),
             );
-        }
-        if let (Some(why), Some(log)) =
-            (&site.wal_unknown, self.model.and_then(|model| model.wal_dir.as_ref()))
-        {
-            let why = format!(
-                "other servers have their logs in {}, but the `dataLogDir` of {name} is unknown: {why}",
-                log.display()
-            );
-            return refuse(why, "Set `wal_dir` of that member in the config file.");
         }
         // With another list, such as none in the zoo.cfg of a new package, the server serves an empty tree by itself.
         let Some(config) = site.server_config.known() else { return Ok(()) };

@@ -17,7 +17,7 @@ pub struct ChangesAllowed {
 #[async_trait(?Send)]
 impl Condition for ChangesAllowed {
     fn describe(&self) -> String {
-        "the members may be changed as planned".to_owned()
+        "the change is still safe".to_owned()
     }
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {

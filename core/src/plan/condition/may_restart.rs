@@ -16,7 +16,7 @@ pub struct MayRestart {
 #[async_trait(?Send)]
 impl Condition for MayRestart {
     fn describe(&self) -> String {
-        format!("{} may restart", self.member.name)
+        format!("a restart of {} is safe", self.member.name)
     }
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {

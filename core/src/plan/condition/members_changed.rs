@@ -17,7 +17,7 @@ pub struct MembersChanged {
 #[async_trait(?Send)]
 impl Condition for MembersChanged {
     fn describe(&self) -> String {
-        format!("the cluster {} the change", if self.is_made { "shows" } else { "does not show" })
+        format!("the member list is {}", if self.is_made { "changed" } else { "unchanged" })
     }
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
@@ -27,7 +27,9 @@ impl Condition for MembersChanged {
         let is_made = was_seen || {
             let facts = driver.observe_same_cluster().await.map_err(Delay::into_reason)?;
             let quorum = quorum::assess_quorum(&facts.common);
-            if !quorum.state.is_serving() {
+            // A rollback that starts a server may be what brings the quorum back. If its removal is committed later, it exits.
+            let has_list = facts.common.unconfirmed_membership_reason().is_none();
+            if !(quorum.state.is_serving() || !self.is_made && has_list) {
                 return Err(quorum.why);
             }
             match &self.change {

@@ -38,11 +38,10 @@ impl StartService {
     pub(super) async fn check_runs(&self, driver: &LiveDriver) -> Result<(), Delay> {
         match read_status(driver, &self.host, &self.service, true).await.map_err(Delay::Surprise)? {
             RunStatus::Running => Ok(()),
-            other => Err(Delay::Surprise(format!(
-                "{} on {}: {other}; see its log",
-                self.service.describe(),
-                self.host
-            ))),
+            other => {
+                let service = self.service.manager.kind().describe();
+                Err(Delay::Surprise(format!("{other}; see the log of {service} on {}", self.host)))
+            }
         }
     }
 }

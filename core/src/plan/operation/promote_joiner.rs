@@ -24,14 +24,27 @@ impl Operation for PromoteJoiner {
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         self.started.apply(driver, consent).await?;
-        let is_joiner = |member: &&Member| match self.peer_urls.as_slice() {
-            [] => member.name == self.name,
-            urls => member.peer_urls.iter().any(|url| urls.contains(url)),
+        // Its URL may have been corrected since; it has no name until it has connected.
+        let is_joiner = |member: &&Member| {
+            member.name == self.name
+                || member.peer_urls.iter().any(|url| self.peer_urls.contains(url))
+                || !member.started && !member.voter && member.name.is_empty()
         };
         let mut catch_up = CatchUp::default();
         let look = async || {
             let facts = driver.observe_same_cluster().await?;
-            let found = match facts.common.members.iter().find(is_joiner) {
+            let found = match facts
+                .common
+                .members
+                .iter()
+                .filter(is_joiner)
+                .min_by_key(|member| member.name != self.name)
+            {
+                Some(member) if !member.started => Err(Delay::Expected(format!(
+                    "it has not connected: its server must listen at {}, the peer URL of member {}",
+                    member.peer_urls.join(","),
+                    member.id
+                ))),
                 Some(member) => {
                     let joiner = MemberRef { name: self.name.clone(), ..member.into() };
                     catch_up.check(&facts, &joiner).map(|()| joiner.id)

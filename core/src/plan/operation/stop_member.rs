@@ -1,8 +1,18 @@
 use super::StopService;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, Member, TroubleKind};
 use crate::plan::prelude::*;
+use crate::plan::service::read_status;
+use crate::service::{RunStatus, Service};
+use std::time::Duration;
 
-/// Stops a member that serves, and keeps it from starting. If it leads, it hands over first.
+/// Between two looks at the other members.
+const WATCH_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How long a stop may go on once it has hit another member.
+const STOP_GRACE: Duration = Duration::from_secs(3);
+
+/// Stops a member of a cluster that serves, and keeps it from starting. If it leads, it hands over first. If another member goes
+/// down with it, the service is started again at once: it may be that one's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StopMember {
@@ -35,10 +45,78 @@ impl Operation for StopMember {
             }
             (Err(why), BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) => return Err(why),
         }
-        self.stop.apply(driver, consent).await
+        let before = driver.observe_members().await.common;
+        let own = self.member.find(&before).map(Member::label);
+        let others: Vec<MemberRef> = before
+            .reachable_members()
+            .filter(|other| Some(other.label()) != own)
+            .map(MemberRef::from)
+            .collect();
+        let was_running =
+            read_status(driver, &self.stop.host, &self.stop.service, false).await? != RunStatus::Stopped;
+        let mut stop = self.stop.apply(driver, consent);
+        if !was_running {
+            return stop.await;
+        }
+        let lost = tokio::select! {
+            stopped = &mut stop => match find_lost_member(driver, &others).await {
+                Some(lost) => lost,
+                None => return stopped,
+            },
+            lost = watch_members(driver, &others) => {
+                Deadline::after(STOP_GRACE).run(&mut stop).await;
+                lost
+            }
+        };
+        let name = &self.member.name;
+        let end = match self.start_again(driver, consent).await {
+            Ok(()) => "so that service was started again".to_owned(),
+            Err(why) => format!("and that service could not be started again ({why})"),
+        };
+        Err(format!(
+            "{lost} went down when the service of {name} was stopped, {end}. Check `host` and `service` of {name} in the \
+             config file"
+        ))
     }
 
     async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
         self.stop.is_idle(driver).await
     }
+}
+
+impl StopMember {
+    /// Without a look for the member's process: that may still run, though the service does not.
+    async fn start_again(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let service = Service::new(driver.find_host(&self.stop.host)?, &self.stop.service.manager, None);
+        let deadline = Deadline::after(driver.limits.service);
+        service.allow_start(consent, deadline).await.map_err(error_text)?;
+        service.start(consent, deadline).await.map_err(error_text)
+    }
+}
+
+async fn watch_members(driver: &LiveDriver, members: &[MemberRef]) -> String {
+    loop {
+        tokio::time::sleep(WATCH_INTERVAL).await;
+        if let Some(lost) = find_lost_member(driver, members).await {
+            return lost;
+        }
+    }
+}
+
+/// One whose port is closed, or that a proxy cannot reach, in two looks. A slow one is not lost.
+async fn find_lost_member(driver: &LiveDriver, members: &[MemberRef]) -> Option<String> {
+    let look = async || {
+        let facts = driver.observe_members().await.common;
+        let is_lost = |member: &&MemberRef| {
+            let trouble =
+                member.find(&facts).and_then(|found| found.trouble.as_ref()).map(|trouble| trouble.kind);
+            matches!(
+                trouble,
+                Some(TroubleKind::ConnectionRefused | TroubleKind::EmptyReply | TroubleKind::ConnectionReset)
+            )
+        };
+        members.iter().find(is_lost).map(|member| member.name.clone())
+    };
+    look().await?;
+    look().await
 }
