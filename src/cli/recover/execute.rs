@@ -11,7 +11,9 @@ use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::{CheckResult, Driver};
-use crate::plan::journal::{self, JOURNAL_FILE, Journal, JournalError, JournalFile, recorded_plan};
+use crate::plan::journal::{
+    self, JOURNAL_FILE, Journal, JournalError, JournalFile, StepProgress, recorded_plan,
+};
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::quote;
@@ -58,7 +60,10 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         crate::cli::runs::refuse_unfinished_recovery(&run_dirs, &target, Some(&plan.cluster_id), false)?;
     }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
-    let consent = ask_consent(&plan, way, args.yes, context)?;
+    let consent = match plan.purpose.is_recovery() {
+        true => ask_consent(&plan, way, args.yes, context)?,
+        false => ask_consent_to_upkeep(&plan, &journal, way, args.yes, context)?,
+    };
     let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
     let driver = open_driver(&plan, &target, limits, context)?;
     let work =
@@ -200,21 +205,6 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         RunMode::Run => {
             format!("This stops the old cluster {} and creates a new one from its data.", plan.cluster)
         }
-        RunMode::Resume | RunMode::Rollback if !plan.purpose.is_recovery() => {
-            let verb =
-                if way == RunMode::Resume { "continues" } else { "starts stopped members again, and ends" };
-            let notes =
-                plan.notes.iter().filter(|_| way == RunMode::Resume).map(|note| format!("- {note}\n"));
-            let what = format!(
-                "{}This {verb} the {} {} of {}.",
-                notes.collect::<String>(),
-                plan.purpose.noun(),
-                plan.run_id,
-                plan.cluster
-            );
-            let question = ConsentRequest { what: &what, word: &plan.cluster, yes };
-            return Ok(Consent::obtain(question, |prompt| context.prompt(prompt))?);
-        }
         RunMode::Resume => format!("This continues run {} of {}.", plan.run_id, plan.cluster),
         RunMode::Rollback => format!("This undoes run {} of {}.", plan.run_id, plan.cluster),
     };
@@ -229,6 +219,27 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         ConsentError::NoTerminal => Failure::refused(denied.to_string()),
         _ => Failure::refused(denied.to_string()).hint("type the id of the cluster, or give --yes"),
     })
+}
+
+/// The run may be weeks old: the question says what is left of it.
+fn ask_consent_to_upkeep(
+    plan: &Plan,
+    journal: &Journal,
+    way: RunMode,
+    yes: bool,
+    context: &Context,
+) -> Result<Consent, Failure> {
+    let run = format!("the {} {} of {}", plan.purpose.noun(), plan.run_id, plan.cluster);
+    let what = if way == RunMode::Rollback {
+        format!("This starts stopped members again, and ends {run}.")
+    } else {
+        let open = plan.steps.iter().filter(|step| journal.step_progress(&step.id) != StepProgress::Done);
+        let steps = open.map(|step| format!("  {}.\n", step.what));
+        let notes = plan.notes.iter().map(|note| format!("- {note}\n"));
+        format!("Steps that are left:\n{}This continues {run}.", steps.chain(notes).collect::<String>())
+    };
+    let question = ConsentRequest { what: &what, word: &plan.cluster, yes };
+    Ok(Consent::obtain(question, |prompt| context.prompt(prompt))?)
 }
 
 /// Whether the loss is still visible at the prompt.

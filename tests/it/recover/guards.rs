@@ -16,7 +16,7 @@ fn of_two_runs_at_once_the_second_is_refused_and_told_of_the_first() {
     first.says("to continue: ");
     cluster.run(&["recover", "run", "--yes"]).exits(4).says(&[
         "another quorate (process ",
-        "is recovering this cluster",
+        "is working on this cluster",
         "wait until it has finished",
     ]);
     first.types("ef37ad9dc622a7c4");

@@ -140,6 +140,14 @@ impl World {
 
     pub(super) fn run_until(&self, words: &str) {
         kill_when_it_says(self.command("run"), words);
+        // A stop command outlives the run, and would kill a member that is brought back.
+        let ours = format!(
+            "lab kill --dir {}|--config {}",
+            self.cluster.lab["dir"].as_str().expect("a path"),
+            self.config
+        );
+        let find = || Command::new("pgrep").args(["-f", &ours]).output().expect("pgrep runs");
+        wait("its commands have ended", || !find().status.success());
     }
 
     #[track_caller]

@@ -131,6 +131,15 @@ fn a_failed_command_leaves_one_member_stopped_and_says_how_to_go_on() {
         .run(&["restart", "--yes", "--members=n2", "--run", "sleep 600", "--run-timeout=1s"])
         .exits(75)
         .says(&["has not ended"]);
+    let mut asked = Running::at_a_terminal(&cluster, &["recover", "resume", "--config", cluster.config()]);
+    asked.says("Type `etcd`");
+    assert!(
+        asked.text().contains("Run the command for n2") && !asked.text().contains("Stop n2"),
+        "{}",
+        asked.text()
+    );
+    asked.types("no");
+    assert_eq!(asked.ends().0, 4);
     cluster.run(&["recover", "abandon"]).exits(4).says(&["no terminal"]);
     assert!(cluster.run(&["recover", "abandon", "--yes"]).exits(0).stdout.contains("restart --members=n2"));
     cluster.run(&["restart", "--yes"]).exits(4).says(&["n2 does not answer", "--members"]);
