@@ -8,7 +8,7 @@ use crate::facts::{BackendKind, DrillFacts, Facts, LastDrill, MemberMachine, Obs
 use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
-use crate::site::machine::{MachineLook, find_damage, look_at_machines};
+use crate::site::machine::{MachineLook, add_members_here, find_damage, look_at_machines};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -49,6 +49,8 @@ impl Survey {
 
 /// Adds the machines of the members that do not serve.
 pub async fn add_machines(target: &Target, facts: &mut Facts, deadline: Deadline) {
+    let target = &mut target.clone();
+    add_members_here(target, &facts.common, deadline).await;
     let looks = look_at_machines(target, facts, deadline).await;
     let deadline = deadline.limited_to(DAMAGE_TIMEOUT);
     for (name, look) in looks {
@@ -56,7 +58,7 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, deadline: Deadline
         if let Observed::Known(MemberMachine { activity, log, disk: Observed::Known(disk), .. }) =
             &mut machine
             && activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
-            && log.known().is_none_or(|log| log.causes.is_empty())
+            && log.known().is_none_or(|log| causes::find_own_cause(target.backend, log).is_none())
             && disk.has_data
         {
             disk.is_damaged = find_damage(&target.members[&name], facts.taken_at, deadline).await;
@@ -68,7 +70,13 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, deadline: Deadline
 /// Of several logs, the first one with a cause counts, else the first one with errors.
 fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
     let readings = look.logs.into_iter().map(|log| (causes::read_log(&log.text, backend), log.command));
-    match readings.min_by_key(|(reading, _)| (reading.causes.is_empty(), reading.errors.is_empty())) {
+    match readings.min_by_key(|(reading, _)| {
+        (
+            causes::find_own_cause(backend, reading).is_none(),
+            reading.causes.is_empty(),
+            reading.errors.is_empty(),
+        )
+    }) {
         Some((reading, command)) => {
             MemberMachine { log: Observed::Known(reading), log_command: Some(command), ..look.machine }
         }

@@ -8,9 +8,21 @@ use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use tokio::net::TcpStream;
+use std::sync::atomic::{AtomicU32, Ordering};
+use tokio::net::{TcpSocket, TcpStream};
+
+/// Servers log a probe as they log a peer that they refuse. Its source port tells them apart: it ends with 77, from 32777 to
+/// 60977. That is in Linux's ephemeral range, which firewalls permit, and odd, while Linux gives even ports to other clients.
+fn choose_probe_port() -> u16 {
+    static USED: AtomicU32 = AtomicU32::new(0);
+    let turn = std::process::id().wrapping_mul(31).wrapping_add(USED.fetch_add(1, Ordering::Relaxed));
+    32777 + 100 * (turn % 283) as u16
+}
+
+/// A port can be taken, or in TIME_WAIT with the same server.
+const PROBE_PORT_TRIES: usize = 16;
 
 /// By default, every address is dialled directly.
 #[derive(Debug, Clone, Default)]
@@ -86,4 +98,54 @@ impl Dialer {
             None => TcpStream::connect((address.host.as_str(), address.port)).await,
         }
     }
+
+    /// Whether the address is one of this machine's: then the local end of a socket to it has the same one. Nothing is sent.
+    pub async fn is_own_machine(&self, address: &Address) -> Option<bool> {
+        // The local end of a tunnel says nothing about the machine behind it.
+        if self.find_route(address).is_some() {
+            return None;
+        }
+        let target = *self.resolve(&address.host, address.port).await.ok()?.first()?;
+        let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
+        let socket = std::net::UdpSocket::bind(any).ok()?;
+        socket.connect(target).ok()?;
+        Some(socket.local_addr().ok()?.ip() == target.ip())
+    }
+
+    /// For a connection that the server may refuse, and log.
+    pub async fn connect_probe(&self, address: &Address) -> io::Result<TcpStream> {
+        if self.find_route(address).is_some() {
+            return self.connect(address).await;
+        }
+        let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
+        for server in self.resolve(&address.host, address.port).await? {
+            result = connect_from_probe_port(server).await;
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+}
+
+async fn connect_from_probe_port(server: SocketAddr) -> io::Result<TcpStream> {
+    let connect = async |port| {
+        let (socket, any) = match server {
+            SocketAddr::V4(_) => (TcpSocket::new_v4()?, IpAddr::from([0; 4])),
+            SocketAddr::V6(_) => (TcpSocket::new_v6()?, IpAddr::from([0; 16])),
+        };
+        socket.set_reuseaddr(true)?;
+        socket.bind(SocketAddr::new(any, port))?;
+        socket.connect(server).await
+    };
+    // From its own port, a socket on loopback would connect to itself.
+    let ports = std::iter::repeat_with(choose_probe_port).filter(|port| *port != server.port());
+    for port in ports.take(PROBE_PORT_TRIES) {
+        match connect(port).await {
+            Err(error)
+                if matches!(error.kind(), io::ErrorKind::AddrInUse | io::ErrorKind::AddrNotAvailable) => {}
+            result => return result,
+        }
+    }
+    connect(0).await
 }

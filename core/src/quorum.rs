@@ -185,6 +185,8 @@ impl<'a> VoterCounts<'a> {
             facts.backend == BackendKind::Zookeeper
                 && matches!(kind, TroubleKind::EmptyReply | TroubleKind::ConnectionReset)
         };
+        let is_behind_balancer =
+            |m: &Member| facts.endpoints.iter().any(|endpoint| endpoint.shared_by.contains(&m.id));
         let out = |m: &&Member| {
             let trouble = m.trouble.as_ref().map(|t| t.kind).filter(|_| !m.reachable);
             waits(m)
@@ -192,7 +194,7 @@ impl<'a> VoterCounts<'a> {
                     kind.proves_down()
                         || kind == TroubleKind::PeerCertificateExpired
                         || silence_counts && kind.means_hung() && !alive(kind)
-                        || without_leader && kind.means_out_of_reach()
+                        || without_leader && kind.means_out_of_reach() && !is_behind_balancer(m)
                 })
         };
         VoterCounts {
@@ -286,7 +288,7 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
         )
     } else if let Some(waiting) = facts.voters().find(|m| !m.reachable && m.leader.known() == Some(&None)) {
         let name = waiting.label();
-        format!("{answering} of {voters} voters {answer}; {name} runs and waits for a leader, and {asks}")
+        format!("{answering} of {voters} voters {answer}; {name} runs and waits for a leader; {asks}")
     } else if answering == 0 {
         format!("none of the {voters} {} voters answers, and {asks}", membership_source_word(facts))
     } else if facts.voters().any(|m| m.trouble.as_ref().is_some_and(|t| t.kind.means_out_of_reach())) {
@@ -333,6 +335,9 @@ fn judge_serving_quorum(seen: &VoterCounts, served: bool) -> (QuorumState, Optio
         );
         return (QuorumState::Degraded, None, why);
     }
+    if facts.voters().any(|voter| voter.is_unjudged) {
+        return (QuorumState::Degraded, None, format!("at least {serving} of {voters} voters are serving"));
+    }
     let margin = margin.unwrap_or(0);
     let why = format!("{serving} of {voters} voters are serving; {}", describe_needed_votes(facts, voters));
     let state = if margin == 0 { QuorumState::AtRisk } else { QuorumState::Degraded };
@@ -343,10 +348,14 @@ fn judge_serving_quorum(seen: &VoterCounts, served: bool) -> (QuorumState, Optio
 fn explain_unreachable_voters(facts: &CommonFacts, seen: &VoterCounts) -> String {
     let &VoterCounts { voters, answering, .. } = seen;
     if answering == 0 {
-        return format!(
-            "none of the {voters} {} voters can be reached from this machine",
-            membership_source_word(facts)
-        );
+        let is_silent =
+            |voter: &Member| voter.trouble.as_ref().is_some_and(|t| t.kind == TroubleKind::NoAnswer);
+        let fails = if facts.voters().all(is_silent) {
+            "answers in time"
+        } else {
+            "can be reached from this machine"
+        };
+        return format!("none of the {voters} {} voters {fails}", membership_source_word(facts));
     }
     format!(
         "only {answering} of {voters} voters can be reached from this machine; the others may still be running, and {}",

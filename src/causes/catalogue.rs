@@ -12,6 +12,9 @@ pub struct Catalogue {
     marks: Vec<String>,
     begins: Vec<String>,
     serves: Vec<String>,
+    probes: Vec<String>,
+    #[serde(default)]
+    after_probes: Vec<String>,
     #[serde(rename = "cause")]
     pub causes: Vec<Cause>,
     #[serde(skip)]
@@ -27,6 +30,8 @@ pub struct Cause {
     pub(super) patterns: Vec<String>,
     #[serde(default)]
     pub(super) with: Vec<String>,
+    #[serde(default)]
+    until: Vec<String>,
     #[serde(default)]
     pub(super) general: bool,
     pub summary: String,
@@ -46,6 +51,8 @@ pub enum Effect {
     Exits,
     /// The server runs, but it and a peer refuse each other, or it cannot serve.
     Isolated,
+    /// The server runs, and cannot connect to a peer, which may only be stopped.
+    Waits,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -62,6 +69,9 @@ pub(super) enum Meaning {
     Mark,
     Begins,
     Serves,
+    Probe,
+    AfterProbe,
+    Until(usize),
     Cause(usize, usize),
     With(usize, usize),
 }
@@ -84,9 +94,13 @@ impl Catalogue {
     #[expect(clippy::unwrap_used, reason = "the files are built in, and a test compiles them")]
     fn compile_patterns(&self) -> (RegexSet, Vec<Meaning>) {
         let mut all: Vec<(&String, Meaning)> = Vec::new();
-        for (patterns, meaning) in
-            [(&self.marks, Meaning::Mark), (&self.begins, Meaning::Begins), (&self.serves, Meaning::Serves)]
-        {
+        for (patterns, meaning) in [
+            (&self.marks, Meaning::Mark),
+            (&self.begins, Meaning::Begins),
+            (&self.serves, Meaning::Serves),
+            (&self.probes, Meaning::Probe),
+            (&self.after_probes, Meaning::AfterProbe),
+        ] {
             all.extend(patterns.iter().map(|pattern| (pattern, meaning)));
         }
         for (at, cause) in self.causes.iter().enumerate() {
@@ -94,6 +108,7 @@ impl Catalogue {
                 cause.patterns.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::Cause(at, n))),
             );
             all.extend(cause.with.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::With(at, n))));
+            all.extend(cause.until.iter().map(|pattern| (pattern, Meaning::Until(at))));
         }
         let (patterns, meanings): (Vec<_>, Vec<_>) = all.into_iter().unzip();
         (RegexSetBuilder::new(patterns).unicode(false).build().unwrap(), meanings)

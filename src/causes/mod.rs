@@ -11,7 +11,7 @@ mod tests;
 pub use advice::{Advice, Placeholders, advise};
 pub use catalogue::{Catalogue, Cause, Effect, LastStep};
 
-use crate::facts::{BackendKind, LogReading};
+use crate::facts::{BackendKind, LogReading, LoggedCause};
 use lines::Line;
 use scan::Scanner;
 use std::collections::BTreeMap;
@@ -35,6 +35,16 @@ pub fn catalogue(backend: BackendKind) -> &'static Catalogue {
         BackendKind::Zookeeper => &ZOOKEEPER,
         BackendKind::Consul => &CONSUL,
     }
+}
+
+/// The first cause, unless that is only a peer that does not answer.
+pub fn find_own_cause(backend: BackendKind, log: &LogReading) -> Option<(&'static Cause, &LoggedCause)> {
+    find_first_cause(backend, log).filter(|(cause, _)| cause.effect != Effect::Waits)
+}
+
+pub fn find_first_cause(backend: BackendKind, log: &LogReading) -> Option<(&'static Cause, &LoggedCause)> {
+    let logged = log.causes.first()?;
+    Some((catalogue(backend).find(&logged.id)?, logged))
 }
 
 /// One server in a log.

@@ -11,6 +11,9 @@ const ERROR_LINES: usize = 3;
 /// Peers that refuse each other log that again and again.
 const RECENT_LINES: usize = 500;
 
+/// A server that waits for a peer logs little else. ZooKeeper writes 15 lines for each peer.
+const WAITING_LINES: usize = 80;
+
 /// Of a line, or a value from it, that is kept as evidence.
 const LINE_BYTES: usize = 600;
 const VALUE_BYTES: usize = 200;
@@ -45,9 +48,12 @@ impl Run {
         let mut found: Vec<usize> = self.hits.keys().copied().collect();
         found.retain(|at| cause(at).with.is_empty() || self.with.contains_key(at));
         let is_over = |at: &usize| {
-            self.has_served
-                && cause(at).effect == Effect::Isolated
-                && self.lines - self.hits[at].position > RECENT_LINES
+            let later_lines = self.lines - self.hits[at].position;
+            match cause(at).effect {
+                Effect::Exits => false,
+                Effect::Isolated => self.has_served && later_lines > RECENT_LINES,
+                Effect::Waits => later_lines > WAITING_LINES,
+            }
         };
         found.retain(|at| !is_over(at));
         // A cause that the server survived does not explain its end.
@@ -73,13 +79,15 @@ pub(super) struct Scanner<'a> {
     /// The last earlier run that is not blank.
     earlier: Option<Run>,
     process: Option<(String, String)>,
+    /// Whether the last message was about a probe of quorate.
+    is_in_probe: bool,
     /// How many lines show that it is a log of this system.
     pub(super) marks: usize,
 }
 
 impl<'a> Scanner<'a> {
     pub(super) fn new(catalogue: &'a Catalogue) -> Scanner<'a> {
-        Scanner { catalogue, run: Run::default(), earlier: None, process: None, marks: 0 }
+        Scanner { catalogue, run: Run::default(), earlier: None, process: None, is_in_probe: false, marks: 0 }
     }
 
     pub(super) fn read_line(&mut self, line: &Line) {
@@ -97,6 +105,11 @@ impl<'a> Scanner<'a> {
         }
         self.run.lines += 1;
         self.marks += usize::from(meanings.contains(&Meaning::Mark));
+        self.is_in_probe =
+            meanings.contains(&Meaning::Probe) || self.is_in_probe && meanings.contains(&Meaning::AfterProbe);
+        if self.is_in_probe {
+            return;
+        }
         if meanings.contains(&Meaning::Serves) {
             let with = std::mem::take(&mut self.run.with);
             self.run = Run { lines: self.run.lines, has_served: true, with, ..Run::default() };
@@ -107,7 +120,8 @@ impl<'a> Scanner<'a> {
             match meaning {
                 Meaning::Cause(cause, pattern) => _ = self.run.hits.insert(cause, hit(pattern)),
                 Meaning::With(cause, pattern) => _ = self.run.with.insert(cause, hit(pattern)),
-                Meaning::Mark | Meaning::Begins | Meaning::Serves => {}
+                Meaning::Until(cause) => _ = self.run.hits.remove(&cause),
+                Meaning::Mark | Meaning::Begins | Meaning::Serves | Meaning::Probe | Meaning::AfterProbe => {}
             }
         }
         self.note_error(line);
@@ -146,7 +160,7 @@ impl<'a> Scanner<'a> {
             LoggedCause {
                 id: cause.id.clone(),
                 values,
-                line: shorten(redact(&run.hits[&at].text), LINE_BYTES),
+                line: shorten(redact(run.hits[&at].text.trim_start()), LINE_BYTES),
             }
         };
         LogReading {

@@ -36,6 +36,20 @@ fn an_old_refusal_of_a_peer_is_over() {
 }
 
 #[test]
+fn a_probe_of_quorate_is_no_cause() {
+    let read = |port: u16| {
+        let log = format!(
+            "2026-01-02T03:04:05.123Z [WARN]  agent.server.rpc: Non-TLS connection attempted with VerifyIncoming set: \
+             conn=from=10.0.0.1:{port}"
+        );
+        read_log(log.as_bytes(), BackendKind::Consul).causes.len()
+    };
+    assert_eq!((read(40_178), read(40_177)), (1, 0));
+    let log = "12:00 - ERROR [LearnerHandler-/10.0.0.1:60977:L@720] - Unexpected exception\njava.net.SocketException: Socket is closed";
+    assert!(read_log(log.as_bytes(), BackendKind::Zookeeper).errors.is_empty());
+}
+
+#[test]
 fn an_unknown_failure_gives_its_errors_without_secrets() {
     let servers = read_any_log([BEGINS, STRANGE].join("\n").as_bytes());
     assert_eq!(servers[0].backend, Some(BackendKind::Etcd));

@@ -60,6 +60,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         login_refused: None,
         hashes: Observed::unknown(ASKED_ONLY_BY_DEEP),
         remembered: None,
+        behind_balancer: Default::default(),
     };
     TestFacts(Facts {
         format: FACTS_FORMAT,
@@ -86,6 +87,7 @@ fn etcd_common_member(id: &str) -> Member {
         inferred: false,
         other_cluster_id: None,
         is_vouched_for: false,
+        is_unjudged: false,
         peer_troubles: BTreeMap::new(),
         endpoint: Some(format!("https://10.0.0.{id}:2379")),
         trouble: None,

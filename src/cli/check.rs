@@ -179,13 +179,15 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let mut targets = Vec::new();
     let mut backends = Vec::new();
     let mut machines_of = Vec::new();
+    let is_alone = opened.len() == 1;
     let mut declared = config.clusters.iter();
     for (place, cluster) in opened.into_iter().enumerate() {
         match (cluster, declared.next()) {
             (Ok((target, backend)), _) => {
                 let gate = Gate::new(args, &config, Some(&target.name))?;
                 let asks_why = args.before_restart.is_none() && checks::needs_machines(&gate.selection);
-                let has_machines = target.members.values().any(|member| member.host.is_some());
+                // Of a fleet, only the machines in the config file count.
+                let has_machines = is_alone || target.members.values().any(|member| member.host.is_some());
                 machines_of.push((asks_why && has_machines).then(|| target.clone()));
                 backends.push((backend, gate.timeout));
                 targets.push(target);

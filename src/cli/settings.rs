@@ -269,7 +269,7 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
 
 fn no_target_hint() -> &'static str {
     "name a cluster in the config file, give a URL such as etcd://HOST:2379, or start a temporary cluster with \
-     `quorate lab up etcd`"
+     `quorate lab up etcd`. For a server that does not start: `quorate inspect LOGFILE`"
 }
 
 pub(super) fn parse_backend(text: &str) -> Result<BackendKind, Failure> {

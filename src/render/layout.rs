@@ -12,6 +12,10 @@ pub(super) fn write_headline(name: &str, about: &str, quorum: &QuorumReport, pag
     page.paragraph(&format!("{}  {about}", escape(name)));
     let (word, color) = match quorum.state {
         QuorumState::Healthy => ("QUORUM HEALTHY", AnsiColor::Green),
+        // How many voters serve is not known.
+        QuorumState::Degraded if quorum.failures_until_stuck.is_none() => {
+            ("QUORUM SERVES", AnsiColor::Yellow)
+        }
         QuorumState::Degraded => ("QUORUM DEGRADED", AnsiColor::Yellow),
         QuorumState::AtRisk => ("QUORUM AT RISK", AnsiColor::Yellow),
         QuorumState::Lost => ("QUORUM LOST", AnsiColor::Red),

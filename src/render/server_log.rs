@@ -26,7 +26,9 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
         page.hanging("SERVING", AnsiColor::Green, "The last run served, and logged no error after that.");
     } else if !report.last_errors.is_empty() {
         writeln!(page);
-        page.hanging("UNKNOWN", AnsiColor::Magenta, "No known cause. The last errors are:");
+        let text =
+            if report.causes.is_empty() { "No known cause. The last errors are:" } else { "Other errors:" };
+        page.hanging("UNKNOWN", AnsiColor::Magenta, text);
         for error in &report.last_errors {
             page.item("  - ", &escape(&name_source(&error.source, &error.line)));
         }

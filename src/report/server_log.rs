@@ -20,7 +20,7 @@ pub struct ServerLogReport {
     pub verdict: &'static str,
     /// For each server, the one that counts most comes first.
     pub causes: Vec<CauseReport>,
-    /// The last error lines of servers without a known cause.
+    /// The last error lines of servers without a cause of their own.
     pub last_errors: Vec<ErrorLine>,
 }
 
@@ -52,7 +52,7 @@ pub struct ErrorLine {
 
 /// A log does not show whether the other members have a quorum.
 const REPLACE: &str = "It needs new data: keep its files, and run `quorate check` for its cluster. With a quorum, `quorate member \
-                       replace MEMBER` gives it new data. Without one, `quorate recover plan` shows what can be saved.";
+                       replace CLUSTER MEMBER` gives it new data. Without one, `quorate recover plan` shows what can be saved.";
 
 impl ServerLogReport {
     pub fn new(path: String, truncated: bool, servers: &[LoggedServer]) -> ServerLogReport {
@@ -61,7 +61,11 @@ impl ServerLogReport {
         for server in servers {
             let reading = &server.reading;
             causes.extend(reading.causes.iter().filter_map(|logged| describe_cause(server, logged)));
-            let errors = reading.errors.iter().filter(|_| reading.causes.is_empty());
+            let is_explained =
+                server.backend.is_some_and(|backend| causes::find_own_cause(backend, reading).is_some());
+            let is_shown =
+                |error: &&String| is_explained || reading.causes.iter().any(|cause| cause.line == **error);
+            let errors = reading.errors.iter().filter(|error| !is_shown(error));
             last_errors
                 .extend(errors.map(|line| ErrorLine { source: server.source.clone(), line: line.clone() }));
         }

@@ -12,7 +12,7 @@
         </testcase>
         <testcase name="quorum-margin" classname="hostile">
             <failure message="2 of 3 voters are serving; 2 are needed: one more failure stops all writes. Missing: n3\x0a::error::forged%0A\x0d\x9b31m\u{202e}txt.exe\u{fffe} $a$ {0} (host-unreachable)." type="warning">2 of 3 voters are serving; 2 are needed: one more failure stops all writes. Missing: n3\x0a::error::forged%0A\x0d\x9b31m\u{202e}txt.exe\u{fffe} $a$ {0} (host-unreachable).
-fix: Start the missing voter on its own disk. If the disk is lost, `quorate member replace` removes the member first, then adds its replacement as a learner.</failure>
+fix: Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member first, then adds its replacement as a learner.</failure>
         </testcase>
         <testcase name="leader-agreement" classname="hostile">
             <system-out>Do all members see the same leader?</system-out>

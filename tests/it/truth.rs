@@ -4,7 +4,7 @@ use crate::causes::run_python;
 use crate::cluster::{server_dir, variable};
 use crate::needs;
 
-const ALL: &str = "none,stopped,wrong-setting,port-in-use,data-lost,two-stopped";
+const ALL: &str = "all";
 
 #[expect(clippy::print_stderr, reason = "the share of unknown verdicts, for --no-capture")]
 fn holds_as_root(system: &str, layout: &str, faults: &str) {
@@ -27,6 +27,7 @@ cases!(holds_as_root {
     etcd_plain("etcd", "plain", ALL),
     etcd_tls_name("etcd", "tls-name", ALL),
     etcd_login("etcd", "login", ALL),
+    etcd_peer_tls("etcd", "peer-tls", ALL),
     etcd_loopback("etcd", "loopback", ALL),
     etcd_balancer("etcd", "balancer", ALL),
     etcd_peer_network("etcd", "peer-network", ALL),
@@ -34,6 +35,7 @@ cases!(holds_as_root {
     etcd_inside_names("etcd", "inside-names", ALL),
     zookeeper_plain("zookeeper", "plain", ALL),
     zookeeper_tls_name("zookeeper", "tls-name", ALL),
+    zookeeper_peer_tls("zookeeper", "peer-tls", ALL),
     zookeeper_loopback("zookeeper", "loopback", ALL),
     zookeeper_balancer("zookeeper", "balancer", ALL),
     zookeeper_peer_network("zookeeper", "peer-network", ALL),
@@ -42,6 +44,7 @@ cases!(holds_as_root {
     consul_plain("consul", "plain", ALL),
     consul_tls_name("consul", "tls-name", ALL),
     consul_login("consul", "login", ALL),
+    consul_peer_tls("consul", "peer-tls", ALL),
     consul_loopback("consul", "loopback", ALL),
     consul_balancer("consul", "balancer", ALL),
     consul_peer_network("consul", "peer-network", ALL),

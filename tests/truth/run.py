@@ -8,27 +8,18 @@ import os
 import random
 import re
 import shlex
-import socket
 import subprocess
 import sys
 import tempfile
 import uuid
 
+from faults import FAULTS
 from systems import SYSTEMS
 from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, shell, wait
 
-# How many members each fault stops, and the causes that name it rightly on the first one's machine.
-FAULTS = {
-    "none": (0, ()),
-    "stopped": (1, ("stopped",)),
-    "wrong-setting": (1, ("flag-invalid", "invalid-value", "config-invalid")),
-    "port-in-use": (1, ("port-in-use",)),
-    "data-lost": (1, ("data-missing",)),
-    "two-stopped": (2, ("stopped",)),
-}
 # The broken member's machine is last, because its fix changes the cluster.
 STANDPOINTS = ["healthy-machine", "outside-all", "outside-one", "broken-machine"]
-TRUTH = {3: "healthy", 2: "at-risk", 1: "lost"}
+TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
 ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreement", "unstarted-member", "split-brain", "membership-drift"}
 
 
@@ -56,12 +47,13 @@ class Trial:
             self.acknowledged.append(key)
         return key in self.acknowledged
 
-    def settle(self):
+    def settle(self, victims=()):
         """Waits until the oracle agrees with what was done, and returns the truth."""
-        running = [machine for machine in self.machines if machine.is_running()]
-        if len(running) == 1:
-            wait("no write succeeds", lambda: not self.write(running[0]) and not self.write(running[0]))
-            return TRUTH[1]
+        running = [machine for machine in self.machines if machine not in victims]
+        for machine in self.machines if len(running) < 2 else victims:
+            wait(f"no write through {machine.home}", lambda: not self.write(machine))
+        if len(running) < 2:
+            return TRUTH[len(running)]
         for machine in running:
             wait(f"a write through {machine.home}", lambda: self.write(machine))
         self.system.wait_until_settled(running)
@@ -74,26 +66,6 @@ class Trial:
         assert self.settle() == "healthy"
         for key in self.acknowledged:
             wait(f"{key} is not lost", lambda: self.system.succeeds(self.system.has, self.machines[0], key))
-
-    def cause(self, fault, victims):
-        """Returns what undoes it."""
-        for victim in victims:
-            victim.stop()
-        if fault == "data-lost":
-            old = victims[0].data.rename(victims[0].home / "lost")
-            return lambda: victims[0].is_running() or old.rename(victims[0].data)
-        if fault not in ("wrong-setting", "port-in-use"):
-            return lambda: None
-        squatter = victims[0].open_socket()
-        if fault == "port-in-use":
-            squatter.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            squatter.bind(("0.0.0.0", self.system.port))
-            squatter.listen()
-        self.system.configure(victims[0], wrong=fault == "wrong-setting")
-        logged = victims[0].log.stat().st_size
-        victims[0].start()
-        wait("the server exits", lambda: victims[0].log.stat().st_size > logged and not victims[0].is_running())
-        return squatter.close
 
     def write_config(self, own):
         """What `config init` would have written there while the cluster served, without ssh."""
@@ -117,10 +89,10 @@ class Trial:
         """Returns the words before quorate, and those that name the cluster."""
         options = [f"--cacert={ROOT}/ca.pem", f"--server-name={SERVER_NAME}"] * self.system.has_tls
         options += self.system.login_options if self.system.has_login else []
-        if standpoint == "broken-machine":
-            return victim.enter(), self.write_config(victim)
-        if standpoint == "healthy-machine":
-            return healthy.enter(), options
+        if standpoint.endswith("-machine"):
+            own = victim if standpoint == "broken-machine" else healthy
+            # A server that runs is found without a config file.
+            return own.enter(), options if own.is_running() else self.write_config(own)
         addresses = dict.fromkeys(self.addresses[machine] for machine in (self.machines if standpoint == "outside-all" else [healthy]))
         return [], [f"--backend={self.system.backend}", f"--endpoints={','.join(map(self.system.url, addresses))}", *options]
 
@@ -140,9 +112,16 @@ class Trial:
         # It says that the cluster serves, and that it cannot tell with how many.
         is_partial = quorum["state"] == "degraded" and quorum["failures_until_stuck"] is None and truth != "lost"
         grade = "unknown" if quorum["state"] == "unknown" or is_partial else "right" if quorum["state"] == truth else "WRONG"
+        # From the smaller side, a split of the network looks like machines that are gone. It says so, and sends the user there.
+        is_hedged = any(f["check"] == "quorum-lost" and f.get("basis") == "inferred" and f["remedy"].startswith("Log in") for f in failed)
+        if grade == "WRONG" and fault == "cut-off" and is_hedged:
+            grade = "inferred"
         if truth == "healthy" and failed:
             grade = "WRONG"
-        if standpoint == "broken-machine" and fault != "none" and not set(causes) & set(FAULTS[fault][1]):
+        if standpoint == "broken-machine" and FAULTS[fault].causes and not set(causes) & set(FAULTS[fault].causes):
+            grade = "WRONG"
+        # A server that was only left alone has no fault of its own.
+        if set(causes) - {"peer-unreachable", *FAULTS[fault].causes}:
             grade = "WRONG"
         self.grades[grade] += 1
         print(f"{grade:8} {fault:14} {standpoint:16} {truth}: {quorum['state']} {' '.join(causes)}", flush=True)
@@ -162,14 +141,26 @@ class Trial:
         if truth != "lost":
             wait("the cluster is no worse", lambda: sum(map(self.write, self.machines)) >= 2)
 
+    def read_logs(self):
+        """The probes of `check` leave lines in the logs of healthy servers."""
+        for machine in self.machines:
+            inspected = self.run([], [self.program, "inspect", machine.log])
+            self.grades["right" if "CAUSE" not in inspected.stdout else "WRONG"] += 1
+            if inspected.returncode:
+                print(inspected.stdout)
+
     def try_fault(self, fault, standpoints, chance):
         order = chance.sample(self.machines, 3)
-        undo = self.cause(fault, order[: FAULTS[fault][0]])
-        self.is_still_broken = fault in ("wrong-setting", "port-in-use")
-        truth = self.settle()
+        victims = order[: FAULTS[fault].victims]
+        undo = [FAULTS[fault].cause(victim, self.system) for victim in victims]
+        self.is_still_broken = FAULTS[fault].outlasts_start
+        truth = self.settle(victims)
         for standpoint in standpoints:
             self.judge(fault, standpoint, truth, order[0], order[2])
-        undo()
+        if fault == "none":
+            self.read_logs()
+        for step in filter(None, undo):
+            step()
         self.heal()
 
 
@@ -178,7 +169,7 @@ def main():
     parser.add_argument("--program", type=os.path.abspath, required=True)
     parser.add_argument("--server", required=True, help="its directory")
     parser.add_argument("--seed", type=int, default=1, help="chooses the order of the faults, and their members")
-    parser.add_argument("--faults", default=",".join(FAULTS))
+    parser.add_argument("--faults", default="all", help="names, separated by commas")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("system", choices=SYSTEMS)
     parser.add_argument("layout", choices=LAYOUTS)
@@ -191,8 +182,8 @@ def main():
     shell(f"mkdir {SERVER} && mount --bind -o ro {args.server} {SERVER}")
     chance = random.Random(f"{args.seed} {args.system} {args.layout}")
     trial = Trial(args)
-    faults = args.faults.split(",")
-    for fault in chance.sample(faults, len(faults)):
+    faults = list(FAULTS) if args.faults == "all" else args.faults.split(",")
+    for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: fault != "none"):
         trial.try_fault(fault, STANDPOINTS, chance)
     print(f"{args.system} {args.layout}, seed {args.seed}:", dict(trial.grades))
     return 1 if trial.grades["WRONG"] or not trial.grades["right"] else 0

@@ -3,6 +3,7 @@
 import base64
 import http.client
 import json
+import re
 import ssl
 import struct
 
@@ -16,6 +17,7 @@ class System:
         self.machines = machines
         self.layout = layout
         self.has_tls = layout == "tls-name"
+        self.has_peer_tls = layout == "peer-tls"
         self.has_login = layout == "login"
         (ROOT / "secret").write_text(SECRET)
         (ROOT / "secret").chmod(0o600)
@@ -57,26 +59,30 @@ class System:
 
 class Etcd(System):
     backend, port, peer_port = "etcd", 2379, 2380
+    vital_files = "member/snap/db"
     login_options = ["--user=root", f"--password-file={ROOT}/secret"]
     login_setting = f'auth = {{ user = "root", password_file = "{ROOT}/secret" }}'
     is_locked = False
 
     def configure(self, machine, wrong=False):
-        initial = ",".join(f"{self.name(peer)}=http://{peer.peer_host}:2380" for peer in self.machines)
+        scheme = "https" if self.has_peer_tls else "http"
+        initial = ",".join(f"{self.name(peer)}={scheme}://{peer.peer_host}:2380" for peer in self.machines)
         advertised = "127.0.0.1" if self.layout == "loopback" else machine.host
         flags = {
             "name": self.name(machine),
             "data-dir": machine.data,
             "listen-client-urls": self.url(f"{machine.listens_on}:2379"),
             "advertise-client-urls": self.url(f"{advertised}:2379"),
-            "listen-peer-urls": f"http://{machine.peer_ip}:2380",
-            "initial-advertise-peer-urls": f"http://{machine.peer_host}:2380",
+            "listen-peer-urls": f"{scheme}://{machine.peer_ip}:2380",
+            "initial-advertise-peer-urls": f"{scheme}://{machine.peer_host}:2380",
             "initial-cluster": initial,
             "election-timeout": "soon" if wrong else 2000,
             "bcrypt-cost": 4,
         }
         if self.has_tls:
             flags |= {"cert-file": ROOT / "cert.pem", "key-file": ROOT / "key.pem"}
+        if self.has_peer_tls:
+            flags |= {"peer-cert-file": ROOT / "peer.pem", "peer-key-file": ROOT / "key.pem", "peer-trusted-ca-file": ROOT / "ca.pem"}
         machine.install([SERVER / "etcd", *(f"--{name}={value}" for name, value in flags.items())])
 
     def call(self, machine, path, body):
@@ -101,14 +107,15 @@ class Etcd(System):
 
     def wait_until_settled(self, running):
         def has_noticed(machine):
-            lines = self.request(machine, "GET", "/metrics").decode().splitlines()
-            return sum(line.startswith("etcd_network_active_peers") and line.endswith(" 1") for line in lines) == len(running) - 1
+            page = self.request(machine, "GET", "/metrics").decode()
+            return len(re.findall(r"(?m)^etcd_network_active_peers.* [1-9]$", page)) >= len(running) - 1
 
         wait("the streams between peers", lambda: all(self.succeeds(has_noticed, machine) for machine in running))
 
 
 class Consul(System):
     backend, port, peer_port = "consul", 8500, 8300
+    vital_files = "raft/raft.db"
     login_options = [f"--token-file={ROOT}/secret"]
     login_setting = f'auth = {{ token_file = "{ROOT}/secret" }}'
 
@@ -129,6 +136,10 @@ class Consul(System):
         if self.has_tls:
             settings["ports"] = {"http": -1, "https": 8500}
             settings["tls"] = {"https": {"cert_file": f"{ROOT}/cert.pem", "key_file": f"{ROOT}/key.pem"}}
+        if self.has_peer_tls:
+            files = {"cert_file": f"{ROOT}/peer.pem", "key_file": f"{ROOT}/key.pem", "ca_file": f"{ROOT}/ca.pem"}
+            checks = dict.fromkeys(("verify_incoming", "verify_outgoing", "verify_server_hostname"), True)
+            settings["tls"] = {"internal_rpc": files | checks}
         if self.has_login:
             tokens = {"initial_management": SECRET, "agent": SECRET}
             settings["acl"] = {"enabled": True, "default_policy": "deny", "tokens": tokens}
@@ -159,6 +170,7 @@ def sized(data):
 
 class Zookeeper(System):
     backend, port, peer_port = "zookeeper", 2181, 3888
+    vital_files = "version-2/snapshot.*"
 
     def name(self, machine):
         return f"server.{machine.number}"
@@ -185,6 +197,9 @@ class Zookeeper(System):
             }
         else:
             settings |= {"clientPort": 2181, "clientPortAddress": machine.listens_on}
+        if self.has_peer_tls:
+            stores = {"ssl.quorum.keyStore.location": ROOT / "peer-store.pem", "ssl.quorum.trustStore.location": ROOT / "ca.pem"}
+            settings |= {"sslQuorum": "true", **stores}
         (machine.home / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         pattern = "<encoder><pattern>%d{ISO8601} - %-5p [%t:%C{1}@%L] - %m%n</pattern></encoder>"
         appender = f'<appender name="OUT" class="ch.qos.logback.core.ConsoleAppender">{pattern}</appender>'
@@ -196,6 +211,15 @@ class Zookeeper(System):
         main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
         logging = f"-Dlogback.configurationFile={ROOT}/logback.xml"
         machine.install(["java", *jvm, logging, "-cp", f"'{SERVER}/lib/*'", main, machine.home / "zoo.cfg"])
+
+    def wait_until_settled(self, running):
+        def read_metrics(machine):
+            with self.connect(machine) as connection, connection.makefile("rb") as answer:
+                connection.sendall(b"mntr")
+                return answer.read()
+
+        synced = f"zk_synced_followers\t{len(running) - 1}\n".encode()
+        wait("the leader's followers", lambda: any(synced in (self.succeeds(read_metrics, machine) or b"") for machine in running))
 
     def call(self, machine, *requests):
         """Returns whether the last request succeeded."""

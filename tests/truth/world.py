@@ -19,6 +19,7 @@ PATIENCE = 120
 LAYOUTS = {
     "plain": "",
     "tls-name": "clients need TLS, and the certificate has only a name",
+    "peer-tls": "peers need TLS, and a certificate of the cluster's CA",
     "login": "clients need a password or a token",
     "loopback": "the API listens on loopback; the operator has tunnels",
     "balancer": "the operator reaches only a load balancer",
@@ -47,8 +48,9 @@ class Machine:
         self.data = self.home / "data"
         self.log = self.home / "log"
         self.front = f"10.77.0.1{number}"
+        self.back = f"10.88.0.1{number}"
         self.host = f"n{number}.inside.test" if layout == "inside-names" else self.front
-        self.peer_host = f"10.88.0.1{number}" if layout == "peer-network" else self.host
+        self.peer_host = self.back if layout == "peer-network" else self.host
         self.peer_ip = self.front if layout == "inside-names" else self.peer_host
         self.listens_on = "127.0.0.1" if layout == "loopback" else "0.0.0.0"
         self.home.mkdir()
@@ -57,7 +59,7 @@ class Machine:
         holder = subprocess.Popen(["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc", *init])
         children = pathlib.Path(f"/proc/{holder.pid}/task/{holder.pid}/children")
         wait("a machine", lambda: children.read_text() and self.has_booted(children.read_text().strip()))
-        for name, bridge, address in (("front", "br77", self.front), ("back", "br88", f"10.88.0.1{number}")):
+        for name, bridge, address in (("front", "br77", self.front), ("back", "br88", self.back)):
             shell(f"ip link add {name}{number} type veth peer name {name} netns {self.pid}")
             shell(f"ip link set {name}{number} master {bridge} up")
             self.shell(f"ip addr add {address}/24 dev {name} && ip link set {name} up")
@@ -124,7 +126,9 @@ def make_machines(layout):
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ca.key -out ca.pem -subj /CN=ca -days 400 && "
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem -subj /CN=server "
         f"-days 400 -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:{SERVER_NAME} -addext basicConstraints=CA:FALSE && "
-        "cat key.pem cert.pem >store.pem"
+        "openssl req -x509 -key key.pem -out peer.pem -subj /CN=peer -days 400 -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE "
+        "-addext subjectAltName=DNS:server.dc1.consul,IP:10.77.0.11,IP:10.77.0.12,IP:10.77.0.13 && "
+        "cat key.pem cert.pem >store.pem && cat key.pem peer.pem >peer-store.pem"
     )
     return [Machine(number, layout) for number in (1, 2, 3)]
 

@@ -151,6 +151,9 @@ pub struct Member {
     /// Whether its peers report that it takes part, although it did not answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_vouched_for: bool,
+    /// Whether it is hidden from this machine, and no peer could tell whether it takes part.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unjudged: bool,
     /// Failure domain, from the config file.
     pub zone: Option<String>,
     /// Server version, such as `3.6.16`.

@@ -9,11 +9,14 @@ pub use quota::Quota;
 use super::{CommonFacts, Histogram, Member, Observed, Window};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// etcd's own facts. `members` has one entry per address that was tried, in the order of `CommonFacts::endpoints`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EtcdFacts {
+    /// Ids of members that reported a leader through a balancer, where some member could not be asked directly.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub behind_balancer: BTreeSet<String>,
     pub members: Vec<EtcdMember>,
     /// Whether the cluster keeps Kubernetes objects, and how they are stored.
     pub kubernetes: Observed<KubernetesStore>,
@@ -220,6 +223,14 @@ pub struct EtcdMetrics {
     pub peer_sent_failures: BTreeMap<String, f64>,
     /// Connected peers by hex id; 1 = active. The server counts a peer once per stream.
     pub active_peers: BTreeMap<String, f64>,
+    #[serde(skip)]
+    pub has_leader: bool,
+    /// From each peer by its hex id, since start.
+    #[serde(skip)]
+    pub received_bytes: BTreeMap<String, f64>,
+    /// Of the connected members that gave no answer, those from which this leader has received messages since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heard_from: Option<BTreeSet<String>>,
 }
 
 /// Counters since the server's start. `None` where this version has no such metric.

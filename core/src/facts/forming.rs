@@ -18,6 +18,9 @@ pub struct FormingCluster {
     pub seen: usize,
     /// Addresses without an answer behind which a cluster may serve.
     pub unseen: usize,
+    /// RPC addresses of servers that run on the machines in `retry_join`, but are not in the gossip pool of these.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unjoined: Vec<String>,
     /// When an earlier run saw a cluster there.
     pub had_cluster_at: Option<Timestamp>,
 }

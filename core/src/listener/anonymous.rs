@@ -6,7 +6,7 @@ use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, Certificate, Listener, ListenerKind, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{Reply, connect_tcp, connect_tls, request_page};
+use crate::transport::exchange::{Reply, connect_probe, connect_tls, request_page};
 use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
 use crate::transport::trouble::from_tls_error;
 use rustls::SupportedProtocolVersion;
@@ -135,7 +135,7 @@ pub async fn probe_plaintext(
     connecting: Deadline,
     deadline: Deadline,
 ) -> PlaintextReply {
-    let mut stream = match connect_tcp(dialer, address, connecting).await {
+    let mut stream = match connect_probe(dialer, address, connecting).await {
         Ok(stream) => stream,
         Err(trouble) => return PlaintextReply::Unreachable(trouble),
     };
@@ -171,7 +171,7 @@ pub async fn probe_tls(
     let capture = ChainCapture::default();
     let asked = CertificateRequest::default();
     let config = anonymous_config(&capture, &asked, &["http/1.1"], only);
-    let connected = match connect_tcp(dialer, address, deadline).await {
+    let connected = match connect_probe(dialer, address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };

@@ -6,7 +6,7 @@ use crate::dialer::Dialer;
 use crate::facts::{Observed, TroubleKind, WEAK_CIPHER};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::connect_tcp;
+use crate::transport::exchange::connect_probe;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -79,7 +79,7 @@ async fn probe_version(
     deadline: Deadline,
 ) -> Result<bool, TroubleKind> {
     let deadline = deadline.limited_to(ANSWER_TIMEOUT);
-    let mut stream = connect_tcp(dialer, address, deadline).await.map_err(|trouble| trouble.kind)?;
+    let mut stream = connect_probe(dialer, address, deadline).await.map_err(|trouble| trouble.kind)?;
     let mut reply = Vec::new();
     let exchange = async {
         stream.write_all(&client_hello(version, &address.host)).await?;

@@ -122,7 +122,9 @@ impl FileReader {
             return Err(unexpected_content(
                 path,
                 what,
-                Some("a dataDir, the directory version-2 in it, or a file of that"),
+                Some(
+                    "a dataDir, the directory version-2 in it, or a file of that; for a server that never ran, its text log",
+                ),
             ));
         }
         self.facts.myid.clone_from(&layout.myid);

@@ -6,6 +6,13 @@ use crate::facts::FormingCluster;
 /// Nothing is written there. But servers that did not answer may have a cluster without these, if they are a majority.
 pub(super) fn judge_forming(forming: &FormingCluster) -> (QuorumState, Option<usize>, String) {
     let why = describe_forming(forming);
+    if !forming.unjoined.is_empty() {
+        let others = forming.unjoined.join(", ");
+        let why = format!(
+            "{why}; servers that it has not joined run at {others}, and may have a leader: check there"
+        );
+        return (QuorumState::Unknown, None, why);
+    }
     let expected = forming.expected.first().map_or(1, |expected| *expected as usize);
     if forming.unseen < majority_size(expected) {
         return (QuorumState::Lost, Some(0), why);
@@ -43,7 +50,7 @@ mod tests {
             expected: expected.to_vec(),
             seen,
             unseen,
-            had_cluster_at: None,
+            ..FormingCluster::default()
         };
         let table = [
             (
@@ -76,6 +83,12 @@ mod tests {
                 forming(2, &[3], 2, 1),
                 QuorumState::Lost,
                 "2 servers answer and have never had a leader; they expect 3 and see 2",
+            ),
+            (
+                FormingCluster { unjoined: vec!["10.0.0.1:8300".into()], ..forming(1, &[3], 1, 0) },
+                QuorumState::Unknown,
+                "1 server answers and has never had a leader; it expects 3 and sees 1; servers that it has not joined run \
+                 at 10.0.0.1:8300, and may have a leader: check there",
             ),
         ];
         for (forming, state, why) in table {

@@ -1,24 +1,34 @@
 //! Members that only this machine cannot reach are judged by what their peers report.
 
-use super::agreed_leader;
-use crate::facts::{Facts, Member, NativeFacts, QuorumRead, Role, TroubleKind};
+use super::{agreed_leader, have_quorum};
+use crate::facts::{
+    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, TroubleKind, ZookeeperFacts,
+};
 
 /// For reports only. A plan must see a member itself before it relies on it: such a report can be some seconds old.
 pub fn mark_vouched_members(facts: &mut Facts) {
     let common = &facts.common;
     let has_served = |member: &&Member| matches!(member.quorum_read.known(), Some(QuorumRead::Served { .. }));
-    let (Some(witness), Some(leader)) = (common.reachable_members().find(has_served), agreed_leader(common))
-    else {
-        return;
-    };
-    let hidden = common.members.iter().filter(|member| is_hidden(member));
-    let vouched: Vec<String> = hidden
+    let Some(witness) = common.reachable_members().find(has_served) else { return };
+    let leader = agreed_leader(common);
+    let leader = leader.as_deref();
+    let ask_peers = |member: &Member| match &facts.native {
         // The read went through the leader.
-        .filter(|member| member.id == leader || is_reported(facts, member, witness, &leader))
-        .map(|member| member.id.clone())
-        .collect();
-    for member in facts.common.members.iter_mut().filter(|member| vouched.contains(&member.id)) {
-        member.is_vouched_for = true;
+        _ if leader == Some(&member.id) => Some(true),
+        NativeFacts::Etcd(etcd) => ask_etcd(etcd, common, member, witness, leader),
+        NativeFacts::Zookeeper(zookeeper) => ask_zookeeper(zookeeper, common, member, leader),
+        NativeFacts::Consul(consul) => {
+            let server = consul.health.known()?.servers.get(&member.id)?;
+            Some(server.healthy && server.voter == member.voter)
+        }
+    };
+    let reports: Vec<Option<Option<bool>>> =
+        common.members.iter().map(|member| is_hidden(member).then(|| ask_peers(member))).collect();
+    // Then some voter serves that cannot be reached, and silence says nothing about any of them.
+    let is_partly_blind = !have_quorum(common, common.reachable_members());
+    for (member, report) in facts.common.members.iter_mut().zip(reports) {
+        member.is_vouched_for = report == Some(Some(true));
+        member.is_unjudged = report == Some(None) && is_partly_blind;
     }
 }
 
@@ -34,27 +44,46 @@ fn is_hidden(member: &Member) -> bool {
         && member.trouble.as_ref().is_some_and(|trouble| is_ours(trouble.kind))
 }
 
-fn is_reported(facts: &Facts, member: &Member, witness: &Member, leader: &str) -> bool {
-    match &facts.native {
-        // Members keep a stream to each peer, and count it as lost after 5 s of silence (rafthttp `ConnReadTimeout`).
-        NativeFacts::Etcd(etcd) => {
-            let find_metrics = |id: &str| etcd.members.iter().find(|native| native.id == id)?.metrics.known();
-            let metrics = find_metrics(leader).or_else(|| find_metrics(&witness.id));
-            metrics
-                .and_then(|metrics| metrics.active_peers.get(&member.id))
-                .is_some_and(|streams| *streams > 0.0)
-        }
-        // The leader only counts its followers, so it speaks for all of them or for none.
-        NativeFacts::Zookeeper(zookeeper) => {
-            let is_leading =
-                facts.common.find_member(leader).is_some_and(|leader| leader.role == Role::Leader);
-            let native = zookeeper.members.iter().find(|native| native.id == leader).filter(|_| is_leading);
-            let synced = native.and_then(|native| native.metric("synced_followers"));
-            member.voter && synced.is_some_and(|synced| synced as usize + 1 == facts.common.voters().count())
-        }
-        NativeFacts::Consul(consul) => {
-            let server = consul.health.known().and_then(|health| health.servers.get(&member.id));
-            server.is_some_and(|server| server.healthy && server.voter == member.voter)
-        }
+/// `None` if no peer can tell.
+fn ask_etcd(
+    etcd: &EtcdFacts,
+    common: &CommonFacts,
+    member: &Member,
+    witness: &Member,
+    leader: Option<&str>,
+) -> Option<bool> {
+    if etcd.behind_balancer.contains(&member.id) {
+        return Some(true);
     }
+    let find_metrics = |id: &str| etcd.members.iter().find(|native| native.id == id)?.metrics.known();
+    let metrics = leader.and_then(find_metrics).or_else(|| find_metrics(&witness.id))?;
+    if metrics.active_peers.get(&member.id).is_none_or(|streams| *streams <= 0.0) {
+        return Some(false);
+    }
+    // Followers send each other nothing, and a stream outlasts a machine that has lost power. Its peer port shows that it runs.
+    let heard = metrics.heard_from.as_ref().map(|heard| heard.contains(&member.id));
+    heard.or_else(|| common.views.iter().any(|view| view.source == member.id).then_some(true))
+}
+
+/// `None` if no peer can tell.
+fn ask_zookeeper(
+    zookeeper: &ZookeeperFacts,
+    common: &CommonFacts,
+    member: &Member,
+    leader: Option<&str>,
+) -> Option<bool> {
+    let is_down = |voter: &Member| voter.trouble.as_ref().is_some_and(|trouble| trouble.kind.proves_down());
+    let may_run = || common.voters().filter(|voter| !is_down(voter));
+    // Only a server that takes part opens sessions.
+    let has_session = common.endpoints.iter().any(|endpoint| endpoint.shared_by.contains(&member.id));
+    let is_needed = have_quorum(common, may_run())
+        && !have_quorum(common, may_run().filter(|voter| voter.id != member.id));
+    if has_session || is_needed {
+        return Some(true);
+    }
+    // The leader only counts its followers, so it speaks for all that may run, or for none.
+    let leader = common.find_member(leader?).filter(|leader| leader.role == Role::Leader && member.voter)?;
+    let synced =
+        zookeeper.members.iter().find(|native| native.id == leader.id)?.metric("synced_followers")?;
+    Some(synced as usize + 1 == may_run().count())
 }

@@ -1,16 +1,20 @@
 //! Looks at the machines of members that do not serve. It only reads, with few commands, and all machines at once.
 
 mod disk;
+mod here;
 mod settings;
 
 pub use disk::find_damage;
+pub use here::add_members_here;
 
 use crate::facts::{
     BackendKind, Facts, Member, MemberMachine, Observed, ServerActivity, StartObstacle, TroubleKind,
 };
+use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
+use crate::inventory::find_servers_of;
 use crate::plan::ProcessSpec;
-use crate::service::{LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
+use crate::service::{Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
@@ -91,13 +95,24 @@ async fn look_at_machine(
         Some(Err(why)) => (None, vec![Err(why)]),
         None => (None, Vec::new()),
     };
-    let settings = launch.map(|launch| ServerSettings::read(backend, &launch)).unwrap_or_default();
+    let mut settings = launch.map(|launch| ServerSettings::read(backend, &launch)).unwrap_or_default();
+    let mut given_path = settings.given_path.clone();
+    let program = Path::new(name_program(backend));
+    let is_program =
+        |process: &Process| process.argv.first().is_some_and(|word| Path::new(word).ends_with(program));
+    if given_path.is_none() && processes.iter().any(is_program) {
+        given_path = find_given_path(backend, member, at, host, deadline).await;
+    }
     let trace = member.data_dir.as_ref().map(|dir| ProcessSpec {
         program: name_program(backend).into(),
-        path: settings.given_path.clone().unwrap_or_else(|| dir.clone()),
+        path: given_path.unwrap_or_else(|| dir.clone()),
         data_dir: Some(dir.clone()),
     });
-    let pid = find_process(trace.as_ref(), processes, host, deadline).await;
+    let process = find_process(trace.as_ref(), processes, host, deadline).await;
+    if let Some(process) = process.as_ref().filter(|_| settings == ServerSettings::default()) {
+        settings = ServerSettings::read(backend, &Launch::Command(LaunchCommand::from_process(process)));
+    }
+    let pid = process.map(|process| process.id.pid);
     let user = service.as_ref().and_then(|service| service.user.as_deref());
     let (state, files, disk) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
@@ -129,16 +144,28 @@ fn to_text(path: &Path) -> String {
     path.display().to_string()
 }
 
+/// Where no service tells it: the path among the arguments of the running server that has this member's data.
+async fn find_given_path(
+    backend: BackendKind,
+    member: &DeclaredMember,
+    at: &HostSpec,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<PathBuf> {
+    let found = find_servers_of(&[backend], host, at, false, deadline).await.ok()?;
+    found.servers.into_iter().find(|server| server.member.data_dir == member.data_dir)?.process_path
+}
+
 async fn find_process(
     trace: Option<&ProcessSpec>,
     mut processes: Vec<Process>,
     host: &dyn Host,
     deadline: Deadline,
-) -> Option<u32> {
+) -> Option<Process> {
     let matcher = trace?.to_matcher();
     processes.retain(|process| (matcher.belongs)(process));
     let found = trusted::identify_server_processes(host, processes, &matcher.data, deadline).await.ok()?;
-    found.running().next().map(|process| process.id.pid)
+    found.running().next().cloned()
 }
 
 async fn read_state(

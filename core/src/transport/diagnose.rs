@@ -2,7 +2,7 @@
 
 use super::Deadline;
 use super::address::Address;
-use super::exchange::{Reply, connect_tcp, connect_tls, request_page};
+use super::exchange::{Reply, connect_probe, connect_tls, request_page};
 use super::tls::{CertificateRequest, ChainCapture, TlsMaterial, anonymous_config};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
@@ -66,7 +66,7 @@ async fn diagnose_tls(
     expected: ExpectedService,
     deadline: Deadline,
 ) -> Diagnosis {
-    let stream = connect_tcp(dialer, address, deadline).await?;
+    let stream = connect_probe(dialer, address, deadline).await?;
     let host = material.server_name().unwrap_or(&address.host);
     let config = material.client_config(&["h2", "http/1.1"]);
     let mut stream = match connect_tls(config, host, stream, deadline).await {
@@ -131,7 +131,7 @@ async fn diagnose_plaintext(
     expected: ExpectedService,
     deadline: Deadline,
 ) -> Diagnosis {
-    let mut stream: TcpStream = connect_tcp(dialer, address, deadline).await?;
+    let mut stream: TcpStream = connect_probe(dialer, address, deadline).await?;
     let reply = request_page(&mut stream, address, expected.path, deadline).await;
     // etcd's TLS port closes a plaintext connection without an answer.
     if matches!(reply, Reply::Closed(_)) && !address.tls && speaks_tls(dialer, address, deadline).await {
@@ -144,7 +144,7 @@ async fn diagnose_plaintext(
 async fn speaks_tls(dialer: &Dialer, address: &Address, deadline: Deadline) -> bool {
     let capture = ChainCapture::default();
     let config = anonymous_config(&capture, &CertificateRequest::default(), &[], None);
-    let Ok(stream) = connect_tcp(dialer, address, deadline).await else { return false };
+    let Ok(stream) = connect_probe(dialer, address, deadline).await else { return false };
     let _ = connect_tls(config, &address.host, stream, deadline).await;
     !capture.chain().is_empty()
 }

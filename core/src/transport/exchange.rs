@@ -42,10 +42,22 @@ pub async fn connect_tcp(
     address: &Address,
     deadline: Deadline,
 ) -> Result<TcpStream, Trouble> {
-    let stream = await_connection(dialer.connect(address), deadline).await?;
-    // A small request must not wait for an acknowledgement.
+    await_connection(dialer.connect(address), deadline).await.map(send_at_once)
+}
+
+/// For a connection that the server may refuse, and log.
+pub async fn connect_probe(
+    dialer: &Dialer,
+    address: &Address,
+    deadline: Deadline,
+) -> Result<TcpStream, Trouble> {
+    await_connection(dialer.connect_probe(address), deadline).await.map(send_at_once)
+}
+
+/// A small request must not wait for an acknowledgement.
+fn send_at_once(stream: TcpStream) -> TcpStream {
     let _ = stream.set_nodelay(true);
-    Ok(stream)
+    stream
 }
 
 pub async fn await_connection<T>(

@@ -166,7 +166,7 @@ fn check_keyring_file(file: &KeyringFile, policy: &Policy) -> Vec<Problem> {
         Observed::Known(ConfiguredKey::Absent) => Some((
             Severity::Warning,
             "the gossip key in its configuration is not in its keyring. Consul ignores `encrypt` while \
-             serf/local.keyring exists; without that file the server would start with a key that no other node has",
+             serf/local.keyring exists",
         )),
         Observed::Known(ConfiguredKey::Secondary) => Some((
             Severity::Info,
@@ -176,8 +176,9 @@ fn check_keyring_file(file: &KeyringFile, policy: &Policy) -> Vec<Problem> {
         Observed::Known(ConfiguredKey::Primary | ConfiguredKey::Unset) | Observed::Unknown(_) => None,
     };
     if let Some((severity, message)) = message {
-        let remedy = "Set `encrypt` in every agent's configuration to the primary key (`consul keyring \
-                      -list-primary`). No restart is needed.";
+        let remedy = "See the cluster's key: `consul keyring -list-primary` on a server that has a leader. If `encrypt` is \
+                      another key, set it to this one; no restart is needed. If it is the same, the keyring is wrong: stop \
+                      this server, rename local.keyring and remote.keyring in serf/, and start it.";
         problems.push(Problem::new(severity, message).with_value("keys", file.keys).with_remedy(remedy));
     }
     if file.age_days > policy.value(&MAX_KEY_AGE) {

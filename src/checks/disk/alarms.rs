@@ -1,5 +1,5 @@
 use crate::facts::parse_alarm;
-use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member};
+use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member, Quota};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,6 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 const REMEDY: &str = "NOSPACE: `quorate defrag` saves a snapshot, compacts, defragments and disarms. \
                       CORRUPT: the member that the alarm names may have the only right data. Replace \
                       no member before you have compared them (`quorate runbook show etcd-data-divergence`), then disarm.";
+
+const MAKE_ROOM: &str = "`quorate defrag` saves a snapshot, compacts, defragments and disarms. Set --auto-compaction-retention, so \
+                         that the history does not fill the quota again.";
+
+const ONLY_DISARM: &str = "Every database uses less than half of its quota again, so only the alarm is left: `etcdctl alarm disarm`. \
+                           Set --auto-compaction-retention, so that the history does not fill the quota again.";
 
 pub(super) const CHECK: Check = Check {
     slug: "alarms",
@@ -50,7 +56,13 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
         );
     }
     for ((id, kind), reporters) in alarms {
-        tally.add_problem(alarm_problem(&id, kind, common).with_value("reported_by", reporters));
+        let remedy = match kind.as_str() {
+            "NOSPACE" if has_room(etcd, common) => ONLY_DISARM,
+            "NOSPACE" => MAKE_ROOM,
+            _ => REMEDY,
+        };
+        let problem = alarm_problem(&id, kind, common).with_value("reported_by", reporters);
+        tally.add_problem(Problem { remedy: problem.remedy.or(Some(remedy)), ..problem });
     }
     for error in other {
         tally.add_problem(
@@ -59,6 +71,17 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
     }
     tally.add_evidence("members_asked", etcd.responding_members(common).count());
     tally.into_outcome()
+}
+
+/// Whether every database is so far below its quota that the alarm would not come back at once.
+fn has_room(etcd: &EtcdFacts, common: &CommonFacts) -> bool {
+    let roomy =
+        etcd.responding_members(common).filter(|(member, status)| match member.quota(status).known() {
+            Some(Quota::Bytes(quota)) => status.db_size < quota / 2,
+            Some(Quota::Disabled) => true,
+            None => false,
+        });
+    roomy.count() == common.members.len()
 }
 
 /// A restore raises the stored alarm again, with a member id that no longer exists.

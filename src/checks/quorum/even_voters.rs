@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, VoteRule, ZookeeperFacts};
+use crate::facts::{BackendKind, CommonFacts, VoteRule, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum;
@@ -64,7 +64,10 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                  removed any more. One voter alone would be safer",
             )
             .with_value("voters", voters)
-            .with_remedy("Add a third voter now, while both voters serve: `quorate member add`."),
+            .with_remedy(match facts.members.len() > voters && facts.backend == BackendKind::Etcd {
+                true => "A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`.",
+                false => "Add a third voter now, while both voters serve: `quorate member add`.",
+            }),
         ),
         _ if facts.votes != VoteRule::Majority => Outcome::NotApplicable(
             "the voters are in weighted groups: the number of voters alone does not decide".into(),

@@ -3,6 +3,8 @@
 mod autopilot;
 pub(super) mod before_restart;
 mod even_voters;
+#[cfg(test)]
+mod hidden_voters_tests;
 mod leader_agreement;
 mod learner_stuck;
 mod linearizable_read;

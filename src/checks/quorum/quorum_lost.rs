@@ -49,6 +49,9 @@ pub(super) const CHECK: Check = Check {
 
 const LOSS: &str = "{why}. No write can succeed.";
 
+const START_ADDED_VOTER: &str = "A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
+    cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.";
+
 /// What to do about a lost quorum.
 struct LossRemedy {
     start: &'static str,
@@ -57,14 +60,15 @@ struct LossRemedy {
 }
 
 const START_LOST_MEMBERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start on its own disk, start it: no data is lost. If too many are lost for good, recover from \
-     what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost \
+    "If a lost voter can start on its own disk, start it: no data is lost. If not, `quorate inspect LOGFILE` says why. If \
+     too many are lost for good, recover from what is left: `quorate recover run` shows the plan and asks first. Never add a member to a cluster that has lost \
      quorum."
 );
 
 const START_LOST_VOTERS: LossRemedy = loss_remedy!(
-    "If a lost voter can start with its own data directory, start it. Never start a voter with an empty data directory \
-     while quorum is lost: empty voters can outvote the voters that have the data. If that has happened, or if too \
+    "If a lost voter can start with its own data directory, start it. If not, `quorate inspect LOGFILE` says why. \
+     Unless the ensemble is new, never start one with an empty \
+     data directory while quorum is lost: empty voters can outvote the voters that have the data. If that has happened, or if too \
      many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
@@ -72,6 +76,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if quorum.state != QuorumState::Lost {
         return judge_quorum(quorum);
+    }
+    if facts.backend == BackendKind::Etcd && super::unstarted_member::explains_loss(facts) {
+        return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(START_ADDED_VOTER));
     }
     let remedy = match facts.backend {
         BackendKind::Etcd => START_LOST_MEMBERS,

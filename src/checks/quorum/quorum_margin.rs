@@ -20,12 +20,12 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy {
-            etcd: "Start the missing voter on its own disk. If the disk is lost, `quorate member replace` removes the member \
+            etcd: "Start the missing voter on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, `quorate member replace` removes the member \
                    first, then adds its replacement as a learner.",
-            zookeeper: "Start the missing voter with its own dataDir and myid. If its disk is lost, start it with \
+            zookeeper: "Start the missing voter with its own dataDir and myid; `quorate inspect LOGFILE` says why it stopped. If its disk is lost, start it with \
                         an empty dataDir and the same myid while the other voters serve: it copies the data from \
                         the leader. `quorate member replace` does that.",
-            consul: "Start the missing server on its own disk. If the disk is lost, remove the server (`quorate \
+            consul: "Start the missing server on its own disk; `quorate inspect LOGFILE` says why it stopped. If the disk is lost, remove the server (`quorate \
                      member replace`), start a replacement with an empty data directory, and wait \
                      until it is a voter.",
         },
@@ -50,6 +50,10 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             None => None,
         })
         .collect();
+    let silent: Vec<&Member> =
+        facts.voters().filter(|voter| !voter.reachable && !voter.is_vouched_for).collect();
+    let is_only_hidden =
+        !missing.is_empty() && silent.iter().filter(|voter| voter.is_unjudged).count() == missing.len();
     let message = match (quorum.state, quorum.failures_until_stuck) {
         (QuorumState::AtRisk, _) if quorum.serving == quorum.voters => {
             return Outcome::NotApplicable(
@@ -58,6 +62,10 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         }
         (QuorumState::AtRisk, _) => "{why}: one more failure stops all writes. Missing: {missing}.",
         (QuorumState::Degraded, Some(_)) => "{why}; {margin} more can fail. Missing: {missing}.",
+        (QuorumState::Degraded, None) if is_only_hidden => {
+            let why = format!("whether these voters serve: {}. {ASK_ALL}", missing.join(", "));
+            return Outcome::unknown(why, Severity::Warning);
+        }
         (QuorumState::Degraded, None) => "{why}. Not reached: {missing}.",
         (QuorumState::Healthy, _) => {
             let margin =
@@ -71,8 +79,6 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         .with_value("why", quorum.why)
         .with_value("missing", missing)
         .with_value("margin", quorum.failures_until_stuck.unwrap_or(0));
-    let silent: Vec<&Member> =
-        facts.voters().filter(|voter| !voter.reachable && !voter.is_vouched_for).collect();
     if !silent.is_empty() {
         let is_unasked = |voter: &&Member| {
             voter.started
@@ -98,6 +104,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
 
 pub(super) const WAIT_FOR_DEFRAGMENTATION: &str = "Wait: a member that is being defragmented answers again when its file is \
     written. Do not restart, remove or recover it. If it takes long, end clients that read a snapshot from it.";
+
+const ASK_ALL: &str = "Give the client address of every voter, or run the check on the machine of the leader";
 
 const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
                                the client address of every voter, separated by commas or in the config file, or run \

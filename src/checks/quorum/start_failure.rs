@@ -42,8 +42,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         return match quorum.state {
             QuorumState::Healthy => Outcome::NothingToCheck("all voters serve".into()),
             _ => Outcome::NotApplicable(
-                "the machines of the members that do not serve are unknown: run it there, or set members.NAME.host in the \
-                 config file"
+                "the machines of the members that do not serve are unknown: run it there, set members.NAME.host in the config \
+                 file, or give a log to `quorate inspect`"
                     .into(),
             ),
         };
@@ -57,7 +57,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                 gaps.push(Gap::new(Some(name.clone()), format!("its machine: {why}"), Severity::Warning))
             }
             Observed::Known(machine) => {
-                let found = diagnose(facts.backend, name, machine);
+                let found = diagnose(facts, name, machine);
                 problems.extend(found.map(|found| describe(found, name, machine, facts, severity)));
             }
         }
@@ -83,6 +83,12 @@ fn describe(
         && facts.members.iter().any(|member| member.name == name && member.started);
     if found.then == LastStep::Start && has_run && has_lost_data(machine) {
         found.then = LastStep::Replace;
+    }
+    let is_stranger = |member: &Member| {
+        member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
+    };
+    if found.id == "cluster-id-mismatch" && facts.members.iter().any(is_stranger) {
+        super::unstarted_member::LEAVE_OTHER_CLUSTER.clone_into(&mut found.fix);
     }
     let last_step = match found.then {
         LastStep::Start => describe_start(machine, found.fix.is_empty()),

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, Member};
+use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use crate::quorum;
@@ -35,6 +35,30 @@ pub(super) const LEAVE_OTHER_CLUSTER: &str = "Stop the server that is in another
     the id of that cluster is in it. Then start it with an empty data directory and --initial-cluster-state=existing. If it \
     has served in this cluster before, `quorate member replace` must come first.";
 
+/// A member counts as started only once a leader has stored its name.
+const FORM_CLUSTER: &str = "The cluster has never had a leader, and has no data. Start all members with the same --initial-cluster. \
+    If they run, open the peer port between them: `quorate inspect LOGFILE` shows which connection fails.";
+
+const START_ADDED_MEMBER: &str = "Start it with an empty data directory, --name=NAME, --initial-advertise-peer-urls={peer}, \
+    --initial-cluster-state=existing and --initial-cluster={initial_cluster}. Or remove it while a quorum serves: `quorate member \
+    remove`. Next time, add a member as a learner: that does not change the quorum.";
+
+/// Whether the quorum is lost only because voters were added that never started.
+pub(super) fn explains_loss(facts: &CommonFacts) -> bool {
+    let runs = |voter: &Member| voter.reachable || voter.leader.known().is_some();
+    facts.voters().any(|voter| voter.started)
+        && facts.voters().any(|voter| !voter.started)
+        && facts.voters().all(|voter| !voter.started || runs(voter))
+}
+
+fn list_initial_cluster(facts: &CommonFacts) -> String {
+    let pairs = facts.members.iter().flat_map(|member| {
+        let name = if member.name.is_empty() { "NAME" } else { &member.name };
+        member.peer_urls.iter().map(move |url| format!("{name}={url}"))
+    });
+    pairs.collect::<Vec<_>>().join(",")
+}
+
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if let Some(why) = facts.unconfirmed_membership_reason() {
         return Outcome::unknown(format!("the current members: {why}"), Severity::Critical);
@@ -48,7 +72,14 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let needed = quorum::majority_size(voters);
     let mut tally = Tally::new();
     tally.judge_each(facts.members.iter().filter(|m| !m.started), |member, tally| {
-        tally.add_problem(unstarted_problem(member, voters, started, needed));
+        let problem = unstarted_problem(member, voters, started, needed);
+        tally.add_problem(match problem.remedy {
+            None if facts.backend == BackendKind::Etcd && started == 0 => problem.with_remedy(FORM_CLUSTER),
+            None if facts.backend == BackendKind::Etcd => problem
+                .with_value("initial_cluster", list_initial_cluster(facts))
+                .with_remedy(START_ADDED_MEMBER),
+            _ => problem,
+        });
     });
     tally.add_evidence("members", facts.members.len());
     tally.into_outcome()
@@ -69,7 +100,7 @@ fn unstarted_problem(member: &Member, voters: usize, started: usize, needed: usi
         true if started < needed => (
             Severity::Critical,
             "the voter at {peer} has never started: {needed} of {voters} voters are needed, but only \
-             {started} have ever started",
+             {started} ever started",
         ),
         true => (
             Severity::Warning,
@@ -96,6 +127,12 @@ mod tests {
             facts.member_mut(name).started = false;
         }
         facts
+    }
+
+    #[test]
+    fn a_cluster_that_never_formed_has_no_added_voter() {
+        assert!(explains_loss(&cluster_with_unstarted(2, &["n2"]).0.common));
+        assert!(!explains_loss(&cluster_with_unstarted(2, &["n1", "n2"]).0.common));
     }
 
     #[test]

@@ -58,8 +58,8 @@ fn check_pair(pair: &TlsKeyPair, member: &Member, settings: Option<&ConsulSettin
     let required = settings.filter(|s| s.verify_server_hostname == Some(true)).map(|s| &s.server_name);
     let missing = required.filter(|name| pair.of.contains("internal_rpc") && !leaf.names.contains(name));
     if let Some(name) = missing {
-        let message = "the certificate {file} does not contain the name {name}: after a reload or restart the other \
-                       servers refuse this server";
+        let message = "the certificate {file} does not contain the name {name}: the other servers refuse a server \
+                       that presents it";
         let problem = Problem::new(Severity::Critical, message).with_value("file", pair.cert_file.as_str());
         tally.add_problem(problem.with_value("name", name.as_str()).with_hazards([Hazard::Restart]));
     }

@@ -86,7 +86,10 @@ pub(super) fn change_with_machine(
         Ok(Some(machines)) => machines,
         other => {
             let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
-            let report = forecast_changes(subject, &order, true, context)?;
+            let mut report = forecast_changes(subject, &order, true, context)?;
+            if report.first_refusal().is_some() && !options.list_only {
+                advise_to_empty_by_hand(&mut report, subject, new, &order, context)?;
+            }
             let machine_skipped = other.err();
             if let Some(why) = machine_skipped.as_ref().filter(|_| !how.dry_run) {
                 context.notify(&format!("warning: only the member list can be changed: {why}"));
@@ -144,6 +147,33 @@ pub(super) fn change_with_machine(
         }
     })?;
     ended.map(|_| 0)
+}
+
+/// A ZooKeeper server that keeps its line needs no reconfig, so a refusal of that is no reason to edit the list by hand.
+fn advise_to_empty_by_hand(
+    report: &mut ChangeReport,
+    subject: &ObservedCluster,
+    new: &NewServer<'_>,
+    order: &ChangeRequest<'_>,
+    context: &Context,
+) -> Result<(), Failure> {
+    let Some(old) = new.find_same_member().filter(|_| subject.target.backend == BackendKind::Zookeeper)
+    else {
+        return Ok(());
+    };
+    let removal = ChangeRequest { changes: &order.changes[..1], ..*order };
+    if forecast_changes(subject, &removal, false, context)?.first_refusal().is_none() {
+        report.steps.truncate(1);
+        let name = old.label();
+        report.advice_mut().for_each(|advice| {
+            *advice = format!(
+                "{name} can keep its line. While the other voters serve, stop it, rename version-2 in its dataDir and \
+                 dataLogDir, keep its myid, and start it: it copies the data from the leader. With `host`, `data_dir` and \
+                 `service` of {name} in the config file, this command does that."
+            );
+        });
+    }
+    Ok(())
 }
 
 /// The error says why nothing can be done on the machine of the new member.

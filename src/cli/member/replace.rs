@@ -64,8 +64,10 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
         BackendKind::Etcd | BackendKind::Consul => member.name.clone(),
     };
     let Some(name) = args.name.clone().or_else(|| Some(own_name).filter(|n| !n.is_empty())) else {
-        return Err(Failure::usage(format!("{} has no name", member.label()))
-            .hint("say with --name what its replacement will call itself"));
+        return Err(Failure::usage(format!("{} has no name", member.label())).hint(format!(
+            "say what its replacement will call itself: `{}`",
+            suggest_command("member replace --name NAME", &subject.target, &[&member.id])
+        )));
     };
     let peer_urls =
         if args.peer_urls.is_empty() { own_addresses(member, &subject) } else { args.peer_urls.clone() };

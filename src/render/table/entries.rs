@@ -106,7 +106,14 @@ pub(super) fn list_entries(cluster: &ClusterReport, verbose: bool) -> Vec<Entry<
         let (findings, consequences) = (vec![finding], Vec::new());
         entries.push(Entry { standing, concern, findings, consequences, digest: None, detail: Detail::Full });
     }
-    entries.sort_by_key(|entry| (entry.concern, entry.standing));
+    // The number of voters is even because one does not start.
+    let has_cause = entries
+        .iter()
+        .any(|entry| entry.findings[0].check == "start-failure" && entry.standing == Standing::Warning);
+    let can_wait = |entry: &Entry<'_>| has_cause && entry.findings[0].check == "even-voters";
+    entries.sort_by_key(|entry| {
+        (entry.concern, if can_wait(entry) { entry.standing.max(Standing::Warning) } else { entry.standing })
+    });
     if !verbose {
         merge_decisions(&mut entries);
         if is_member_down(cluster) {

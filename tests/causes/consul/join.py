@@ -115,3 +115,12 @@ def retries_used_up():
 def one_connection_for_each_peer():
     fault = {"limits": {"rpc_max_conns_per_client": 1}}
     yield from join_with(fault, "(?s)Synced node info.*rpc_max_conns_per_client exceeded", {"limits": None})
+
+
+@provokes("peer-unreachable")
+def only_other_voter_stopped():
+    n1, n2 = cluster(2)
+    n2.stop()
+    yield n1.wait_for_line("(?s)heartbeat timeout|stepping down").wait_for_line("requestVote.*refused").log
+    n2.start().wait_until_serving()
+    n1.wait_for_line("(?s)requestVote.*refused(?!.*requestVote.*refused).*New leader elected")

@@ -78,3 +78,11 @@ def few_open_files():
     yield member.start().wait_for_exit().log
     member.command[1] = "--nofile=4096"
     member.start().write()
+
+
+@provokes("peer-unreachable")
+def peer_not_started():
+    n1, n2 = plan_cluster(2)
+    yield n1.start().wait_for_line("(prober detected|health check for peer).*refused").log
+    n2.start()
+    n1.write()

@@ -104,3 +104,11 @@ def host_name_on_loopback():
     yield server.start().wait_for_lines("election bind port", NO_LEADER)
     set_hosts("10.77.0.1 node")
     serve_all(server.stop(), Server(2, voters=2))
+
+
+@provokes("peer-unreachable")
+def peer_not_started():
+    server = Server(1, voters=2)
+    yield server.start().wait_for_lines("Cannot open channel", "ConnectException")
+    Server(2, voters=2).serve()
+    server.wait_until_serving()

@@ -7,7 +7,7 @@ use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::response::MemberStatus;
 use super::responses::Responses;
 use super::shared_queries::SharedQueries;
-use super::{Consul, listeners, local, merge, parse_address, query, rpc_port};
+use super::{Consul, forming, listeners, local, merge, parse_address, query, rpc_port};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
@@ -16,6 +16,7 @@ use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;
 use crate::transport::limits::{MAX_ADDRESSES, too_many_addresses};
+use futures_util::FutureExt;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -40,6 +41,16 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
     let mut details = FuturesUnordered::new();
     let mut rpc_ports = FuturesUnordered::new();
     let mut sockets = FuturesUnordered::new();
+    // While no server has answered: the addresses that are known from elsewhere.
+    let add_fallbacks = |responses: &Responses, http: &mut Vec<_>, rpc: &mut Vec<_>| {
+        if responses.statuses.iter().all(|status| !status.is_consul) {
+            http.extend(consul.connection.fallback_addresses(last.as_ref(), parse_address));
+            let known = consul.connection.fallback_membership(last.as_ref()).unwrap_or_default().0;
+            rpc.extend(known.values().filter_map(merge::find_rpc_address));
+        }
+    };
+    // A server that hangs must not use up the time of the others.
+    let mut silence = std::pin::pin!(tokio::time::sleep(options.timeout / 4).fuse());
     loop {
         for (address, origin) in untried.drain(..) {
             if origin == EndpointOrigin::Discovered && tried.len() >= MAX_ADDRESSES {
@@ -76,6 +87,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                     let guessed = guess_http_addresses(consul, &status, &listed, &responses.statuses).into_iter();
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
                     untried_rpc.extend(listed.iter().filter_map(|(_, text)| Address::parse(text, false, 8300).ok()));
+                    untried_rpc.extend(forming::list_join_addresses(&status));
                     let member = status.clone();
                     let quorum_lost = quorum_lost.clone();
                     details.push(async move {
@@ -88,10 +100,8 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                         (status.address.url(), listeners)
                     });
                 }
-                if statuses.is_empty() && responses.statuses.iter().all(|status| !status.is_consul) {
-                    untried.extend(consul.connection.fallback_addresses(last.as_ref(), parse_address));
-                    let known = consul.connection.fallback_membership(last.as_ref()).unwrap_or_default().0;
-                    untried_rpc.extend(known.values().filter_map(merge::find_rpc_address));
+                if statuses.is_empty() {
+                    add_fallbacks(&responses, &mut untried, &mut untried_rpc);
                 }
                 let complete =
                     statuses.is_empty() && untried.iter().all(|(address, _)| tried.contains(address));
@@ -100,6 +110,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                     let _ = no_quorum.send(true);
                 }
             }
+            () = &mut silence => add_fallbacks(&responses, &mut untried, &mut untried_rpc),
             Some((url, found)) = details.next(), if !details.is_empty() => {
                 responses.details.insert(url, found);
             }

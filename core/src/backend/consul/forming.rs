@@ -1,6 +1,8 @@
 //! Servers that wait for the first leader of a new cluster.
 
 use super::response::MemberStatus;
+use super::responses::Responses;
+use crate::address::Address;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, FormingCluster, GossipServer, MembershipSource};
 use std::collections::BTreeSet;
@@ -8,9 +10,10 @@ use std::rc::Rc;
 
 /// `None` if a server has a raft configuration, or no server answers.
 pub(super) fn describe_forming_cluster(
-    statuses: &[Rc<MemberStatus>],
+    responses: &Responses,
     last: Option<&LastRun>,
 ) -> Option<FormingCluster> {
+    let statuses = &responses.statuses;
     let waiting: Vec<&MemberStatus> =
         statuses.iter().map(Rc::as_ref).filter(|status| status.has_never_joined()).collect();
     if waiting.is_empty() || statuses.iter().any(|status| status.is_consul && !status.has_never_joined()) {
@@ -30,11 +33,37 @@ pub(super) fn describe_forming_cluster(
         unseen: count_unseen(statuses, &waiting, seen, expected.first().copied()),
         expected: expected.into_iter().collect(),
         seen,
+        unjoined: list_unjoined(responses, &waiting),
         had_cluster_at: last.and_then(LastRun::membership_source).and_then(|source| match source {
             MembershipSource::Remembered { seen_at } => Some(seen_at),
             MembershipSource::Cluster | MembershipSource::Declared | MembershipSource::Given => None,
         }),
     })
+}
+
+/// Where a server that has no cluster yet looks for one, with its own RPC port. Queries of a cloud are left out.
+pub(super) fn list_join_addresses(status: &MemberStatus) -> Vec<Address> {
+    let Some(agent) = status.agent.as_ref().ok().filter(|_| status.has_never_joined()) else {
+        return Vec::new();
+    };
+    let settings = agent.settings();
+    let Ok(own) = Address::parse(&settings.rpc_advertised, false, 8300) else { return Vec::new() };
+    let joins = settings.joins.iter().filter_map(|text| Address::parse(text, false, 8301).ok());
+    joins
+        .filter(|address| !address.is_loopback())
+        .map(|address| Address { port: own.port, ..address })
+        .collect()
+}
+
+fn list_unjoined(responses: &Responses, waiting: &[&MemberStatus]) -> Vec<String> {
+    let is_joined = |socket: &String| {
+        waiting.iter().any(|status| {
+            status.rpc_address().as_ref() == Some(socket)
+                || alive_servers(status).any(|server| server.address == *socket)
+        })
+    };
+    let sockets = responses.rpc_ports.values().filter_map(|port| Some(port.socket?.to_string()));
+    sockets.filter(|socket| !is_joined(socket)).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 fn alive_servers(status: &MemberStatus) -> impl Iterator<Item = &GossipServer> {

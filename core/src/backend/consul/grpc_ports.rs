@@ -6,7 +6,7 @@ use crate::facts::{ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, O
 use crate::listener::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{connect_tcp, connect_tls};
+use crate::transport::exchange::{connect_probe, connect_tls};
 use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -41,12 +41,12 @@ pub(super) async fn probe_grpc(
     deadline: Deadline,
 ) -> Option<Listener> {
     let deadline = deadline.limited_to(PROBE_TIMEOUT);
-    let mut stream = connect_tcp(dialer, &address, deadline).await.ok()?;
+    let mut stream = connect_probe(dialer, &address, deadline).await.ok()?;
     let plaintext = sends_settings(&mut stream, deadline).await;
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &["h2"], None);
-    let stream = connect_tcp(dialer, &address, deadline).await.ok()?;
+    let stream = connect_probe(dialer, &address, deadline).await.ok()?;
     let tls = match connect_tls(config, &address.host, stream, deadline).await {
         Ok(mut stream) => Ok(sends_settings(&mut stream, deadline).await),
         Err(trouble) => Err(trouble),

@@ -37,7 +37,7 @@ pub(super) fn merge_facts(
         members: list.iter().map(|(id, listed)| merger.merge_member(id, listed)).collect(),
         unlisted: merger.merge_unlisted(),
         views: membership_views(statuses, &list),
-        forming: forming::describe_forming_cluster(statuses, last.as_ref()),
+        forming: forming::describe_forming_cluster(&responses, last.as_ref()),
         cluster_ids,
         ..consul.connection.common_facts(membership)
     };
@@ -251,6 +251,7 @@ impl MemberMerger<'_> {
             inferred: false,
             other_cluster_id: None,
             is_vouched_for: false,
+            is_unjudged: false,
             peer_troubles: BTreeMap::new(),
             endpoint: tried
                 .map(|status| status.address.url())
@@ -346,6 +347,12 @@ fn explain_silence(rpc_port: Option<&RpcPort>, trouble: Option<&Trouble>) -> Tro
                 let detail = format!("nothing listens on its RPC port {address}");
                 Trouble::new(TroubleKind::ConnectionRefused, detail)
             });
+        }
+        // A request that is late does not tell whether it had a connection.
+        (Some(RpcPort { unreachable: Some(lost), .. }), Some(late))
+            if lost.kind.means_out_of_reach() && late.kind == TroubleKind::NoAnswer =>
+        {
+            return lost.clone();
         }
         // By default a server serves HTTP on loopback only: then a refused connection proves nothing.
         (Some(RpcPort { address, unreachable, .. }), Some(_)) if refused.is_some() => match unreachable {
@@ -458,6 +465,7 @@ mod tests {
             listener: unknown_listener(&Socket::new(ListenerKind::Peer, address, ""), "in a test"),
             unreachable: rpc_trouble.map(|kind| Trouble::new(kind, "in a test")),
             answered: false,
+            socket: None,
         };
         let refused = Trouble::new(TroubleKind::ConnectionRefused, "nothing listens on that port");
         explain_silence(Some(&port), Some(&refused))

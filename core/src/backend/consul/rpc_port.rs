@@ -9,8 +9,9 @@ use crate::listener::anonymous::{self, Socket};
 use crate::listener::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{connect_tcp, connect_tls};
+use crate::transport::exchange::{connect_probe, connect_tls};
 use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
@@ -38,13 +39,15 @@ pub(super) struct RpcPort {
     pub(super) unreachable: Option<Trouble>,
     /// Whether the server sent something. The port accepts connections earlier, while the server starts.
     pub(super) answered: bool,
+    /// What its name resolved to, if there was a connection.
+    pub(super) socket: Option<SocketAddr>,
 }
 
 /// Connects without credentials: in plaintext, then in TLS.
 pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: Deadline) -> RpcPort {
     let deadline = deadline.limited_to(PROBE_TIMEOUT);
     let mut listener = unknown_listener(&address, "");
-    let plain = match connect_tcp(dialer, &address, deadline).await {
+    let (socket, plain) = match connect_probe(dialer, &address, deadline).await {
         Err(trouble) => {
             let listener = unknown_listener(&address, &trouble.to_string());
             return RpcPort {
@@ -52,17 +55,18 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
                 listener,
                 unreachable: Some(trouble),
                 answered: false,
+                socket: None,
             };
         }
         Ok(mut stream) => {
             let ping = [&[MULTIPLEX_V2][..], &PING].concat();
-            send_ping(&mut stream, &ping, deadline).await
+            (stream.peer_addr().ok(), send_ping(&mut stream, &ping, deadline).await)
         }
     };
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[MULTIPLEX_ALPN], None);
-    let connected = match connect_tcp(dialer, &address, deadline).await {
+    let connected = match connect_probe(dialer, &address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };
@@ -97,6 +101,7 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
         address: address.authority(),
         listener,
         unreachable: None,
+        socket,
         answered: tls || plain == PingReply::Answered,
     }
 }

@@ -7,7 +7,7 @@ use super::peer_port::{self, PeerResponse};
 use super::query::{self, MemberConnection, QueryProgress};
 use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::is_own_page;
-use super::{Etcd, auth, hash, kubernetes, parse_address, window};
+use super::{Etcd, auth, hash, heard_peers, kubernetes, parse_address, window};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
@@ -64,6 +64,12 @@ pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Fa
     if let (Some(window), Some(http)) = (options.window, &http) {
         let deadline = deadline.extended_by(window);
         window::read_metrics_again(&mut responses.details, window, http, options, deadline).await;
+    }
+    if let Some(http) = &http {
+        let deadline = deadline.extended_by(options.window.unwrap_or_default());
+        heard_peers::add_heard_peers(&mut responses, http, options, deadline).await;
+        responses.behind_balancer =
+            heard_peers::list_members_behind_balancer(etcd, &responses, options, deadline).await;
     }
     merge::merge_facts(etcd, options, responses, last, deadline.elapsed_ms())
 }
@@ -244,6 +250,16 @@ impl<'a> Collector<'a> {
         let silent: Vec<Address> =
             self.progress.keys().filter(|address| !answered(address)).cloned().collect();
         silent.iter().for_each(|address| self.query_unanswered(address, false));
+        self.query_fallbacks();
+    }
+
+    /// While no member has answered: the addresses that are known from elsewhere.
+    fn query_fallbacks(&mut self) {
+        if self.responses.statuses.iter().all(|status| status.answer.is_err()) {
+            let etcd = self.etcd;
+            self.untried.extend(etcd.connection.fallback_addresses(self.last, parse_address));
+            etcd.connection.list_known_peers().for_each(|peers| self.query_peers_of(&peers.members));
+        }
     }
 
     /// Asks the peer port of the member that gives no status at this address, and looks at its certificates. `own`:
@@ -310,11 +326,7 @@ impl<'a> Collector<'a> {
         if self.pending_statuses > 0 {
             return;
         }
-        if self.responses.statuses.iter().all(|status| status.answer.is_err()) {
-            let etcd = self.etcd;
-            self.untried.extend(etcd.connection.fallback_addresses(self.last, parse_address));
-            etcd.connection.list_known_peers().for_each(|peers| self.query_peers_of(&peers.members));
-        }
+        self.query_fallbacks();
         if self.untried.iter().any(|(address, _)| !self.progress.contains_key(address)) {
             return;
         }

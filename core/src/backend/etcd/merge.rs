@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(super) struct Responses {
+    pub(super) behind_balancer: std::collections::BTreeSet<String>,
     pub(super) statuses: Vec<Arc<MemberStatus>>,
     pub(super) details: Vec<MemberDetails>,
     pub(super) listeners: Vec<MemberListeners>,
@@ -87,6 +88,7 @@ pub(super) fn merge_facts(
         kubernetes: responses.kubernetes,
         hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(ASKED_ONLY_BY_DEEP)),
         remembered,
+        behind_balancer: responses.behind_balancer,
         members: natives,
     };
     etcd.connection.assemble_facts(options, duration_ms, common, NativeFacts::Etcd(native))
@@ -233,6 +235,7 @@ impl MemberMerger<'_> {
             inferred: false,
             other_cluster_id: None,
             is_vouched_for: false,
+            is_unjudged: false,
             endpoint: answered
                 .or(tried)
                 .map(|status| status.address.url())
@@ -271,8 +274,11 @@ impl MemberMerger<'_> {
         };
         let url = status.address.url();
         let is_listed = status.is_listed_address(listed);
-        let says_nothing =
-            status.answer.as_ref().map_or_else(|trouble| trouble.kind.proves_down(), |_| is_listed);
+        let is_everyones = self.list.values().filter(|member| status.is_listed_address(member)).count() > 1;
+        let says_nothing = status
+            .answer
+            .as_ref()
+            .map_or_else(|trouble| trouble.kind.proves_down() || is_everyones, |_| is_listed);
         if says_nothing && leads_to_other_machine(&status.address, listed) {
             // A peer port that refuses connections shows that the member does not run.
             let refusal = |url| peer_troubles.get(url).filter(|trouble| trouble.kind.proves_down());

@@ -5,6 +5,7 @@ mod commit;
 mod connect;
 mod discover;
 mod hash;
+mod heard_peers;
 mod http_pages;
 mod kubernetes;
 mod last_run;

@@ -257,7 +257,8 @@ pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
 pub(super) fn is_known_metric(line: &[u8]) -> bool {
     const PREFIXES: [&str; 4] =
         ["etcd_disk_wal_fsync_", "etcd_disk_backend_commit_", "etcd_network_peer_round_trip_", "os_fd_"];
-    const NAMES: [&str; 25] = [
+    const NAMES: [&str; 27] = [
+        "etcd_server_has_leader",
         "etcd_server_id",
         "etcd_cluster_version",
         "etcd_server_is_learner",
@@ -275,6 +276,7 @@ pub(super) fn is_known_metric(line: &[u8]) -> bool {
         "etcd_server_quota_backend_bytes",
         "etcd_network_peer_sent_failures_total",
         "etcd_network_active_peers",
+        "etcd_network_peer_received_bytes_total",
         "etcd_debugging_mvcc_compact_revision",
         "etcd_debugging_mvcc_current_revision",
         "etcd_debugging_mvcc_db_compaction_last",
@@ -338,6 +340,9 @@ pub(super) fn parse_metrics(body: &[u8], read_at: Timestamp) -> Observed<EtcdMet
         peer_rtt: page.histograms_by_label("etcd_network_peer_round_trip_time_seconds", "To"),
         peer_sent_failures: page.sum_by_label("etcd_network_peer_sent_failures_total", "To"),
         active_peers: page.sum_by_label("etcd_network_active_peers", "Remote"),
+        received_bytes: page.sum_by_label("etcd_network_peer_received_bytes_total", "From"),
+        heard_from: None,
+        has_leader: page.first_value("etcd_server_has_leader") == Some(1.0),
     })
 }
 

@@ -85,7 +85,7 @@ impl SharedAddresses {
     }
 }
 
-fn member_id(status: &MemberStatus) -> Option<&String> {
+pub(super) fn member_id(status: &MemberStatus) -> Option<&String> {
     status.answer.as_ref().ok().map(|answer| &answer.member_id)
 }
 
@@ -94,7 +94,7 @@ fn is_same_member(one: &MemberStatus, other: &MemberStatus) -> bool {
     one.member_id == other.member_id && one.cluster_id == other.cluster_id
 }
 
-fn ids_in_answers(details: &MemberDetails) -> BTreeSet<String> {
+pub(super) fn ids_in_answers(details: &MemberDetails) -> BTreeSet<String> {
     // An address that the config file declares for the metrics says nothing about this one.
     let metrics = details
         .metrics

@@ -9,7 +9,7 @@ use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, Trouble
 use crate::listener::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{Reply, connect_tcp, connect_tls, request_until_closed};
+use crate::transport::exchange::{Reply, connect_probe, connect_tls, request_until_closed};
 use crate::transport::tls::{CertificateRequest, ChainCapture, TlsMaterial, anonymous_config};
 
 fn new_socket(kind: ListenerKind, address: &Address) -> Socket {
@@ -53,7 +53,7 @@ async fn probe_client_tls(zookeeper: &Zookeeper, address: &Address, deadline: De
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[], None);
-    let connected = match connect_tcp(&zookeeper.connection.credentials.dialer, address, deadline).await {
+    let connected = match connect_probe(&zookeeper.connection.credentials.dialer, address, deadline).await {
         Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
         Err(trouble) => Err(trouble),
     };
@@ -93,11 +93,11 @@ pub(super) async fn probe_quorum_port(
     leader: &Address,
     deadline: Deadline,
 ) -> (QuorumProtocol, Observed<ZookeeperQuorumPort>) {
-    let (session, own_machine) = futures_util::future::join(
-        probe_tls(dialer, leader, "/", None, deadline),
-        is_own_machine(dialer, leader, deadline),
-    )
-    .await;
+    let (session, own_machine) =
+        futures_util::future::join(probe_tls(dialer, leader, "/", None, deadline), async {
+            deadline.run(dialer.is_own_machine(leader)).await?
+        })
+        .await;
     let tls = !session.chain.is_empty() || session.version.is_some();
     let to_port = |open| {
         let port = own_machine.map(|own_machine| ZookeeperQuorumPort {
@@ -129,19 +129,6 @@ pub(super) async fn probe_quorum_port(
         }
         _ => (QuorumProtocol::Unknown(why.clone()), Observed::unknown(why)),
     }
-}
-
-/// Whether the address is one of this machine's: then the local end of a socket to it has the same one. Nothing is sent.
-async fn is_own_machine(dialer: &Dialer, address: &Address, deadline: Deadline) -> Option<bool> {
-    // The local end of a tunnel says nothing about the machine behind it.
-    if dialer.find_route(address).is_some() {
-        return None;
-    }
-    let target = *deadline.run(dialer.resolve(&address.host, address.port)).await?.ok()?.first()?;
-    let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
-    let socket = std::net::UdpSocket::bind(any).ok()?;
-    socket.connect(target).ok()?;
-    Some(socket.local_addr().ok()?.ip() == target.ip())
 }
 
 pub(super) async fn probe_peer_port(

@@ -168,7 +168,7 @@ fn declared_members(zookeeper: &Zookeeper, responses: &[ServerResponse]) -> Memb
     });
     let mut listed: ListedMembers = declared.collect();
     let mut source = MembershipSource::Declared;
-    if listed.is_empty() {
+    if listed.len() < MIN_ENSEMBLE {
         let given = zookeeper.connection.addresses.iter().map(Address::authority);
         listed = given.map(|address| (address.clone(), new_voter(address.clone(), address))).collect();
         source = MembershipSource::Given;

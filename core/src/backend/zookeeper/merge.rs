@@ -129,6 +129,7 @@ impl MemberMerger<'_> {
             inferred: members.inferred.contains(key),
             other_cluster_id: None,
             is_vouched_for: false,
+            is_unjudged: false,
             trouble: match found.or(occupant) {
                 _ if server.is_some() => None,
                 Some(other) if other.state.is_ok() => Some(Trouble::new(

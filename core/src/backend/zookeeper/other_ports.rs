@@ -8,7 +8,7 @@ use crate::dialer::Dialer;
 use crate::facts::{ListedMember, MembershipSource, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::connect_tcp;
+use crate::transport::exchange::connect_probe;
 use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 use futures_util::stream::{FuturesUnordered, StreamExt};
@@ -121,10 +121,16 @@ impl PortProbe {
             TroubleKind::AddressUnknown,
             "the member list has no client address for it, and it answers on no address that was given",
         );
+        let has_open_port = self
+            .results
+            .values()
+            .flatten()
+            .any(|(port, outcome)| port.purpose == ELECTION_PORT && outcome.is_ok());
         let troubles = without_address.into_iter().map(|(key, _)| {
             let results = &self.results[key];
-            // While the ensemble serves, a closed port more likely means a firewall.
-            let missing = explain_missing_vote(results).filter(|_| is_leaderless);
+            // While the ensemble serves, a closed port more likely means a firewall, unless that of another member is open.
+            let missing = explain_missing_vote(results)
+                .filter(|trouble| is_leaderless || has_open_port && trouble.kind.proves_down());
             (key.clone(), missing.unwrap_or_else(|| add_port_results(&unlisted, results)))
         });
         troubles.collect()
@@ -179,7 +185,7 @@ async fn try_ports(
     let dialer = &dialer;
     let deadline = deadline.limited_to(CONNECT_TIMEOUT);
     let attempts = ports.into_iter().map(|port| async move {
-        let outcome = connect_tcp(dialer, &port.address, deadline).await.map(drop);
+        let outcome = connect_probe(dialer, &port.address, deadline).await.map(drop);
         (port, outcome)
     });
     (key, join_all(attempts).await)

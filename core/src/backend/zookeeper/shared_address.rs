@@ -12,6 +12,9 @@ use std::collections::BTreeSet;
 /// A balancer that chooses among three servers at random leads all of these to the first one in 1 of 27 runs.
 const FURTHER_SESSIONS: usize = 3;
 
+/// Behind a balancer, a session is the only sign that a server serves. These miss one of three in 1 of 100 runs.
+const MOST_SESSIONS: usize = 12;
+
 /// A silent server behind the balancer must not take the time of the other queries.
 const TIME_SHARE: f64 = 0.4;
 
@@ -57,8 +60,8 @@ async fn find_servers_behind(
     let mut bytes = BTreeSet::from([first]);
     let in_conf = response.conf.known().and_then(|conf| conf.get("serverId")?.parse::<u64>().ok());
     bytes.extend(in_conf.map(|id| id.to_be_bytes()[7]));
-    for _ in 0..FURTHER_SESSIONS {
-        if bytes.len() > 1 {
+    for opened in 0..MOST_SESSIONS {
+        if bytes.len() >= list.servers.len() || bytes.len() == 1 && opened == FURTHER_SESSIONS {
             break;
         }
         let Some(session) = open_and_close_session(zookeeper, &response.address, deadline).await else {

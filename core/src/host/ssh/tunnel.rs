@@ -106,6 +106,8 @@ impl FarEnd {
             let why = why
                 .lines()
                 .next()
+                // bash begins with its own name and the line.
+                .map(|line| line.split_once(": line 1: ").map_or(line, |(_, rest)| rest))
                 .filter(|line| !line.is_empty())
                 .unwrap_or("no answer to the connection attempt");
             return Err(match why.ends_with("Connection refused") {

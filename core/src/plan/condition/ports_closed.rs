@@ -1,7 +1,7 @@
 use crate::dialer::Dialer;
 use crate::plan::prelude::*;
 use crate::transport::address::Address;
-use crate::transport::exchange::connect_tcp;
+use crate::transport::exchange::connect_probe;
 use futures_util::future::join_all;
 use std::time::Duration;
 
@@ -46,7 +46,7 @@ impl Condition for PortsClosed {
 pub(crate) async fn find_open_port<'a>(dialer: &Dialer, addresses: &'a [String]) -> Option<&'a String> {
     let attempts = addresses.iter().map(async |text| {
         let address = Address::parse(text, false, 0).ok()?;
-        connect_tcp(dialer, &address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
+        connect_probe(dialer, &address, Deadline::after(CONNECT_TIMEOUT)).await.ok().map(|_| text)
     });
     join_all(attempts).await.into_iter().flatten().next()
 }

@@ -183,6 +183,13 @@ fn refuse_no_survivor(situation: &Situation) -> Refusal {
     if let Some(refusal) = unread.filter_map(|(name, site)| site.check_log_known(name).err()).next() {
         return refusal;
     }
+    if let Some(name) = situation.missing_keys.keys().next() {
+        let why = format!(
+            "no voter answers, and the disk of {name} is not used: {}",
+            situation.explain_no_site(name)
+        );
+        return Refusal::new(RefusalRule::NoSurvivor, why, situation.advise_to_declare(name));
+    }
     Refusal::new(
         RefusalRule::NoSurvivor,
         "no voter answers, and no voter's disk could be read",
@@ -251,6 +258,14 @@ fn check_quorum_lost(
             }
             Some(false) => startable.push((name, unread(member).filter(|_| !whole))),
             Some(_) => {}
+            None if member.leader.known() == Some(&None) && site.is_none() => {
+                let why = format!("{name} runs and waits for a leader, and may have the newest data");
+                waiting.push(Err(Refusal::new(
+                    RefusalRule::NotProvenDead,
+                    why,
+                    situation.advise_to_declare(&name),
+                )));
+            }
             None => {
                 let why = site.and_then(|site| site.running.reason());
                 unproven

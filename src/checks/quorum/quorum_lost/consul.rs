@@ -9,7 +9,8 @@ use crate::quorum::{self, QuorumState};
 use std::collections::BTreeSet;
 
 pub(super) const START_LOST_SERVERS: LossRemedy = loss_remedy!(
-    "If a lost server can start on its own disk, start it: no data is lost. Do not restart a surviving server before you \
+    "If a lost server can start on its own disk, start it: no data is lost. If not, `quorate inspect LOGFILE` says why. \
+     Do not restart a surviving server before you \
      have saved its stale snapshot: `consul snapshot save -stale FILE`. If too many are lost for good: `quorate recover \
      run` shows the plan and asks first."
 );
@@ -138,9 +139,8 @@ fn explain_forming(forming: &FormingCluster, consul: &ConsulFacts, is_apart: boo
         let message = "bootstrap_expect is {expect}; servers found: {servers}";
         let problem = Problem::new(Severity::Critical, message).with_value("expect", *expect);
         return Some(problem.with_value("servers", servers).with_remedy(
-            "Start the missing servers. If one is running, join it: `consul join ADDRESS`. If there will be no more \
-             servers, set bootstrap_expect to the number of servers on every server, and restart them: they have no data \
-             yet.",
+            "Start the missing servers. If one is running, join it: `consul join ADDRESS`. Lower bootstrap_expect only if \
+             no other server has ever run, and none will: otherwise these servers create a second cluster.",
         ));
     }
     if is_apart {

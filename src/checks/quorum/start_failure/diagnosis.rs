@@ -2,7 +2,7 @@
 //! the files.
 
 use crate::causes::{self, Effect, LastStep, Placeholders};
-use crate::facts::{BackendKind, MemberMachine, RunEnding, ServerActivity, StartObstacle};
+use crate::facts::{CommonFacts, Member, MemberMachine, RunEnding, ServerActivity, StartObstacle};
 use crate::finding::format_bytes;
 use crate::quote::command_line;
 
@@ -27,12 +27,12 @@ impl Diagnosis {
 }
 
 /// `None` for a server that runs, unless its log has a cause.
-pub(super) fn diagnose(backend: BackendKind, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
+pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     if machine.activity.known() == Some(&ServerActivity::Running) {
-        return diagnose_log(backend, name, machine);
+        return diagnose_log(facts, name, machine);
     }
     diagnose_service(machine)
-        .or_else(|| diagnose_log(backend, name, machine))
+        .or_else(|| diagnose_log(facts, name, machine))
         .or_else(|| diagnose_disk(machine))
         .or_else(|| describe_ending(machine))
 }
@@ -92,13 +92,31 @@ fn diagnose_service(machine: &MemberMachine) -> Option<Diagnosis> {
     }
 }
 
-fn diagnose_log(backend: BackendKind, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
+/// Whether the member with this peer address is known to run. If it is not, other findings say what to do.
+fn is_peer_running(facts: &CommonFacts, address: &str) -> bool {
+    let has_address =
+        |member: &&Member| member.peer_urls.iter().any(|url| url.rsplit('/').next() == Some(address));
+    let mut peers = facts.members.iter().filter(has_address);
+    peers.any(|peer| peer.reachable || peer.is_vouched_for || peer.leader.known().is_some())
+}
+
+fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     let log = machine.log.known()?;
-    let logged = log.causes.first()?;
-    let cause = causes::catalogue(backend).find(&logged.id)?;
+    let (cause, logged) = causes::find_first_cause(facts.backend, log)?;
     let is_running = machine.activity.known() == Some(&ServerActivity::Running);
-    // It served in spite of that, and has ended for another reason.
-    if cause.effect == Effect::Isolated && log.has_served && !is_running {
+    // A peer that runs and refuses has moved, or listens elsewhere. Other checks compare its addresses.
+    let is_refused = logged.values.get("reason").is_some_and(|reason| reason.ends_with("refused"));
+    let is_relevant = match cause.effect {
+        Effect::Exits => true,
+        // Otherwise it served in spite of that, and has ended for another reason.
+        Effect::Isolated => is_running || !log.has_served,
+        Effect::Waits => {
+            is_running
+                && !is_refused
+                && logged.values.get("address").is_some_and(|peer| is_peer_running(facts, peer))
+        }
+    };
+    if !is_relevant {
         return None;
     }
     let known = Placeholders {

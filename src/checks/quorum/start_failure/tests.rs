@@ -49,6 +49,26 @@ fn assert_says(sample: &TestFacts, slug: &str, words: &[&str]) {
 }
 
 #[test]
+fn a_peer_that_cannot_be_connected_to_is_a_cause_only_if_it_runs() {
+    let mut sample = etcd_cluster(3).without_leader();
+    let peer = sample.member_mut("n2").peer_urls[0].rsplit('/').next().expect("an address").to_owned();
+    let log = format!(
+        r#"{{"level":"warn","msg":"prober detected unhealthy status","error":"dial tcp {peer}: i/o timeout"}}"#
+    );
+    let machine =
+        MemberMachine { activity: Observed::Known(ServerActivity::Running), ..stopped_machine(&log) };
+    sample.0.common.machines.insert("n1".into(), Observed::Known(machine));
+    assert_says(&sample, "start-failure", &["cannot connect to its peer", "in both directions"]);
+    let findings =
+        evaluate_checks(&sample.stop_member("n2").0, &Policy::default(), &[], &Selection::default());
+    assert!(
+        findings
+            .iter()
+            .all(|finding| finding.check.slug != "start-failure" || finding.status != Status::Fail)
+    );
+}
+
+#[test]
 fn a_cause_has_its_line_and_the_only_fix() {
     let machine = MemberMachine { ssh: Some("root@b".into()), ..stopped_machine(PORT) };
     let sample = stop(etcd_cluster(3), vec![("n2", machine)]);

@@ -1,0 +1,91 @@
+//! Signs of life of members that gave no answer. The gauge of active peers is none: it stays at 1 for many minutes after a
+//! machine has lost power, or a process has frozen.
+
+use super::merge::Responses;
+use super::{Etcd, http_pages, shared_address};
+use crate::backend::ObserveOptions;
+use crate::facts::{EtcdMetrics, Observed};
+use crate::transport::Deadline;
+use crate::transport::http::HttpClient;
+use futures_util::future::join_all;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// A follower answers each heartbeat. They are 100 ms apart by default, and 500 ms between continents.
+const INTERVAL: Duration = Duration::from_millis(150);
+const READINGS: u32 = 4;
+
+/// Beyond the deadline, which a silent member may have used up.
+const EXTRA_TIME: Duration = Duration::from_secs(1);
+
+/// With so many for each member, a balancer that chooses at random misses one of three in 2 of 100 runs.
+const PAGES_PER_MEMBER: usize = 4;
+const MOST_PAGES: usize = 28;
+
+/// Ids of the members that have a leader, by the pages that a balancer has fetched from them.
+pub(super) async fn list_members_behind_balancer(
+    etcd: &Etcd,
+    responses: &Responses,
+    options: &ObserveOptions,
+    deadline: Deadline,
+) -> BTreeSet<String> {
+    let answered: BTreeSet<&String> =
+        responses.statuses.iter().filter_map(|status| shared_address::member_id(status)).collect();
+    let balancer = responses.statuses.iter().find_map(|status| {
+        let members =
+            status.members.as_ref().ok().filter(|members| members.keys().any(|id| !answered.contains(id)))?;
+        let details = responses.details.iter().find(|details| details.url == status.address.url())?;
+        let own = shared_address::member_id(status)?;
+        shared_address::ids_in_answers(details)
+            .iter()
+            .any(|id| id != own)
+            .then_some((&details.url, members.len()))
+    });
+    let Some((url, members)) = balancer else { return BTreeSet::new() };
+    let deadline = deadline.extended_by(EXTRA_TIME).limited_to(EXTRA_TIME);
+    let pages = (0..MOST_PAGES.min(members * PAGES_PER_MEMBER)).map(|_| async {
+        // A client of its own has a connection of its own.
+        let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok()?;
+        let page = http_pages::fetch_metrics(url, &http, options, deadline).await;
+        page.known().filter(|page| page.has_leader)?.member_id.clone()
+    });
+    join_all(pages).await.into_iter().flatten().collect()
+}
+
+/// Sets `heard_from` of the leader. A cluster whose members all answer costs no request.
+pub(super) async fn add_heard_peers(
+    responses: &mut Responses,
+    http: &HttpClient,
+    options: &ObserveOptions,
+    deadline: Deadline,
+) {
+    let answers =
+        || responses.statuses.iter().filter_map(|status| Some((status, status.answer.as_ref().ok()?)));
+    let answered: BTreeSet<&String> = answers().map(|(_, answer)| &answer.member_id).collect();
+    let leading: Vec<String> = answers()
+        .filter(|(_, answer)| answer.leader.as_ref() == Some(&answer.member_id))
+        .map(|(status, _)| status.address.url())
+        .collect();
+    let Some(details) = responses.details.iter_mut().find(|details| leading.contains(&details.url)) else {
+        return;
+    };
+    let Observed::Known(first) = &mut details.metrics else { return };
+    let connected =
+        first.active_peers.iter().filter(|(id, streams)| **streams > 0.0 && !answered.contains(id));
+    let silent: BTreeSet<String> = connected.map(|(id, _)| id.clone()).collect();
+    let deadline = deadline.extended_by(EXTRA_TIME);
+    let mut heard = BTreeSet::new();
+    for _ in 0..READINGS {
+        if heard == silent {
+            break;
+        }
+        tokio::time::sleep(INTERVAL).await;
+        let reading = http_pages::fetch_metrics(&details.metrics_url, http, options, deadline).await;
+        // Behind a balancer, another member may have answered.
+        let is_same = |later: &&EtcdMetrics| later.process_start_seconds == first.process_start_seconds;
+        let Some(later) = reading.known().filter(is_same) else { return };
+        let has_sent = |id: &&String| later.received_bytes.get(*id) > first.received_bytes.get(*id);
+        heard = silent.iter().filter(has_sent).cloned().collect();
+    }
+    first.heard_from = Some(heard).filter(|_| !silent.is_empty());
+}

@@ -1,0 +1,55 @@
+//! The members of a cluster that are installed on this machine, where the user has only given addresses.
+
+use super::may_serve;
+use crate::address::Address;
+use crate::facts::{CommonFacts, Member};
+use crate::host::HostSpec;
+use crate::host::local::LocalHost;
+use crate::inventory::{InstalledServer, find_servers_of};
+use crate::target::Target;
+use crate::transport::Deadline;
+
+/// Adds those that may not serve. The machine is searched only if the cluster has such a member at one of its addresses.
+pub async fn add_members_here(target: &mut Target, facts: &CommonFacts, deadline: Deadline) {
+    if target.members.values().any(|member| member.host == Some(HostSpec::Local)) {
+        return;
+    }
+    let troubled = facts.members.iter().chain(&facts.unlisted).filter(|member| !may_serve(member));
+    let mut suspects: Vec<(Option<&Member>, &String)> = troubled
+        .flat_map(|member| {
+            member.endpoint.iter().chain(&member.peer_urls).map(move |url| (Some(member), url))
+        })
+        .collect();
+    if facts.members.is_empty() {
+        suspects.extend(target.endpoints.iter().map(|url| (None, url)));
+    }
+    let mut here = Vec::new();
+    for (member, url) in suspects {
+        let Ok(address) = Address::parse(url.trim_start_matches("zk+tls://"), false, 1) else { continue };
+        if deadline.run(target.dialer.is_own_machine(&address)).await == Some(Some(true)) {
+            here.push((member, address));
+        }
+    }
+    if here.is_empty() {
+        return;
+    }
+    let found = find_servers_of(&[target.backend], &LocalHost, &HostSpec::Local, true, deadline).await;
+    for server in found.unwrap_or_default().servers {
+        let own = here.iter().find(|(member, address)| is_same(&server, *member, address));
+        if let Some((member, _)) = own {
+            let name = member.map(|member| member.name.clone()).filter(|name| !name.is_empty());
+            let declared = target.members.entry(name.unwrap_or(server.name)).or_default();
+            if declared.host.is_none() {
+                *declared = server.member;
+                target.found_here = true;
+            }
+        }
+    }
+}
+
+/// Several clusters can share a machine, and have the same names. On loopback, only ports tell them apart.
+fn is_same(server: &InstalledServer, member: Option<&Member>, address: &Address) -> bool {
+    let own = Address::parse(server.endpoint.trim_start_matches("zk+tls://"), false, 1);
+    own.is_ok_and(|own| own.port == address.port)
+        || !address.is_loopback() && member.is_some_and(|member| member.name == server.name)
+}

@@ -1,0 +1,57 @@
+//! Voters that this machine cannot reach.
+
+use crate::checks::testing::{TestFacts, etcd_cluster, zookeeper_ensemble};
+use crate::checks::{Selection, evaluate_checks};
+use crate::facts::{Observed, QuorumRead, Role, TroubleKind};
+use crate::finding::Status;
+use crate::policy::Policy;
+use crate::quorum::{self, QuorumState};
+
+/// The state, the failures that are tolerated, and the status of quorum-margin.
+fn judge(mut sample: TestFacts) -> (QuorumState, Option<usize>, Status) {
+    let witness = sample.0.common.members.iter_mut().find(|member| member.reachable).expect("a member");
+    witness.quorum_read = Observed::Known(QuorumRead::Served { ms: 1.0 });
+    quorum::mark_vouched_members(&mut sample.0);
+    let quorum = quorum::assess_quorum(&sample.0.common);
+    let findings = evaluate_checks(&sample.0, &Policy::default(), &[], &Selection::default());
+    let margin = findings.iter().find(|finding| finding.check.slug == "quorum-margin").expect("a finding");
+    (quorum.state, quorum.failures_until_stuck, margin.status)
+}
+
+const HEALTHY: (QuorumState, Option<usize>, Status) = (QuorumState::Healthy, Some(1), Status::Pass);
+const AT_RISK: (QuorumState, Option<usize>, Status) = (QuorumState::AtRisk, Some(0), Status::Fail);
+const SERVES: (QuorumState, Option<usize>, Status) = (QuorumState::Degraded, None, Status::Unknown);
+
+#[test]
+fn an_open_stream_of_etcd_is_no_sign_of_life() {
+    let with_heard = |heard: &[&str]| {
+        let mut sample = etcd_cluster(3).make_unreachable("n3", TroubleKind::ConnectTimeout);
+        sample.metrics_mut("n1").heard_from = Some(heard.iter().map(|id| (*id).to_owned()).collect());
+        judge(sample)
+    };
+    assert_eq!(with_heard(&["3"]), HEALTHY);
+    assert_eq!(with_heard(&[]), AT_RISK, "its machine has lost power");
+}
+
+#[test]
+fn a_follower_of_etcd_cannot_speak_for_another() {
+    let hide = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::ConnectTimeout);
+    let mut sample = hide(hide(etcd_cluster(3), "n1"), "n3");
+    sample.member_mut("n2").leader = Observed::Known(Some("1".into()));
+    sample.0.common.views.retain(|view| view.source == "2");
+    assert_eq!(judge(sample), SERVES);
+}
+
+#[test]
+fn a_follower_of_zookeeper_tells_only_what_its_quorum_proves() {
+    let through_follower = |third| {
+        let mut sample = zookeeper_ensemble(3)
+            .make_unreachable("n1", TroubleKind::AddressUnknown)
+            .make_unreachable("n3", third);
+        sample.member_mut("n1").role = Role::Unknown;
+        sample.member_mut("n2").leader = Observed::unknown("a follower does not name its leader");
+        judge(sample)
+    };
+    assert_eq!(through_follower(TroubleKind::AddressUnknown), SERVES);
+    assert_eq!(through_follower(TroubleKind::ConnectionRefused), AT_RISK);
+}
