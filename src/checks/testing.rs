@@ -60,7 +60,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         login_refused: None,
         hashes: Observed::unknown(ASKED_ONLY_BY_DEEP),
         remembered: None,
-        behind_balancer: Default::default(),
+        serves_unseen: Default::default(),
     };
     TestFacts(Facts {
         format: FACTS_FORMAT,

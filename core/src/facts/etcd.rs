@@ -14,9 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// etcd's own facts. `members` has one entry per address that was tried, in the order of `CommonFacts::endpoints`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EtcdFacts {
-    /// Ids of members that reported a leader through a balancer, where some member could not be asked directly.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub behind_balancer: BTreeSet<String>,
+    /// By id, whether a member has a leader, where it said so itself: through a balancer, or at its peer port.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub serves_unseen: BTreeMap<String, bool>,
     pub members: Vec<EtcdMember>,
     /// Whether the cluster keeps Kubernetes objects, and how they are stored.
     pub kubernetes: Observed<KubernetesStore>,

@@ -15,7 +15,7 @@ pub fn mark_vouched_members(facts: &mut Facts) {
     let ask_peers = |member: &Member| match &facts.native {
         // The read went through the leader.
         _ if leader == Some(&member.id) => Some(true),
-        NativeFacts::Etcd(etcd) => ask_etcd(etcd, common, member, witness, leader),
+        NativeFacts::Etcd(etcd) => ask_etcd(etcd, member, witness, leader),
         NativeFacts::Zookeeper(zookeeper) => ask_zookeeper(zookeeper, common, member, leader),
         NativeFacts::Consul(consul) => {
             let server = consul.health.known()?.servers.get(&member.id)?;
@@ -45,24 +45,17 @@ fn is_hidden(member: &Member) -> bool {
 }
 
 /// `None` if no peer can tell.
-fn ask_etcd(
-    etcd: &EtcdFacts,
-    common: &CommonFacts,
-    member: &Member,
-    witness: &Member,
-    leader: Option<&str>,
-) -> Option<bool> {
-    if etcd.behind_balancer.contains(&member.id) {
-        return Some(true);
+fn ask_etcd(etcd: &EtcdFacts, member: &Member, witness: &Member, leader: Option<&str>) -> Option<bool> {
+    if let Some(serves) = etcd.serves_unseen.get(&member.id) {
+        return Some(*serves);
     }
     let find_metrics = |id: &str| etcd.members.iter().find(|native| native.id == id)?.metrics.known();
     let metrics = leader.and_then(find_metrics).or_else(|| find_metrics(&witness.id))?;
     if metrics.active_peers.get(&member.id).is_none_or(|streams| *streams <= 0.0) {
         return Some(false);
     }
-    // Followers send each other nothing, and a stream outlasts a machine that has lost power. Its peer port shows that it runs.
-    let heard = metrics.heard_from.as_ref().map(|heard| heard.contains(&member.id));
-    heard.or_else(|| common.views.iter().any(|view| view.source == member.id).then_some(true))
+    // Followers send each other nothing, and a stream outlasts a machine that has lost power.
+    metrics.heard_from.as_ref().map(|heard| heard.contains(&member.id))
 }
 
 /// `None` if no peer can tell.

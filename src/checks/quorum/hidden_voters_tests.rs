@@ -2,7 +2,7 @@
 
 use crate::checks::testing::{TestFacts, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
-use crate::facts::{Observed, QuorumRead, Role, TroubleKind};
+use crate::facts::{NativeFacts, Observed, QuorumRead, Role, TroubleKind};
 use crate::finding::Status;
 use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
@@ -38,8 +38,15 @@ fn a_follower_of_etcd_cannot_speak_for_another() {
     let hide = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::ConnectTimeout);
     let mut sample = hide(hide(etcd_cluster(3), "n1"), "n3");
     sample.member_mut("n2").leader = Observed::Known(Some("1".into()));
-    sample.0.common.views.retain(|view| view.source == "2");
-    assert_eq!(judge(sample), SERVES);
+    let with_read = |serves| {
+        let mut sample = TestFacts(sample.0.clone());
+        let NativeFacts::Etcd(etcd) = &mut sample.0.native else { unreachable!("facts of etcd") };
+        etcd.serves_unseen.insert("3".into(), serves);
+        judge(sample)
+    };
+    assert_eq!(with_read(true), HEALTHY);
+    assert_eq!(with_read(false), AT_RISK, "it is cut off from its peers");
+    assert_eq!(judge(sample), SERVES, "an open peer port is no sign that it serves");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::facts::{EtcdMetrics, Observed};
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;
 use futures_util::future::join_all;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// A follower answers each heartbeat. They are 100 ms apart by default, and 500 ms between continents.
@@ -22,8 +22,48 @@ const EXTRA_TIME: Duration = Duration::from_secs(1);
 const PAGES_PER_MEMBER: usize = 4;
 const MOST_PAGES: usize = 28;
 
+/// By id, whether the members that gave no status have a leader. Those that cannot be asked are left out.
+pub(super) async fn ask_unseen_members(
+    etcd: &Etcd,
+    responses: &Responses,
+    http: &HttpClient,
+    options: &ObserveOptions,
+    deadline: Deadline,
+) -> BTreeMap<String, bool> {
+    let (mut answers, behind_balancer) = tokio::join!(
+        read_at_peer_ports(responses, http, deadline),
+        list_members_behind_balancer(etcd, responses, options, deadline),
+    );
+    answers.extend(behind_balancer.into_iter().map(|id| (id, true)));
+    answers
+}
+
+/// For when only followers answer: they hear nothing of each other. Since 3.5, this page of the peer port waits for a
+/// linearizable read (etcdserver/server.go, downgradeEnabledHandler).
+async fn read_at_peer_ports(
+    responses: &Responses,
+    http: &HttpClient,
+    deadline: Deadline,
+) -> BTreeMap<String, bool> {
+    let answers = || responses.statuses.iter().filter_map(|status| status.answer.as_ref().ok());
+    let has_answered = |id: &String| answers().any(|answer| answer.member_id == *id);
+    let is_leader_unseen = answers().any(|answer| answer.leader.as_ref().is_some_and(|id| !has_answered(id)));
+    let deadline = deadline.extended_by(EXTRA_TIME).limited_to(EXTRA_TIME);
+    let reads = responses.peers.iter().filter(|_| is_leader_unseen).map(async |peer| {
+        let (id, _) = peer
+            .members()?
+            .iter()
+            .find(|(id, member)| !has_answered(id) && member.peer_urls.contains(&peer.url))?;
+        match http.get_ok(&format!("{}/downgrade/enabled", peer.url.trim_end_matches('/')), deadline).await {
+            Ok(_) => Some((id.clone(), true)),
+            Err(trouble) => (trouble.kind.means_hung() && peer.is_prompt()).then(|| (id.clone(), false)),
+        }
+    });
+    join_all(reads).await.into_iter().flatten().collect()
+}
+
 /// Ids of the members that have a leader, by the pages that a balancer has fetched from them.
-pub(super) async fn list_members_behind_balancer(
+async fn list_members_behind_balancer(
     etcd: &Etcd,
     responses: &Responses,
     options: &ObserveOptions,

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 #[derive(Default)]
 pub(super) struct Responses {
-    pub(super) behind_balancer: std::collections::BTreeSet<String>,
+    pub(super) serves_unseen: BTreeMap<String, bool>,
     pub(super) statuses: Vec<Arc<MemberStatus>>,
     pub(super) details: Vec<MemberDetails>,
     pub(super) listeners: Vec<MemberListeners>,
@@ -88,7 +88,7 @@ pub(super) fn merge_facts(
         kubernetes: responses.kubernetes,
         hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(ASKED_ONLY_BY_DEEP)),
         remembered,
-        behind_balancer: responses.behind_balancer,
+        serves_unseen: responses.serves_unseen,
         members: natives,
     };
     etcd.connection.assemble_facts(options, duration_ms, common, NativeFacts::Etcd(native))

@@ -80,7 +80,7 @@ fn peer_clock_offset(theirs: Timestamp, start: Timestamp, sent_ms: f64, received
 
 impl PeerResponse {
     /// Whether both requests together took much less time than a client waits.
-    fn is_prompt(&self) -> bool {
+    pub(super) fn is_prompt(&self) -> bool {
         self.took_ms <= PROMPT_MS
     }
 

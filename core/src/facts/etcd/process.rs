@@ -158,7 +158,7 @@ mod tests {
             login_refused: None,
             hashes: Observed::default(),
             remembered: None,
-            behind_balancer: Default::default(),
+            serves_unseen: Default::default(),
         };
         let member =
             |endpoint: &str| Member { id: "1".into(), endpoint: Some(endpoint.into()), ..Member::default() };

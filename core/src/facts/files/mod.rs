@@ -122,7 +122,7 @@ impl Facts {
                 hashes: Observed::unknown(NO_CLUSTER_REASON),
                 login_refused: None,
                 remembered: None,
-                behind_balancer: Default::default(),
+                serves_unseen: Default::default(),
             }),
             BackendKind::Zookeeper => NativeFacts::Zookeeper(ZookeeperFacts::default()),
             BackendKind::Consul => NativeFacts::Consul(ConsulFacts::default()),

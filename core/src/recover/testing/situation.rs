@@ -83,7 +83,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
                 hashes: Observed::unknown("not asked"),
                 login_refused: None,
                 remembered: None,
-                behind_balancer: Default::default(),
+                serves_unseen: Default::default(),
             }),
         },
         assumed_dead: Vec::new(),
