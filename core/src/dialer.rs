@@ -109,7 +109,8 @@ impl Dialer {
         let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
         let socket = std::net::UdpSocket::bind(any).ok()?;
         socket.connect(target).ok()?;
-        Some(socket.local_addr().ok()?.ip() == target.ip())
+        // Debian gives the host name the address 127.0.1.1, to which packets go from 127.0.0.1.
+        Some(target.ip().is_loopback() || socket.local_addr().ok()?.ip() == target.ip())
     }
 
     /// For a connection that the server may refuse, and log.

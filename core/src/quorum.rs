@@ -281,7 +281,9 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
     if seen.may_suffice {
         return (QuorumState::Unknown, None, explain_unreachable_voters(facts, seen));
     }
-    let why = if answering == 0 && seen.down == voters {
+    let why = if voters == 1 && seen.down == 1 {
+        "the only voter is not running: it refuses connections".to_owned()
+    } else if answering == 0 && seen.down == voters {
         format!(
             "none of the {voters} {} voters is running: all refuse connections",
             membership_source_word(facts)

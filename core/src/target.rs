@@ -110,4 +110,6 @@ pub struct KnownPeers {
     pub guessed_urls: Vec<String>,
     /// Whether it has peers that no list names.
     pub has_unlisted: bool,
+    /// The server lines in the files of a ZooKeeper server; none if it runs standalone.
+    pub ensemble: Option<crate::facts::ZookeeperConfig>,
 }

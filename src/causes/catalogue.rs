@@ -51,6 +51,8 @@ pub enum Effect {
     Exits,
     /// The server runs, but it and a peer refuse each other, or it cannot serve.
     Isolated,
+    /// The server serves, and refuses some clients.
+    Refuses,
     /// The server runs, and cannot connect to a peer, which may only be stopped.
     Waits,
 }

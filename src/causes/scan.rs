@@ -51,7 +51,7 @@ impl Run {
             let later_lines = self.lines - self.hits[at].position;
             match cause(at).effect {
                 Effect::Exits => false,
-                Effect::Isolated => self.has_served && later_lines > RECENT_LINES,
+                Effect::Isolated | Effect::Refuses => self.has_served && later_lines > RECENT_LINES,
                 Effect::Waits => later_lines > WAITING_LINES,
             }
         };

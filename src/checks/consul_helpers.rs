@@ -23,7 +23,7 @@ pub(super) fn judge_leader_metrics<'a>(
         }
     });
     if leaders == 0 {
-        tally.add_gap(format!("{what}: no leader answered"), Severity::Warning);
+        tally.add_gap(format!("{what}: only a leader reports that, and none was reached"), Severity::Warning);
     }
     tally
 }

@@ -10,6 +10,9 @@ pub struct MemberMachine {
     /// Its ssh destination; `None` for the machine that looked.
     pub ssh: Option<String>,
     pub activity: Observed<ServerActivity>,
+    /// The client URL in its settings, where it was found on the machine that looked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<String>,
     /// `None` if no service is declared.
     pub service: Option<ServiceRuns>,
     pub log: Observed<LogReading>,

@@ -160,9 +160,9 @@ fn guess_peers(command: &LaunchCommand, settings: &Settings, endpoint: &str) -> 
         Some(Address { host: peer.host, ..Address::parse(endpoint, false, 8500).ok()? }.url())
     };
     KnownPeers {
-        members: BTreeMap::new(),
         guessed_urls: joins.iter().filter_map(guess).collect(),
         has_unlisted: !joins.is_empty() || !bootstraps_alone(command, settings),
+        ..KnownPeers::default()
     }
 }
 

@@ -136,7 +136,7 @@ pub(super) async fn describe_server(
                 .iter()
                 .find_map(|flag| settings.urls(flag).first().and_then(|url| reachable_url(url))),
             data_dir: Some(data_dir),
-            peers: KnownPeers { members, guessed_urls: Vec::new(), has_unlisted },
+            peers: KnownPeers { members, has_unlisted, ..KnownPeers::default() },
             wal_dir,
             service,
             ..DeclaredMember::default()

@@ -2,11 +2,12 @@
 
 use super::InstalledServer;
 use super::launched::LaunchedServer;
+use crate::address::Address;
 use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, ZookeeperConfig, ZookeeperServer};
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
-use crate::target::{DeclaredMember, TlsFiles};
+use crate::target::{DeclaredMember, KnownPeers, TlsFiles};
 use crate::transport::Deadline;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -17,6 +18,8 @@ const START_SCRIPT: &str = "zkServer.sh";
 
 /// Those of Kafka, and of Confluent's packages of it. Their argument is the configuration.
 const KAFKA_SCRIPTS: [&str; 2] = ["zookeeper-server-start.sh", "zookeeper-server-start"];
+
+const TLS_SCHEME: &str = "zk+tls://";
 
 /// Where Debian's package has its configuration.
 const DEBIAN_CONFIG: &str = "/etc/zookeeper/conf/zoo.cfg";
@@ -82,6 +85,13 @@ pub(super) async fn describe_server(
     let own = id.as_ref().and_then(|id| list.servers.get(id)?.client.clone());
     let (endpoint, tls) = choose_endpoint(&settings, own, server)?;
     let log_dir = settings.get("dataLogDir").map(|dir| server.on_host(dir)).transpose()?;
+    let has_dynamic_list = settings.contains_key("dynamicConfigFile");
+    let known_peers = KnownPeers {
+        guessed_urls: guess_peer_endpoints(&list, id.as_deref(), &endpoint),
+        ensemble: Some(list.clone())
+            .filter(|list| !list.servers.is_empty() || !has_dynamic_list && !text.contains("server.")),
+        ..KnownPeers::default()
+    };
     Ok(InstalledServer {
         backend: BackendKind::Zookeeper,
         process_path: Some(config),
@@ -91,6 +101,7 @@ pub(super) async fn describe_server(
             wal_dir: log_dir.filter(|dir| *dir != data_dir),
             data_dir: Some(data_dir),
             service: server.service.clone(),
+            peers: known_peers,
             ..DeclaredMember::default()
         },
         endpoint,
@@ -101,6 +112,21 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
     })
+}
+
+/// Where a line has no client address, its server probably has the port of this one.
+fn guess_peer_endpoints(list: &ZookeeperConfig, own_id: Option<&str>, endpoint: &str) -> Vec<String> {
+    let scheme = if endpoint.starts_with(TLS_SCHEME) { TLS_SCHEME } else { "" };
+    let guess = |server: &ZookeeperServer| {
+        if let Some(client) = server.client.as_ref().filter(|_| scheme.is_empty()) {
+            return Some(client.clone());
+        }
+        let port = endpoint.rsplit(':').next()?.parse().ok()?;
+        let peer = Address { port, ..Address::parse(&server.quorum, false, 1).ok()? };
+        (!peer.is_loopback() && !peer.is_unspecified()).then(|| format!("{scheme}{}", peer.authority()))
+    };
+    let others = list.servers.iter().filter(|(id, _)| Some(id.as_str()) != own_id);
+    others.filter_map(|(_, server)| guess(server)).collect()
 }
 
 /// The path, as the server is given it, and the text.
@@ -153,7 +179,7 @@ fn choose_endpoint(
     let own = pem("ssl.keyStore.location");
     let tls =
         TlsFiles { ca: pem("ssl.trustStore.location"), cert: own.clone(), key: own, ..TlsFiles::default() };
-    Ok((format!("zk+tls://{}", local(port, "secureClientPortAddress")), tls))
+    Ok((format!("{TLS_SCHEME}{}", local(port, "secureClientPortAddress")), tls))
 }
 
 #[cfg(test)]

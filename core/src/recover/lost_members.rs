@@ -84,7 +84,7 @@ pub(super) fn resolve_assumed_dead<'a>(
             Refusal::new(
                 RefusalRule::NotProvenDead,
                 format!("there is no member {name}"),
-                format!("Members are: {}.", known.join(", ")),
+                format!("Members are: {}. Name only those.", known.join(", ")),
             )
         })
     };
@@ -203,7 +203,7 @@ pub(super) fn check_startable_members(members: &[(String, Option<String>)]) -> R
     Refusal::join(std::iter::once(of_intact).chain(of_unread))
 }
 
-fn format_assume_dead<'a>(names: impl Iterator<Item = &'a String>) -> String {
+pub(super) fn format_assume_dead<'a>(names: impl Iterator<Item = &'a String>) -> String {
     let names: Vec<&str> = names.map(String::as_str).collect();
     quote::shell_join(&[format!("--assume-dead={}", names.join(","))])
 }

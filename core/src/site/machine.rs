@@ -41,7 +41,9 @@ pub async fn look_at_machines(
         Some(async move {
             let look = async {
                 let host = hosts.open(at).map_err(|error| error.to_string())?;
-                look_at_machine(target.backend, member, at, host.as_ref(), deadline).await
+                let mut look = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?;
+                look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
+                Ok(look)
             };
             let late = || Err(format!("{} did not answer in time: pass a longer --timeout", at.name()));
             (name.clone(), deadline.run(look).await.unwrap_or_else(late))
@@ -127,6 +129,7 @@ async fn look_at_machine(
     let mut machine = MemberMachine {
         ssh: (*at != HostSpec::Local).then(|| at.name()),
         activity,
+        endpoint: None,
         log: Observed::unknown(unread),
         log_command: None,
         settings: settings.file.as_deref().map(to_text).or_else(|| service.as_ref()?.definition.clone()),

@@ -103,7 +103,9 @@ pub fn from_tls_error(error: &TlsError) -> Trouble {
     };
     let detail = match (kind, error) {
         (TroubleKind::TlsOnPlaintext, _) => "the port does not speak TLS".to_owned(),
-        (TroubleKind::WrongCa, _) => "the server's certificate is not signed by the trusted CA".to_owned(),
+        (TroubleKind::WrongCa, _) => {
+            "the server's certificate is not signed by the trusted CA: give its CA with --cacert".to_owned()
+        }
         (_, TlsError::AlertReceived(AlertDescription::CertificateRequired)) => {
             "the server requires a client certificate: give --cert and --key".to_owned()
         }

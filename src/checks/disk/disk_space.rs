@@ -75,7 +75,9 @@ fn judge_data_dirs(facts: &CommonFacts, policy: &Policy) -> Tally {
 
 fn low_space_problem(dir: &DataDir, policy: &Policy) -> Option<Problem> {
     let percent = free_percent(dir);
-    let (severity, message) = if percent < policy.value(&CRITICAL) {
+    let (severity, message) = if dir.free_bytes == 0 && percent < policy.value(&CRITICAL) {
+        (Severity::Critical, "the disk of {path} is full: {free} of {total} free")
+    } else if percent < policy.value(&CRITICAL) {
         (Severity::Critical, "the disk of {path} is nearly full: {free} of {total} free")
     } else if percent < policy.value(&WARN) {
         (Severity::Warning, "the disk of {path} is filling up: {free} of {total} free")

@@ -88,11 +88,18 @@ fn check_connections(member: &Member, tally: &mut Tally) {
             let was_own_machine = is_loopback(url) && !member.endpoint.as_deref().is_some_and(is_loopback);
             let problem = problem.with_hazards((!was_own_machine).then_some(Hazard::NewConnections));
             tally.add_problem(problem.on_member(member.label()));
-        } else {
+        } else if !has_shown_certificate(member, url) {
             let missing = format!("whether its peer URL {url} works, from this machine: {}", trouble.name());
             tally.add_gap_on(member.label(), missing, Severity::Info);
         }
     }
+}
+
+/// After the handshake, etcd looks up the names in a client's certificate. That can take longer than quorate waits.
+fn has_shown_certificate(member: &Member, url: &str) -> bool {
+    let Ok(address) = Address::parse(url, false, 2380) else { return false };
+    let mut own = member.listeners.iter().filter(|listener| listener.address == address.authority());
+    own.any(|listener| listener.chain.known().is_some_and(|chain| !chain.is_empty()))
 }
 
 fn is_loopback(url: &str) -> bool {

@@ -1,6 +1,7 @@
 use crate::facts::{CommonFacts, ConsulFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
+use crate::quorum;
 
 pub(super) const CHECK: Check = Check {
     slug: "autopilot",
@@ -25,7 +26,9 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
                     removed by hand";
         let remedy = "Run `consul operator autopilot set-config -cleanup-dead-servers=true -min-quorum=N`, \
                       where N is the number of servers that must stay.";
-        tally.add_problem(Problem::new(Severity::Info, message).with_remedy(remedy));
+        let is_missed = quorum::list_serving_voters(facts).count() < facts.voters().count();
+        let severity = if is_missed { Severity::Warning } else { Severity::Info };
+        tally.add_problem(Problem::new(severity, message).with_remedy(remedy));
     } else if config.min_quorum == 0 && voters >= 3 {
         let message = "min_quorum is not set: autopilot can remove dead servers until {fewest} of {voters} \
                     voters are left";

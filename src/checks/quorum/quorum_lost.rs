@@ -52,6 +52,9 @@ const LOSS: &str = "{why}. No write can succeed.";
 const START_ADDED_VOTER: &str = "A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
     cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.";
 
+const NOTHING_TO_RECOVER: &str =
+    "The cluster has never had a leader, so there is nothing to recover: see unstarted-member.";
+
 /// What to do about a lost quorum.
 struct LossRemedy {
     start: &'static str,
@@ -79,6 +82,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     }
     if facts.backend == BackendKind::Etcd && super::unstarted_member::explains_loss(facts) {
         return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(START_ADDED_VOTER));
+    }
+    if facts.backend == BackendKind::Etcd && super::unstarted_member::has_never_formed(facts) {
+        return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(NOTHING_TO_RECOVER));
     }
     let remedy = match facts.backend {
         BackendKind::Etcd => START_LOST_MEMBERS,

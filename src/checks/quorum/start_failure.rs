@@ -208,9 +208,22 @@ pub(in crate::checks) fn mark_consequences(findings: &mut [Finding], facts: &Com
         }
         QuorumState::Healthy | QuorumState::Unknown => false,
     };
-    let follows =
-        |finding: &&mut Finding| finding.remedy.is_some() && CONSEQUENCES.contains(&finding.check.slug);
-    for finding in findings.iter_mut().filter(|_| is_explained).filter(follows) {
+    // Autopilot removes a Consul server that is down, and adds it again when it starts.
+    let will_return = |finding: &Finding| {
+        finding.check.slug == CHECK.slug
+            && finding.status == Status::Fail
+            && finding
+                .member
+                .as_ref()
+                .is_some_and(|name| facts.members.iter().all(|member| member.name != *name))
+    };
+    let is_short_of_one = facts.backend == BackendKind::Consul && findings.iter().any(will_return);
+    let follows = |finding: &&mut Finding| {
+        let slug = finding.check.slug;
+        finding.remedy.is_some()
+            && (is_explained && CONSEQUENCES.contains(&slug) || is_short_of_one && slug == "even-voters")
+    };
+    for finding in findings.iter_mut().filter(follows) {
         finding.remedy = Some(FOLLOWS);
         finding.evidence.push(("follows_from", CHECK.slug.into()));
     }

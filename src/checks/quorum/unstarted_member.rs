@@ -51,6 +51,10 @@ pub(super) fn explains_loss(facts: &CommonFacts) -> bool {
         && facts.voters().all(|voter| !voter.started || runs(voter))
 }
 
+pub(super) fn has_never_formed(facts: &CommonFacts) -> bool {
+    facts.unconfirmed_membership_reason().is_none() && facts.voters().all(|voter| !voter.started)
+}
+
 fn list_initial_cluster(facts: &CommonFacts) -> String {
     let pairs = facts.members.iter().flat_map(|member| {
         let name = if member.name.is_empty() { "NAME" } else { &member.name };

@@ -33,7 +33,7 @@ const COUNTERS: [(&str, Severity, &str); 7] = [
     (
         "connection_rejected",
         Severity::Warning,
-        "{count} connections were refused: maxCnxns reached ({during})",
+        "{count} connections were refused: maxClientCnxns or maxCnxns reached ({during})",
     ),
     (
         "tls_handshake_exceeded",

@@ -1,5 +1,7 @@
 """Ports, addresses and names."""
 
+import contextlib
+
 from harness import NOBODY, provokes, shell
 
 from .server import NETTY, NO_LEADER, Server, listen, serve_all, server_line, set_hosts
@@ -112,3 +114,14 @@ def peer_not_started():
     yield server.start().wait_for_lines("Cannot open channel", "ConnectException")
     Server(2, voters=2).serve()
     server.wait_until_serving()
+
+
+@provokes("connection-limit")
+def too_many_connections_of_one_client():
+    server = Server(voters=0).set({"maxClientCnxns": 3}).serve()
+    with contextlib.ExitStack() as held:
+        for _ in range(8):
+            with contextlib.suppress(OSError):
+                held.enter_context(server.connect())
+        yield server.wait_for_lines("Too many connections")
+    server.set({"maxClientCnxns": 100}).restart()

@@ -91,7 +91,7 @@ async fn query_all_addresses(
     let mut first_queries = FuturesUnordered::new();
     let mut second_queries = FuturesUnordered::new();
     let mut servers: Vec<ServerResponse> = Vec::new();
-    let mut remembered = last;
+    let mut has_fallback = true;
     let mut limit_reported = false;
     let mut port_probe = PortProbe::new(zookeeper.connection.credentials.dialer.clone());
     let mut guessed = GuessedPorts::default();
@@ -141,10 +141,11 @@ async fn query_all_addresses(
         let all_failed = first_queries.is_empty()
             && second_queries.is_empty()
             && servers.iter().all(|server| server.state.is_err());
-        if all_failed && let Some(last) = remembered.take() {
-            // The ensemble may have moved away from the given addresses since the last run.
-            let addresses = last.client_urls().filter_map(|url| zookeeper.member_address(url).ok());
-            untried.extend(addresses.map(|address| (address, EndpointOrigin::Discovered)));
+        if all_failed && std::mem::take(&mut has_fallback) {
+            // The ensemble may have moved away from the given addresses, or only the server of this machine is down.
+            untried.extend(zookeeper.connection.fallback_addresses(last, |url| {
+                zookeeper.member_address(url).map_err(|error| error.to_string())
+            }));
         }
     }
     // The first response of a server counts.

@@ -82,6 +82,15 @@ fn find_listed_members(
     }
     // The files with which servers were started have their groups, which addresses alone do not.
     let in_files = find_most_common_list(responses, |response| response.local.list.as_ref());
+    let on_machine = zookeeper.connection.list_known_peers().find_map(|peers| peers.ensemble.as_ref());
+    if on_machine.is_some_and(|list| list.servers.is_empty())
+        && zookeeper.connection.addresses.len() == 1
+        && !responses.is_empty()
+    {
+        let source = Observed::Known(MembershipSource::Declared);
+        return Members { source, ..standalone_member(zookeeper, responses, 0) };
+    }
+    let in_files = in_files.or_else(|| on_machine.filter(|list| !list.servers.is_empty()).cloned());
     // Of the same servers, the last run also knows the client addresses.
     if let Some(last) = last
         && let Some(source) = last.membership_source()

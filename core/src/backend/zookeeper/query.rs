@@ -279,7 +279,7 @@ fn add_limit_as_cause(trouble: Trouble) -> Trouble {
     if !is_closed_without_answer(&trouble) {
         return trouble;
     }
-    let cause = "as a server does that allows no further connection from here (maxClientCnxns)";
+    let cause = "as a server does that allows no further connection from here (maxClientCnxns): close connections of this machine, or ask from another one";
     Trouble::new(trouble.kind, format!("{}, {cause}", trouble.detail))
 }
 

@@ -40,7 +40,10 @@ impl StartService {
             RunStatus::Running => Ok(()),
             other => {
                 let service = self.service.manager.kind().describe();
-                Err(Delay::Surprise(format!("{other}; see the log of {service} on {}", self.host)))
+                Err(Delay::Surprise(format!(
+                    "{other}; see the log of {service} on {}, or `quorate check`",
+                    self.host
+                )))
             }
         }
     }

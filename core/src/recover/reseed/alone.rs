@@ -9,6 +9,7 @@ use crate::plan::server_logs::CONSUL_LOG;
 use crate::plan::{
     AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
 };
+use crate::recover::lost_members::format_assume_dead;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
 use std::path::PathBuf;
@@ -66,12 +67,17 @@ pub(super) fn choose_survivor<'a>(
         ));
     }
     if chosen.survivors.len() > 1 {
+        let others = chosen.survivors.iter().filter(|other| other.id != member.id);
+        let others: Vec<String> = others.map(|other| other.label()).collect();
+        let lost = chosen.common.members.iter().filter(|other| other.id != member.id).map(Member::label);
+        let assume_dead = format_assume_dead(lost.collect::<Vec<_>>().iter());
+        let others = others.join(" and ");
         return Err(refuse(
             format!("{} voters are left, and only one can go on alone", chosen.survivors.len()),
             &format!(
                 "Add `host`, `data_dir` and `service` of lost members to the config file: they start there with new data. If \
-                 no machine can get their addresses, stop all servers except {name}, which has the newest data, and name \
-                 them with --assume-dead."
+                 no machine can get their addresses, {name} goes on alone, because it has the newest data. Stop {others}, \
+                 make sure that the lost machines stay off, and run: `quorate recover run {assume_dead}`."
             ),
         ));
     }

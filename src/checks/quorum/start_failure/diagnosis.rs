@@ -1,13 +1,20 @@
 //! The one cause that a machine shows. The service comes before the log, which may be that of an earlier run, and the log before
 //! the files.
 
+use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
-use crate::facts::{CommonFacts, Member, MemberMachine, RunEnding, ServerActivity, StartObstacle};
+use crate::facts::{
+    BackendKind, CommonFacts, Endpoint, Member, MemberMachine, RunEnding, ServerActivity, StartObstacle,
+    TroubleKind,
+};
 use crate::finding::format_bytes;
 use crate::quote::command_line;
 
 /// etcd and ZooKeeper allocate their log in steps of 64 MB.
 const FULL_BELOW_BYTES: u64 = 64 << 20;
+
+/// A JVM exits with 128 + SIGTERM, which systemd calls a failure.
+const JVM_STOPPED: RunEnding = RunEnding::ExitCode(143);
 
 pub(super) struct Diagnosis {
     pub(super) id: String,
@@ -29,12 +36,26 @@ impl Diagnosis {
 /// `None` for a server that runs, unless its log has a cause.
 pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     if machine.activity.known() == Some(&ServerActivity::Running) {
-        return diagnose_log(facts, name, machine);
+        return diagnose_log(facts, name, machine).or_else(|| diagnose_address(facts, machine));
     }
     diagnose_service(machine)
         .or_else(|| diagnose_log(facts, name, machine))
         .or_else(|| diagnose_disk(machine))
         .or_else(|| describe_ending(machine))
+}
+
+/// The default address of a client, such as 127.0.0.1:2379, need not be one of the server.
+fn diagnose_address(facts: &CommonFacts, machine: &MemberMachine) -> Option<Diagnosis> {
+    let own = machine.endpoint.as_ref()?;
+    let misses = |endpoint: &Endpoint| {
+        endpoint.url != *own && endpoint.reach.trouble().is_some_and(|trouble| trouble.kind.proves_down())
+    };
+    facts.endpoints.iter().all(misses).then(|| {
+        let summary =
+            format!("It runs, but was asked at a wrong address. By its settings, it listens at {own}.");
+        let fix = "Give clients that address. Without a target, quorate finds it, and the certificates too.";
+        Diagnosis::new("listens-elsewhere", summary, fix.to_owned(), LastStep::Nothing)
+    })
 }
 
 pub(super) fn has_lost_data(machine: &MemberMachine) -> bool {
@@ -97,7 +118,14 @@ fn is_peer_running(facts: &CommonFacts, address: &str) -> bool {
     let has_address =
         |member: &&Member| member.peer_urls.iter().any(|url| url.rsplit('/').next() == Some(address));
     let mut peers = facts.members.iter().filter(has_address);
+    // Before its first leader, etcd accepts clients and answers none, and no list has its client URL.
+    let host = |url: &str| Address::parse(url, false, 1).ok().map(|address| address.host);
+    let is_waiting = |endpoint: &Endpoint| {
+        endpoint.reach.trouble().is_some_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
+            && host(&endpoint.url) == host(address)
+    };
     peers.any(|peer| peer.reachable || peer.is_vouched_for || peer.leader.known().is_some())
+        || facts.backend == BackendKind::Etcd && facts.endpoints.iter().any(is_waiting)
 }
 
 fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
@@ -110,6 +138,7 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
         Effect::Exits => true,
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
+        Effect::Refuses => is_running,
         Effect::Waits => {
             is_running
                 && !is_refused
@@ -178,7 +207,8 @@ fn find_last_error(machine: &MemberMachine) -> Option<String> {
 fn describe_ending(machine: &MemberMachine) -> Option<Diagnosis> {
     let is_stopped = *machine.activity.known()? == ServerActivity::Stopped;
     let service = machine.service.as_ref()?;
-    let state = match (service.ending, service.restarts) {
+    let ending = service.ending.filter(|ending| !is_stopped || *ending != JVM_STOPPED);
+    let state = match (ending, service.restarts) {
         (Some(RunEnding::StartTimeout), _) => "It was ended, because it was not ready in time".to_owned(),
         (Some(RunEnding::Signal(signal)), _) => format!("It was ended by signal {signal}"),
         (Some(RunEnding::ExitCode(code)), _) => format!("It exited with code {code}"),
@@ -191,7 +221,7 @@ fn describe_ending(machine: &MemberMachine) -> Option<Diagnosis> {
         Some(why) => format!("Its log was not read: {why}."),
     };
     let line = find_last_error(machine);
-    let has_failed = service.ending.is_some() || !is_stopped;
+    let has_failed = ending.is_some() || !is_stopped;
     let fix = match &machine.log_command {
         Some(command) if has_failed => format!("Read its log, and remove the cause: `{command}`."),
         _ => String::new(),

@@ -1,7 +1,7 @@
 use super::*;
-use crate::checks::testing::{TestFacts, etcd_cluster, zookeeper_ensemble};
+use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
-use crate::facts::{DiskState, RunEnding, ServiceRuns, StartObstacle};
+use crate::facts::{DiskState, Reachability, RunEnding, ServiceRuns, StartObstacle, Trouble, TroubleKind};
 use crate::finding::fill_template;
 
 const PORT: &str = r#"{"level":"fatal","msg":"discovery failed","error":"listen tcp 10.0.0.1:2380: bind: address already in use"}"#;
@@ -127,4 +127,32 @@ fn an_unknown_failure_is_not_guessed() {
         stop(etcd_cluster(3), vec![("n2", stopped_machine(r#"{"level":"fatal","msg":"something new"}"#))]);
     assert_says(&sample, "start-failure", &["no known cause. Last error: something new"]);
     assert!(!read(&sample, "quorum-margin").contains(FOLLOWS));
+}
+
+#[test]
+fn a_server_that_was_asked_at_a_wrong_address_is_not_blamed() {
+    let mut sample = etcd_cluster(1).stop_member("n1");
+    let refused = Trouble::new(TroubleKind::ConnectionRefused, "nothing listens on that port");
+    sample.0.common.endpoints.iter_mut().for_each(|at| at.reach = Reachability::Failed(refused.clone()));
+    let machine = MemberMachine {
+        activity: Observed::Known(ServerActivity::Running),
+        endpoint: Some("https://10.9.9.9:2379".into()),
+        ..stopped_machine("")
+    };
+    sample.0.common.machines.insert("n1".into(), Observed::Known(machine));
+    assert_says(&sample, "start-failure", &["listens at https://10.9.9.9:2379", "Give clients that address"]);
+}
+
+#[test]
+fn a_consul_server_that_autopilot_removed_is_repaired_and_not_added() {
+    let mut sample = consul_cluster(2);
+    sample.0.common.machines.insert("n3".into(), Observed::Known(stopped_machine("")));
+    assert_says(&sample, "even-voters", &[FOLLOWS]);
+}
+
+#[test]
+fn a_jvm_that_was_told_to_stop_has_not_failed() {
+    let service = Some(ServiceRuns { ending: Some(RunEnding::ExitCode(143)), ..ServiceRuns::default() });
+    let sample = stop(zookeeper_ensemble(3), vec![("n2", MemberMachine { service, ..stopped_machine("") })]);
+    assert_says(&sample, "start-failure", &["It is stopped."]);
 }
