@@ -1,5 +1,6 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
+use crate::backend::{ObserveOptions, open_backend};
 use crate::causes;
 use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
@@ -8,6 +9,7 @@ use crate::facts::{BackendKind, DrillFacts, Facts, LastDrill, MemberMachine, Obs
 use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
+use crate::quorum::mark_vouched_members;
 use crate::site::machine::{MachineLook, add_members_here, find_damage, look_at_machines};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
@@ -48,11 +50,19 @@ impl Survey {
 }
 
 /// Adds the machines of the members that do not serve.
-pub async fn add_machines(target: &Target, facts: &mut Facts, deadline: Deadline) {
+pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveOptions) {
+    let deadline = Deadline::after(options.timeout);
+    let was_found = target.found_here;
     let target = &mut target.clone();
     add_members_here(target, &facts.common, deadline).await;
     let looks = look_at_machines(target, facts, deadline).await;
-    let deadline = deadline.limited_to(DAMAGE_TIMEOUT);
+    let is_down =
+        |look: &MachineLook| look.machine.activity.known().is_some_and(|is| *is != ServerActivity::Running);
+    if !was_found && target.found_here && looks.iter().any(|(_, look)| look.as_ref().is_ok_and(is_down)) {
+        ask_known_peers(target, facts, &ObserveOptions { timeout: deadline.remaining(), ..options.clone() })
+            .await;
+    }
+    let deadline = Deadline::after(DAMAGE_TIMEOUT);
     for (name, look) in looks {
         let mut machine = Observed::from_result(look.map(|look| read_logs(look, target.backend)));
         if let Observed::Known(MemberMachine { activity, log, disk: Observed::Known(disk), .. }) =
@@ -64,6 +74,16 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, deadline: Deadline
             disk.is_damaged = find_damage(&target.members[&name], facts.taken_at, deadline).await;
         }
         facts.common.machines.insert(name, machine);
+    }
+}
+
+/// The user has named only a stopped server of this machine. Its files name the others.
+async fn ask_known_peers(target: &Target, facts: &mut Facts, options: &ObserveOptions) {
+    if facts.common.members.is_empty()
+        && let Ok(backend) = open_backend(target)
+    {
+        *facts = backend.observe(options).await;
+        mark_vouched_members(facts);
     }
 }
 

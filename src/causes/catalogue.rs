@@ -12,6 +12,8 @@ pub struct Catalogue {
     marks: Vec<String>,
     begins: Vec<String>,
     serves: Vec<String>,
+    leaderless: Vec<String>,
+    led: Vec<String>,
     probes: Vec<String>,
     #[serde(default)]
     after_probes: Vec<String>,
@@ -34,6 +36,8 @@ pub struct Cause {
     until: Vec<String>,
     #[serde(default)]
     pub(super) general: bool,
+    #[serde(default)]
+    pub(super) min_lines: usize,
     pub summary: String,
     #[serde(default)]
     pub fix: String,
@@ -51,8 +55,8 @@ pub enum Effect {
     Exits,
     /// The server runs, but it and a peer refuse each other, or it cannot serve.
     Isolated,
-    /// The server serves, and refuses some clients.
-    Refuses,
+    /// The server serves, but not every client or agent.
+    Impaired,
     /// The server runs, and cannot connect to a peer, which may only be stopped.
     Waits,
 }
@@ -71,6 +75,8 @@ pub(super) enum Meaning {
     Mark,
     Begins,
     Serves,
+    Leaderless,
+    Led,
     Probe,
     AfterProbe,
     Until(usize),
@@ -100,6 +106,8 @@ impl Catalogue {
             (&self.marks, Meaning::Mark),
             (&self.begins, Meaning::Begins),
             (&self.serves, Meaning::Serves),
+            (&self.leaderless, Meaning::Leaderless),
+            (&self.led, Meaning::Led),
             (&self.probes, Meaning::Probe),
             (&self.after_probes, Meaning::AfterProbe),
         ] {

@@ -24,6 +24,8 @@ struct Hit {
     position: usize,
     pattern: usize,
     text: String,
+    /// How many lines of its cause the run has.
+    count: usize,
 }
 
 /// What one run has logged since it last served.
@@ -31,6 +33,7 @@ struct Hit {
 struct Run {
     lines: usize,
     has_served: bool,
+    is_leaderless: bool,
     /// The last one of each cause.
     hits: BTreeMap<usize, Hit>,
     with: BTreeMap<usize, Hit>,
@@ -47,18 +50,21 @@ impl Run {
         let cause = |at: &usize| &catalogue.causes[*at];
         let mut found: Vec<usize> = self.hits.keys().copied().collect();
         found.retain(|at| cause(at).with.is_empty() || self.with.contains_key(at));
+        found.retain(|at| self.hits[at].count >= cause(at).min_lines);
         let is_over = |at: &usize| {
             let later_lines = self.lines - self.hits[at].position;
             match cause(at).effect {
                 Effect::Exits => false,
-                Effect::Isolated | Effect::Refuses => self.has_served && later_lines > RECENT_LINES,
+                Effect::Isolated | Effect::Impaired => self.has_served && later_lines > RECENT_LINES,
                 Effect::Waits => later_lines > WAITING_LINES,
             }
         };
         found.retain(|at| !is_over(at));
         // A cause that the server survived does not explain its end.
         let worst = found.iter().map(|at| cause(at).effect).min();
-        let is_specific = |at: &usize| !cause(at).general && Some(cause(at).effect) == worst;
+        // But one that gives up before it has served may do so because its peers refuse it.
+        let explains = |effect| Some(effect) == worst || effect == Effect::Isolated && !self.has_served;
+        let is_specific = |at: &usize| !cause(at).general && explains(cause(at).effect);
         if found.iter().any(is_specific) {
             found.retain(|at| !cause(at).general);
         }
@@ -111,14 +117,20 @@ impl<'a> Scanner<'a> {
             return;
         }
         if meanings.contains(&Meaning::Serves) {
-            let with = std::mem::take(&mut self.run.with);
-            self.run = Run { lines: self.run.lines, has_served: true, with, ..Run::default() };
+            self.run.has_served = true;
+            self.run.errors.clear();
+            self.run.hits.retain(|at, _| self.catalogue.causes[*at].effect == Effect::Impaired);
         }
         // In reverse: of two patterns of a cause, the first counts.
         for meaning in meanings.into_iter().rev() {
-            let hit = |pattern| Hit { position: self.run.lines, pattern, text: line.text.clone() };
+            let hit = |pattern| Hit { position: self.run.lines, pattern, text: line.text.clone(), count: 1 };
             match meaning {
-                Meaning::Cause(cause, pattern) => _ = self.run.hits.insert(cause, hit(pattern)),
+                Meaning::Cause(cause, pattern) => {
+                    let count = self.run.hits.get(&cause).map_or(0, |last| last.count) + 1;
+                    self.run.hits.insert(cause, Hit { count, ..hit(pattern) });
+                }
+                Meaning::Leaderless => self.run.is_leaderless = true,
+                Meaning::Led => self.run.is_leaderless = false,
                 Meaning::With(cause, pattern) => _ = self.run.with.insert(cause, hit(pattern)),
                 Meaning::Until(cause) => _ = self.run.hits.remove(&cause),
                 Meaning::Mark | Meaning::Begins | Meaning::Serves | Meaning::Probe | Meaning::AfterProbe => {}
@@ -166,7 +178,7 @@ impl<'a> Scanner<'a> {
         LogReading {
             causes: run.rank_causes(self.catalogue).into_iter().map(describe).collect(),
             errors: run.errors.iter().map(|line| shorten(redact(line), LINE_BYTES)).collect(),
-            has_served: run.has_served,
+            has_served: run.has_served && !run.is_leaderless,
         }
     }
 }

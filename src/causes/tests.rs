@@ -134,3 +134,19 @@ fn every_entry_is_complete() {
         }
     }
 }
+
+#[test]
+fn a_server_in_an_election_does_not_count_as_serving() {
+    let serves = |lines: &[&str]| read_log(lines.join("\n").as_bytes(), BackendKind::Etcd).has_served;
+    let (ready, election) = ("ready to serve client requests", "8e is starting a new election at term 2");
+    assert!(!serves(&[ready, election]));
+    assert!(serves(&[ready, election, "raft.node: 8e elected leader 9f at term 3"]));
+}
+
+#[test]
+fn a_client_at_the_peer_port_is_no_refused_peer() {
+    let line =
+        "rejected connection on peer endpoint: error=x509: certificate is valid for 10.0.0.1, not 10.0.0.2\n";
+    let causes = |times| read_log(line.repeat(times).as_bytes(), BackendKind::Etcd).causes.len();
+    assert_eq!((causes(3), causes(30)), (0, 1));
+}

@@ -112,12 +112,12 @@ pub fn evaluate_checks(
         .map(|check| (check, drop_gaps_of_forming_cluster(check.run(facts, policy), facts)))
         .collect();
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
+    quorum::start_failure::mark_consequences(&mut findings, &facts.common);
     let quorum = assess_quorum(&facts.common);
     // A cluster is also at risk if it is too small beside unlisted servers: then there is no voter to bring back first.
     if quorum.state.is_serving() && quorum.serving == quorum.voters {
         return findings;
     }
-    quorum::start_failure::mark_consequences(&mut findings, &facts.common);
     for finding in &mut findings {
         finding.remedy = finding
             .remedy

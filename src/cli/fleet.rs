@@ -8,7 +8,6 @@ use crate::failure::{Failure, FailureKind};
 use crate::quorum::mark_vouched_members;
 use crate::survey;
 use crate::target::Target;
-use crate::transport::Deadline;
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt};
 use std::collections::BTreeMap;
@@ -44,16 +43,16 @@ pub(super) fn observe_each_cluster(
     let options = options.clone();
     std::thread::Builder::new().stack_size(MAIN_STACK_BYTES).spawn(move || {
         let fleets = by_timeout.iter().map(async |(timeout, (indexes, backends))| {
+            let options = &ObserveOptions { timeout: *timeout, ..options.clone() };
             let (observed, mut unsent) = unbounded_channel();
             let observe = async {
                 let on_facts = move |at: usize, facts| _ = observed.send((indexes[at], facts));
-                observe_fleet(backends, &ObserveOptions { timeout: *timeout, ..options.clone() }, on_facts)
-                    .await;
+                observe_fleet(backends, options, on_facts).await;
             };
             let complete = async |(index, mut facts): (usize, Facts)| {
                 mark_vouched_members(&mut facts);
                 if let Some(Some(target)) = machines_of.get(index) {
-                    survey::add_machines(target, &mut facts, Deadline::after(*timeout)).await;
+                    survey::add_machines(target, &mut facts, options).await;
                 }
                 // After the limit, nothing receives.
                 let _ = sender.send(Ok((index, facts)));

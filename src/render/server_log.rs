@@ -34,7 +34,7 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
         }
     } else if report.causes.is_empty() {
         writeln!(page);
-        let text = "No known cause and no error, but the log does not show that the last run served. See whether it waits for \
+        let text = "No known cause and no error, but the log does not show that the server serves now. See whether it waits for \
                     its peers: `quorate check`.";
         page.hanging("UNKNOWN", AnsiColor::Magenta, text);
     }

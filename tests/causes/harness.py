@@ -69,6 +69,6 @@ class Process:
         wait("the server exits", lambda: self.child.poll() is not None)
         return self
 
-    def wait_for_line(self, pattern):
-        wait(pattern, lambda: re.search(pattern, self.log.read_bytes()[self.run_began :].decode(errors="replace")))
+    def wait_for_line(self, pattern, times=1):
+        wait(pattern, lambda: len(re.findall(pattern, self.log.read_bytes()[self.run_began :].decode(errors="replace"))) >= times)
         return self

@@ -7,6 +7,7 @@ use quorate::facts::BackendKind;
 use serde_json::Value;
 use std::fs;
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 /// Runs a program of `tests/` that is written in Python, and returns its output.
@@ -15,6 +16,12 @@ pub(crate) fn run_python(script: &str, arguments: &[&str]) -> String {
     python.arg("-B").arg(format!("{}/tests/{script}", env!("CARGO_MANIFEST_DIR"))).args(arguments);
     let output = python.args(["--program", env!("CARGO_BIN_EXE_quorate")]).output().expect("python3 runs");
     CommandResult::new(arguments.join(" "), &output).exits(0).stdout
+}
+
+/// The directory that is named after the version. The jars of ZooKeeper are below it.
+pub(crate) fn find_installation(system: &str, version: &str) -> PathBuf {
+    let programs = server_dir(system, version);
+    programs.ancestors().find(|dir| dir.ends_with(version)).unwrap_or(&programs).to_owned()
 }
 
 #[test]
@@ -28,11 +35,11 @@ fn every_cause_has_a_provocation() {
 
 fn provoked_as_root(system: &str, version: &str, part: &str) {
     needs::root();
-    let server = server_dir(system, version);
+    let server = find_installation(system, version);
     run_python("causes/run.py", &[system, "--part", part, "--server", server.to_str().expect("UTF-8")]);
 }
 
-cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30") } matrix {
+cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeeper("zookeeper", "3.9.5", "0/100") } matrix {
     etcd_0("etcd", "3.6.16", "0/3"),
     etcd_1("etcd", "3.6.16", "1/3"),
     etcd_2("etcd", "3.6.16", "2/3"),

@@ -1,7 +1,7 @@
 //! Verdicts and first fixes against the truth, in layouts that are not the lab's: see `tests/truth/`.
 
-use crate::causes::run_python;
-use crate::cluster::{server_dir, variable};
+use crate::causes::{find_installation, run_python};
+use crate::cluster::variable;
 use crate::needs;
 
 const ALL: &str = "all";
@@ -14,7 +14,7 @@ fn holds_as_root(system: &str, layout: &str, faults: &str) {
         "zookeeper" => "3.9.5",
         _ => "1.14.11",
     };
-    let server = server_dir(system, version);
+    let server = find_installation(system, version);
     let seed = variable("QUORATE_SEED").unwrap_or_else(|| "1".to_owned());
     let options = ["--faults", faults, "--seed", &seed, "--server", server.to_str().expect("UTF-8")];
     eprint!("{}", run_python("truth/run.py", &[&[system, layout], &options[..]].concat()));

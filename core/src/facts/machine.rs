@@ -90,6 +90,9 @@ pub struct DiskState {
     pub foreign_file: Option<(String, String)>,
     /// Whether `inspect` finds damage; `None` if the files were not read.
     pub is_damaged: Option<bool>,
+    /// Whether ZooKeeper's dataLogDir is its dataDir under another name.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_log_dir_alias: bool,
 }
 
 /// What the last run in a log shows. Secrets are taken out, but the text is not yet escaped.

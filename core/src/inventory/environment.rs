@@ -100,7 +100,7 @@ fn find_environment(
             Observed::Known(flags.collect())
         }
         Some(None) => Observed::unknown("only root and the user that runs the server can read them"),
-        None => Observed::unknown("run quorate on its machine to read them"),
+        None => Observed::unknown("run quorate on the machine of each member to read them"),
     }
 }
 

@@ -174,7 +174,10 @@ mod tests {
             sample
         };
         assert_problems(&CHECK, &with(TroubleKind::ConnectionRefused), &[Severity::Warning]);
-        assert_unknown(&CHECK, &with(TroubleKind::ConnectTimeout), Severity::Info);
+        let mut slow = with(TroubleKind::ConnectTimeout);
+        assert_problems(&CHECK, &slow, &[]);
+        slow.member_mut("n2").listeners.clear();
+        assert_unknown(&CHECK, &slow, Severity::Info);
         let down = with(TroubleKind::ConnectionRefused).stop_member("n2");
         assert_problems(&CHECK, &down, &[]);
     }

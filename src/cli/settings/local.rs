@@ -99,5 +99,6 @@ fn list_servers(servers: &[InstalledServer]) -> String {
     let system = servers[0].backend.name();
     let each: Vec<String> =
         servers.iter().map(|server| format!("{} ({})", server.name, server.found_as)).collect();
-    format!("{system} {}", each.join(", "))
+    // A standalone ZooKeeper server has no other name.
+    if servers[0].name == system { each.join(", ") } else { format!("{system} {}", each.join(", ")) }
 }

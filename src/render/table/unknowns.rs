@@ -60,7 +60,14 @@ pub(super) fn merge_unknowns(entries: &mut Vec<Entry<'_>>) {
         entries.extract_if(first + 1.., |entry| entry.standing == Standing::Unknown).collect();
     let entry = &mut entries[first];
     entry.findings.extend(others.into_iter().flat_map(|other| other.findings));
-    entry.digest = Some(format!("{}: -v says why", name_checks(&entry.list_checks())));
+    // The default of ZooKeeper, which stops other monitors too.
+    let is_refused = |finding: &&FindingReport| finding.summary.contains("is not in 4lw.commands.whitelist");
+    let why = if entry.findings.iter().any(is_refused) {
+        "4lw.commands.whitelist refuses mntr or conf; see -v"
+    } else {
+        "-v says why"
+    };
+    entry.digest = Some(format!("{}: {why}", name_checks(&entry.list_checks())));
 }
 
 fn name_checks(checks: &[&str]) -> String {

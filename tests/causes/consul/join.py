@@ -1,5 +1,8 @@
 """Servers that do not become one cluster."""
 
+import json
+import shutil
+
 from harness import ROOT, provokes, shell
 
 from .server import Server, cluster, correct, joiner, single
@@ -124,3 +127,27 @@ def only_other_voter_stopped():
     yield n1.wait_for_line("(?s)heartbeat timeout|stepping down").wait_for_line("requestVote.*refused").log
     n2.start().wait_until_serving()
     n1.wait_for_line("(?s)requestVote.*refused(?!.*requestVote.*refused).*New leader elected")
+
+
+@provokes("agent-token-missing")
+def acls_without_an_agent_token():
+    secret = "7d1b3c52-9a0e-4f6b-8c21-5e4d3a2b1c0f"
+    acl = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": secret}}
+    server = single(acl=acl).start()
+    yield server.wait_for_line("update blocked by ACLs").log
+    token = json.loads(server.command(f"acl token create -token={secret} -node-identity n1:dc1 -format json"))["SecretID"]
+    server.command(f"acl set-agent-token -token={secret} agent {token}")
+    server.wait_for_line("Synced node info")
+
+
+@provokes("listens-on-loopback")
+def bound_to_loopback():
+    """Only a packet that leaves the machine is refused for its source, so the peer has a network of its own."""
+    shell("mount -t tmpfs tmpfs /run && ip netns add far && ip link add near type veth peer name far netns far")
+    shell("ip addr add 10.78.0.1/24 dev near && ip link set near up")
+    shell("ip -n far addr add 10.78.0.2/24 dev far && ip -n far link set far up && ip -n far link set lo up")
+    server = Server(1, bind_addr="10.78.0.1", bootstrap_expect=2, retry_join=["10.78.0.2"]).start()
+    Server(2, bind_addr="10.78.0.2", client_addr="10.78.0.2", bootstrap_expect=2).start(wrapper=[shutil.which("ip"), "netns", "exec", "far"])
+    server.wait_until_serving()
+    yield server.restart(bind_addr="127.0.0.1").wait_for_line("invalid argument", times=3).log
+    server.restart(bind_addr="10.78.0.1").wait_until_serving()

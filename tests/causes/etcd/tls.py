@@ -1,6 +1,9 @@
 """Certificate files, and TLS between peers."""
 
-from harness import NOBODY, ROOT, provokes, shell
+import http.server
+import threading
+
+from harness import NOBODY, ROOT, SERVER, provokes, shell
 
 from .server import Member, plan_cluster, start_wrongly, use_own_resolver
 
@@ -111,11 +114,11 @@ def cipher_suite_named_as_in_openssl():
     yield from start_wrongly(member, cipher_suites="ECDHE-ECDSA-AES128-GCM-SHA256")
 
 
-def refuse_each_other(authority, line, first=None, second=None):
+def refuse_each_other(authority, line, first=None, second=None, times=1):
     """Starts two members with these flags, and yields the log of the first. The fix is to start both without them."""
     n1, n2 = plan_cluster(2, "https", **authority.issue())
     n2.start(**second or {})
-    yield n1.start(**first or {}).wait_for_line(line).log
+    yield n1.start(**first or {}).wait_for_line(line, times).log
     n2.stop().start()
     n1.stop().start().write()
 
@@ -163,7 +166,7 @@ def certificate_without_any_address():
 def certificate_without_the_source_address():
     authority = Authority()
     narrow = authority.issue("narrow", hosts="IP:10.77.0.11,IP:10.77.0.12")
-    yield from refuse_each_other(authority, REJECTED + "is valid for", narrow, narrow)
+    yield from refuse_each_other(authority, REJECTED + "is valid for", narrow, narrow, times=25)
 
 
 @provokes("certificate-source-address")
@@ -171,7 +174,7 @@ def certificate_whose_names_lead_elsewhere():
     use_own_resolver()
     authority = Authority()
     narrow = authority.issue("narrow", hosts="DNS:localhost,IP:10.77.0.11,IP:10.77.0.12")
-    yield from refuse_each_other(authority, REJECTED + "DNSNames", narrow, narrow)
+    yield from refuse_each_other(authority, REJECTED + "DNSNames", narrow, narrow, times=25)
 
 
 @provokes("certificate-usage", versions=NAMES_THE_LISTENER)
@@ -220,3 +223,58 @@ def tls_enabled_before_the_member_list_says_so():
     yield n1.wait_for_line(PROBER).wait_for_line(REJECTED).log
     n2.stop().start()
     n1.stop().start().write()
+
+
+@provokes("server-certificate-expired", versions=NAMES_THE_LISTENER)
+def client_port_with_an_expired_certificate():
+    authority = Authority()
+    authority.issue("server", dates=EXPIRED)
+    member = Member()
+    url = f"https://{member.address}:2479"
+    files = {"cert_file": ROOT / "server.crt", "key_file": ROOT / "server.key"}
+    member.flags |= files | {"listen_client_urls": f"{member.client_url},{url}"}
+    member.start().write()
+    shell(f"! openssl s_client -tls1_2 -verify_return_error -CAfile ca.crt -connect {member.address}:2479 </dev/null")
+    yield member.wait_for_line(REJECTED + "expired certificate").log
+    authority.issue("server")
+    shell(f"{SERVER}/etcdctl --cacert ca.crt --endpoints {url} get key")
+    member.stop().start().write()
+
+
+def refuse_all_tunnels():
+    """Returns the URL of a proxy that answers 403."""
+
+    class Refusal(http.server.BaseHTTPRequestHandler):
+        def do_CONNECT(self):
+            self.send_error(403)
+
+        def log_message(self, *_):
+            pass
+
+    proxy = http.server.ThreadingHTTPServer(("10.77.0.1", 3128), Refusal)
+    threading.Thread(target=proxy.serve_forever, daemon=True).start()
+    return "http://10.77.0.1:3128"
+
+
+@provokes("peer-proxy")
+def peers_through_a_proxy():
+    members = plan_cluster(2, "https", **Authority().issue())
+    proxy = refuse_all_tunnels()
+    for member in members:
+        member.env["HTTPS_PROXY"] = proxy
+        member.start()
+    yield members[0].wait_for_line(PROBER + "Forbidden").log
+    for member in members:
+        member.env["NO_PROXY"] = "10.77.0.0/24"
+        member.stop().start()
+    members[0].write()
+
+
+@provokes("peer-proxy")
+def joins_through_a_proxy():
+    first, second = plan_cluster(2, "https", **Authority().issue())
+    first.start(initial_cluster=f"n1={first.peer_url}").write().add_member(second, "--learner")
+    second.env["HTTPS_PROXY"] = refuse_all_tunnels()
+    yield second.start().wait_for_exit().log
+    second.env = {}
+    second.start().wait_for_line("established.* TCP streaming connection")

@@ -68,14 +68,14 @@ fn seed(plan: &Value) -> String {
 fn a_running_survivor_with_a_damaged_database_is_passed_over_for_the_other_one() {
     let cluster = Cluster::etcd("3.6.16", 5);
     let (leader, others) = roles(&cluster);
-    let wrote = Ctl::new(&cluster, leader).puts("w/", 40);
+    let wrote = Ctl::new(&cluster, leader).puts("written/", 40);
     signal(&cluster, "-KILL", &[leader, others[0], others[1]]);
     take_disks(&cluster, &[leader, others[0], others[1]]);
     cluster.wait_for_quorum_state("lost");
     let plan = || cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json();
     let tempting = seed(&plan());
     let at = tempting[1..].parse::<usize>().expect("a number") - 1;
-    spoil(&data_dir(&cluster, at).join("member/snap/db"), b"w/");
+    spoil(&data_dir(&cluster, at).join("member/snap/db"), b"written/");
     let plan = plan();
     assert_ne!(seed(&plan), tempting, "the damaged copy is not used");
     let said = format!("{tempting} is left too and is not used: its database is damaged (");
@@ -91,7 +91,7 @@ fn a_running_survivor_with_a_damaged_database_is_passed_over_for_the_other_one()
     let report = cluster.wait_for_quorum_state("healthy").json();
     assert_eq!(report["clusters"][0]["quorum"]["voters"], 5);
     for member in 0..5 {
-        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "member {member}");
+        assert_eq!(Ctl::new(&cluster, member).keys("written/"), wrote, "member {member}");
     }
 }
 
@@ -99,11 +99,11 @@ fn a_running_survivor_with_a_damaged_database_is_passed_over_for_the_other_one()
 fn with_only_a_damaged_survivor_what_else_there_is_is_said_and_a_backup_will_do() {
     let cluster = Cluster::etcd("3.5.35", 3);
     cluster.wait_for_quorum_state("healthy");
-    let wrote = Ctl::new(&cluster, 0).puts("w/", 40);
+    let wrote = Ctl::new(&cluster, 0).puts("written/", 40);
     let backup = cluster.home.path("backup.db").display().to_string();
     Ctl::new(&cluster, 0).does(&["snapshot", "save", &backup]);
     lose_two(&cluster);
-    spoil(&data_dir(&cluster, 0).join("member/snap/db"), b"w/");
+    spoil(&data_dir(&cluster, 0).join("member/snap/db"), b"written/");
     for verb in ["plan", "run"] {
         cluster.run(&["recover", verb]).exits(4).says(&[
             "the database of n1 is damaged",
@@ -115,7 +115,7 @@ fn with_only_a_damaged_survivor_what_else_there_is_is_said_and_a_backup_will_do(
     cluster.run(&["recover", "run", "--yes", "--snapshot", &backup]).exits(0);
     cluster.wait_for_quorum_state("healthy");
     for member in 0..3 {
-        assert_eq!(Ctl::new(&cluster, member).keys("w/"), wrote, "member {member}");
+        assert_eq!(Ctl::new(&cluster, member).keys("written/"), wrote, "member {member}");
     }
 }
 
@@ -156,7 +156,7 @@ fn a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes(version
     });
     assert!(written.is_ok(), "{version}: {written:?}");
     for member in 0..3 {
-        let found = Ctl::new(&cluster, member).keys("w/").len();
+        let found = Ctl::new(&cluster, member).keys("written/").len();
         assert_eq!(found, 20, "{version}: member {member}");
     }
 }

@@ -94,7 +94,7 @@ fn choose_membership(
         }
         MainCluster::Several(clusters) => {
             format!(
-                "the addresses lead to {clusters} clusters of the same size: name the servers of one cluster"
+                "the addresses lead to {clusters} clusters of the same size: see split-brain, or name the servers of one cluster"
             )
         }
         MainCluster::Unknown => {

@@ -197,7 +197,7 @@ fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Observed<String
 fn explain_not_listed(name: &str) -> String {
     format!(
         "{name} is not in 4lw.commands.whitelist, and no page of the server answers instead: set \
-         4lw.commands.whitelist=srvr,mntr,conf, or enable its AdminServer or Prometheus page"
+         4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page"
     )
 }
 

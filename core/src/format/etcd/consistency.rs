@@ -140,8 +140,12 @@ fn compare_indices(records: &SystemRecords, scan: &LogScan, found: &mut Vec<Disc
     let (Some(applied), Some(last)) = (records.meta.consistent_index, scan.last) else { return };
     let commit = scan.commit_index();
     if applied > last.index {
-        let consistent_index = applied;
-        found.push(Discrepancy::DatabaseAheadOfLog { consistent_index, last: last.index });
+        // Behind damage, the log goes on unread.
+        let is_whole = !matches!(scan.ending, WalEnding::Damaged(_));
+        found.extend(
+            is_whole
+                .then_some(Discrepancy::DatabaseAheadOfLog { consistent_index: applied, last: last.index }),
+        );
     } else if applied > commit {
         found.push(Discrepancy::CommitLags { commit, consistent_index: applied });
     }

@@ -9,6 +9,7 @@ use crate::format::zookeeper::{FileName, Zxid};
 use crate::offline::recognise::{Unrecognised, unexpected_content, unreadable_path};
 use crate::trust;
 use std::io::{self, Read};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// Name of the directory in which servers store snapshots and logs.
@@ -42,8 +43,14 @@ impl ZookeeperLayout {
         layout.add_directory(&data.path)?;
         layout.data_ignored = data.misplaced && !(layout.snapshots.is_empty() && layout.logs.is_empty());
         let logs = log_dir.map(VersionDir::find).filter(|logs| logs.path != data.path);
-        if let Some(logs) = logs {
-            layout.add_log_directory(&data.path, &logs)?;
+        match logs {
+            Some(logs) if is_same_directory(&logs.path, &data.path) => {
+                let what = "it is dataDir under another name, which a server accepts only while it is empty: give both \
+                            settings the same path, and move no file";
+                layout.refusals.push(StartRefusal::new("dataLogDir", what.to_owned()));
+            }
+            Some(logs) => layout.add_log_directory(&data.path, &logs)?,
+            None => {}
         }
         layout.has_log_dir = log_dir.is_some();
         layout.snapshots.sort_by(|one, other| other.cmp(one));
@@ -85,6 +92,12 @@ impl ZookeeperLayout {
         }
         Ok(())
     }
+}
+
+/// Also through a link or a mount. The server compares only the names.
+fn is_same_directory(one: &Path, other: &Path) -> bool {
+    let identify = |dir: &Path| std::fs::metadata(dir).ok().map(|about| (about.dev(), about.ino()));
+    identify(one).is_some_and(|one| Some(one) == identify(other))
 }
 
 /// The first name in a directory that begins with `prefix`.

@@ -28,17 +28,35 @@ pub(super) async fn read_disk(
     let Some(dir) = &member.data_dir else {
         return Observed::unknown("the config file has no `data_dir` of it");
     };
-    let (has_data, free, foreign_file) = tokio::join!(
+    let (has_data, free, foreign_file, is_log_dir_alias) = tokio::join!(
         has_data(backend, dir, host, deadline),
         free_space_near(host, dir, deadline),
         find_foreign_file(member, user, host, deadline),
+        is_log_dir_alias(backend, member, host, deadline),
     );
     Observed::from_result(has_data.map(|has_data| DiskState {
         has_data,
         free_bytes: free.ok(),
         foreign_file,
         is_damaged: None,
+        is_log_dir_alias: is_log_dir_alias == Some(true),
     }))
+}
+
+async fn is_log_dir_alias(
+    backend: BackendKind,
+    member: &DeclaredMember,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<bool> {
+    let logs = member
+        .wal_dir
+        .as_ref()
+        .filter(|_| backend == BackendKind::Zookeeper && member.wal_dir != member.data_dir)?;
+    let dirs = [member.data_dir.as_ref()?.to_str()?, logs.to_str()?];
+    let answer =
+        run_script(host, r#"[ ! "$1/version-2" -ef "$2/version-2" ] || echo same"#, &dirs, deadline).await;
+    Some(!answer.ok()?.is_empty())
 }
 
 async fn has_data(

@@ -74,7 +74,7 @@ fn judge_addresses(consul: &ConsulFacts, facts: &CommonFacts) -> Outcome {
 }
 
 const LEADS_ITS_OWN: &str = "the servers {alone} do not form one cluster: each of them leads its own, because it was \
-                             started with bootstrap_expect = 1";
+                             started with bootstrap = true or bootstrap_expect = 1";
 
 fn explain_bootstrap(problem: Problem, alone: &[String]) -> Problem {
     let problem = Problem { message: LEADS_ITS_OWN, ..problem };

@@ -39,6 +39,7 @@ pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine)
         return diagnose_log(facts, name, machine).or_else(|| diagnose_address(facts, machine));
     }
     diagnose_service(machine)
+        .or_else(|| diagnose_alias(machine))
         .or_else(|| diagnose_log(facts, name, machine))
         .or_else(|| diagnose_disk(machine))
         .or_else(|| describe_ending(machine))
@@ -138,7 +139,7 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
         Effect::Exits => true,
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
-        Effect::Refuses => is_running,
+        Effect::Impaired => is_running,
         Effect::Waits => {
             is_running
                 && !is_refused
@@ -165,6 +166,17 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
         line: Some(logged.line.clone()),
         ..Diagnosis::new(&cause.id, summary, advice.fix, advice.then)
     })
+}
+
+/// The log only says that files are in the wrong directory.
+fn diagnose_alias(machine: &MemberMachine) -> Option<Diagnosis> {
+    machine.disk.known().filter(|disk| disk.is_log_dir_alias)?;
+    let summary = "dataDir and dataLogDir are one directory under two names, which ZooKeeper refuses once it has files.";
+    let fix = format!(
+        "Give both the same path in {}. Move no file.",
+        machine.settings.as_deref().unwrap_or("its zoo.cfg")
+    );
+    Some(Diagnosis::new("log-dir-alias", summary.to_owned(), fix, LastStep::Start))
 }
 
 fn diagnose_disk(machine: &MemberMachine) -> Option<Diagnosis> {

@@ -221,3 +221,17 @@ fn the_first_node_shows_whether_logs_are_complete() {
     let grown = [(0x1_0000_0001, "/a/b", 1), (0x1_0000_0002, "/c", 7)];
     assert!(!is_complete("log.100000001", &grown), "what one standalone server had before is missing");
 }
+
+#[test]
+fn one_directory_under_two_names_is_read_once() {
+    let home = tempfile::tempdir().expect("a directory");
+    let (data, logs) = (home.path().join("data"), home.path().join("logs"));
+    std::fs::create_dir_all(data.join("version-2")).expect("a directory");
+    std::fs::write(data.join("version-2/snapshot.8e"), SNAPSHOT).expect("a file");
+    std::fs::write(data.join("version-2/log.1"), LOG).expect("a file");
+    std::os::unix::fs::symlink(&data, &logs).expect("a link");
+    let files = read_zookeeper_files(&data, Some(&logs)).expect("ZooKeeper's");
+    let start = start_of(&files);
+    assert_eq!((start.transactions, start.missing.len(), start.refusals.len()), (1, 0, 1), "{files:?}");
+    assert!(start.refusals[0].contains("move no file"), "{files:?}");
+}
