@@ -9,7 +9,7 @@ use crate::facts::{BackendKind, DrillFacts, Facts, LastDrill, MemberMachine, Obs
 use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
-use crate::quorum::mark_vouched_members;
+use crate::quorum::{mark_stopped_member, mark_vouched_members};
 use crate::site::machine::{MachineLook, add_members_here, find_damage, look_at_machines};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
@@ -57,8 +57,11 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     add_members_here(target, &facts.common, deadline).await;
     let looks = look_at_machines(target, facts, deadline).await;
     let is_down =
-        |look: &MachineLook| look.machine.activity.known().is_some_and(|is| *is != ServerActivity::Running);
-    if !was_found && target.found_here && looks.iter().any(|(_, look)| look.as_ref().is_ok_and(is_down)) {
+        |machine: &MemberMachine| machine.activity.known().is_some_and(|is| *is != ServerActivity::Running);
+    if !was_found
+        && target.found_here
+        && looks.iter().any(|(_, look)| look.as_ref().is_ok_and(|look| is_down(&look.machine)))
+    {
         ask_known_peers(target, facts, &ObserveOptions { timeout: deadline.remaining(), ..options.clone() })
             .await;
     }
@@ -72,6 +75,9 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
             && disk.has_data
         {
             disk.is_damaged = find_damage(&target.members[&name], facts.taken_at, deadline).await;
+        }
+        if machine.known().is_some_and(is_down) {
+            mark_stopped_member(&mut facts.common, &name);
         }
         facts.common.machines.insert(name, machine);
     }

@@ -4,7 +4,7 @@ mod forming;
 mod votes;
 mod vouching;
 
-pub use vouching::mark_vouched_members;
+pub use vouching::{mark_stopped_member, mark_vouched_members};
 
 use crate::facts::{
     BackendKind, CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule,

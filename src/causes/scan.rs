@@ -41,8 +41,8 @@ struct Run {
 }
 
 impl Run {
-    fn is_blank(&self) -> bool {
-        !self.has_served && self.hits.is_empty() && self.errors.is_empty()
+    fn is_blank(&self, catalogue: &Catalogue) -> bool {
+        !self.has_served && self.errors.is_empty() && self.rank_causes(catalogue).is_empty()
     }
 
     /// The numbers of its causes, the one that counts most first.
@@ -103,7 +103,7 @@ impl<'a> Scanner<'a> {
         let meanings = self.catalogue.classify(&line.text);
         if self.has_new_process(line) || meanings.contains(&Meaning::Begins) {
             let ended = std::mem::take(&mut self.run);
-            if !ended.is_blank() {
+            if !ended.is_blank(self.catalogue) {
                 self.earlier = Some(ended);
             } else if self.earlier.as_ref().is_some_and(|earlier| ended.lines > earlier.lines) {
                 self.earlier = None;
@@ -157,8 +157,9 @@ impl<'a> Scanner<'a> {
 
     pub(super) fn finish(self) -> LogReading {
         // In a restart loop, the last run may not have come as far as the one that failed before it.
-        let may_fail_again =
-            |earlier: &Run| self.run.is_blank() && self.run.lines < earlier.lines && !earlier.has_served;
+        let may_fail_again = |earlier: &Run| {
+            self.run.is_blank(self.catalogue) && self.run.lines < earlier.lines && !earlier.has_served
+        };
         let run = self.earlier.filter(may_fail_again).unwrap_or(self.run);
         let describe = |at: usize| {
             let cause = &self.catalogue.causes[at];

@@ -150,3 +150,20 @@ fn a_client_at_the_peer_port_is_no_refused_peer() {
     let causes = |times| read_log(line.repeat(times).as_bytes(), BackendKind::Etcd).causes.len();
     assert_eq!((causes(3), causes(30)), (0, 1));
 }
+
+#[test]
+fn a_restart_loop_of_zookeeper_has_one_cause_at_every_moment() {
+    let run = [
+        "INFO Reading configuration from: /etc/zoo.cfg",
+        "INFO binding to port 0.0.0.0/0.0.0.0:2181",
+        "ERROR Exception while listening to address zk1/10.0.0.1:3888",
+        "java.net.BindException: Cannot assign requested address",
+        "ERROR Leaving listener thread for address zk1/10.0.0.1:3888 after 3 errors",
+    ];
+    for written in [0, 1, 2, 4, 5] {
+        let log = [&run[..], &run[..written]].concat().join("\n");
+        let causes = read_log(log.as_bytes(), BackendKind::Zookeeper).causes;
+        let addresses: Vec<&str> = causes.iter().map(|cause| cause.values["address"].as_str()).collect();
+        assert_eq!(addresses, ["zk1/10.0.0.1:3888"], "after {written} lines");
+    }
+}

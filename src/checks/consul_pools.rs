@@ -122,7 +122,7 @@ fn describe_separation(cause: Separation) -> (&'static str, &'static str) {
         Separation::NoJoinAddress => ("did not join {others}: retry_join is not set", JOIN),
         Separation::OtherJoinAddress => ("did not join {others}: retry_join has other addresses", JOIN),
         Separation::Network => (
-            "did not join {others}, although retry_join is set: the network may block the gossip port",
+            "did not join {others}, although retry_join is set: a name did not resolve at its start, or the network blocks the gossip port",
             "Join them: `consul join ADDRESS` on that server, with an address above. If it fails, open the gossip port \
              (8301, TCP and UDP) between the servers.",
         ),

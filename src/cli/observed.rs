@@ -97,7 +97,9 @@ impl ObservedCluster {
                         new.id
                     )));
                 }
-                Err(match closest_match(word, names()) {
+                // n3 is another member than n1, not a slip of the hand.
+                let digits = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
+                Err(match closest_match(word, names().filter(|name| digits(name) == digits(word))) {
                     Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
                     None => failure.hint(format!("members: {}", names().collect::<Vec<_>>().join(", "))),
                 })

@@ -158,8 +158,12 @@ fn guess_members(initial: &[String], own: &str, endpoint: &str) -> BTreeMap<Stri
     let mut members = BTreeMap::<String, ListedMember>::new();
     for (name, peer_url) in initial.iter().filter_map(|pair| pair.split_once('=')) {
         let guess = || {
-            let peer = Address::parse(peer_url, false, 2380).ok()?;
-            Some(Address { host: peer.host, ..Address::parse(endpoint, false, 2379).ok()? }.url())
+            let own = Address::parse(endpoint, false, 2379).ok()?;
+            // Loopback would lead to this machine, and say nothing about that member.
+            let peer = Address::parse(peer_url, false, 2380)
+                .ok()
+                .filter(|peer| !peer.is_loopback() || own.is_loopback())?;
+            Some(Address { host: peer.host, ..own }.url())
         };
         let client_urls = if name == own { Some(endpoint.to_owned()) } else { guess() }.into_iter().collect();
         let member = ListedMember { name: name.to_owned(), voter: true, peer_urls: Vec::new(), client_urls };

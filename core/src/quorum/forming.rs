@@ -9,7 +9,7 @@ pub(super) fn judge_forming(forming: &FormingCluster) -> (QuorumState, Option<us
     if !forming.unjoined.is_empty() {
         let others = forming.unjoined.join(", ");
         let why = format!(
-            "{why}; servers that it has not joined run at {others}, and may have a leader: check there"
+            "{why}; servers that it has not joined run at {others}, and may have a leader: name all servers as the target"
         );
         return (QuorumState::Unknown, None, why);
     }
@@ -88,7 +88,7 @@ mod tests {
                 FormingCluster { unjoined: vec!["10.0.0.1:8300".into()], ..forming(1, &[3], 1, 0) },
                 QuorumState::Unknown,
                 "1 server answers and has never had a leader; it expects 3 and sees 1; servers that it has not joined run \
-                 at 10.0.0.1:8300, and may have a leader: check there",
+                 at 10.0.0.1:8300, and may have a leader: name all servers as the target",
             ),
         ];
         for (forming, state, why) in table {

@@ -2,7 +2,8 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, TroubleKind, ZookeeperFacts,
+    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
+    ZookeeperFacts,
 };
 
 /// For reports only. A plan must see a member itself before it relies on it: such a report can be some seconds old.
@@ -29,6 +30,19 @@ pub fn mark_vouched_members(facts: &mut Facts) {
     for (member, report) in facts.common.members.iter_mut().zip(reports) {
         member.is_vouched_for = report == Some(Some(true));
         member.is_unjudged = report == Some(None) && is_partly_blind;
+    }
+}
+
+/// Its machine has shown that it does not run. That settles what its address could not.
+pub fn mark_stopped_member(facts: &mut CommonFacts, name: &str) {
+    for member in facts.members.iter_mut().filter(|member| member.name == name) {
+        let is_unsettled = !member.reachable && !member.is_vouched_for && member.leader.known().is_none();
+        if let Some(trouble) =
+            member.trouble.as_mut().filter(|trouble| is_unsettled && trouble.kind.means_out_of_reach())
+        {
+            *trouble = Trouble::new(TroubleKind::ConnectionRefused, "its machine shows that it does not run");
+            member.is_unjudged = false;
+        }
     }
 }
 

@@ -42,7 +42,8 @@ fn refuse_without_address(situation: &Situation) -> Option<Refusal> {
         unseen.filter_map(|voter| Some((voter.label(), voter.trouble.as_ref()?.detail.clone()))).collect();
     let names: Vec<String> = unseen.iter().map(|(name, _)| name.clone()).collect();
     quorum::mark_dead_members(&mut common, &names);
-    (quorum::assess_quorum(&common).state == QuorumState::Lost).then(|| refuse_unproven_members(&unseen))
+    let is_lost = !unseen.is_empty() && quorum::assess_quorum(&common).state == QuorumState::Lost;
+    is_lost.then(|| refuse_unproven_members(situation, &unseen))
 }
 
 /// A slow host is not an absent one: without it, the plan would leave its member out, or set its data aside unread.
@@ -92,10 +93,13 @@ pub(super) fn resolve_assumed_dead<'a>(
 }
 
 /// Members of which nothing is seen, each with the reason.
-pub(super) fn refuse_unproven_members(members: &[(String, String)]) -> Refusal {
+pub(super) fn refuse_unproven_members(situation: &Situation, members: &[(String, String)]) -> Refusal {
     let each: Vec<String> = members.iter().map(|(name, why)| format!("{name} ({why})")).collect();
     let (does, may) = if members.len() == 1 { ("does", "it may") } else { ("do", "they may") };
-    let command = format!("quorate recover run {}", format_assume_dead(members.iter().map(|(name, _)| name)));
+    let command = format!(
+        "quorate recover run {}",
+        format_assume_dead(situation, members.iter().map(|(name, _)| name))
+    );
     let refusal = Refusal::new(
         RefusalRule::NotProvenDead,
         format!("{} {does} not answer, but {may} still be running", each.join(" and ")),
@@ -173,9 +177,12 @@ pub(super) fn refuse_starting_server(name: &str, site: &Site, booted_s: u64) -> 
 }
 
 /// Stopped members, each with the reason why its data was not read, if it was not.
-pub(super) fn check_startable_members(members: &[(String, Option<String>)]) -> Result<(), Refusal> {
+pub(super) fn check_startable_members(
+    situation: &Situation,
+    members: &[(String, Option<String>)],
+) -> Result<(), Refusal> {
     let refuse = |why: String, names: &[&String]| {
-        let option = format_assume_dead(names.iter().copied());
+        let option = format_assume_dead(situation, names.iter().copied());
         let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
         let instead = format!(
             "Start {its} first: then the cluster may have a quorum again, and no data is lost. If {it} cannot start, \
@@ -203,8 +210,14 @@ pub(super) fn check_startable_members(members: &[(String, Option<String>)]) -> R
     Refusal::join(std::iter::once(of_intact).chain(of_unread))
 }
 
-pub(super) fn format_assume_dead<'a>(names: impl Iterator<Item = &'a String>) -> String {
-    let names: Vec<&str> = names.map(String::as_str).collect();
+/// With the names that the operator has given already.
+pub(super) fn format_assume_dead<'a>(
+    situation: &'a Situation,
+    names: impl Iterator<Item = &'a String>,
+) -> String {
+    let given = &situation.assumed_dead;
+    let names: Vec<&str> =
+        given.iter().chain(names.filter(|name| !given.contains(name))).map(String::as_str).collect();
     quote::shell_join(&[format!("--assume-dead={}", names.join(","))])
 }
 

@@ -53,6 +53,15 @@ mod tests {
     use crate::recover::testing::sample_situation;
 
     #[test]
+    fn a_hint_keeps_the_names_that_were_given() {
+        let mut situation = sample_situation();
+        situation.assumed_dead = vec!["n2".to_owned()];
+        situation.sites.retain(|name, _| name == "n1");
+        let refusal = plan_recovery(&situation).expect_err("n3 may still run");
+        assert!(refusal.instead.contains("--assume-dead=n2,n3"), "{}", refusal.instead);
+    }
+
+    #[test]
     fn a_refusal_lists_all_that_is_missing() {
         let mut situation = sample_situation();
         situation.assumed_dead.clear();

@@ -62,3 +62,11 @@ fn a_follower_of_zookeeper_tells_only_what_its_quorum_proves() {
     assert_eq!(through_follower(TroubleKind::AddressUnknown), SERVES);
     assert_eq!(through_follower(TroubleKind::ConnectionRefused), AT_RISK);
 }
+
+#[test]
+fn the_machine_of_the_only_voter_shows_that_the_quorum_is_lost() {
+    let mut facts = etcd_cluster(1).make_unreachable("n1", TroubleKind::ConnectTimeout).0.common;
+    assert_eq!(quorum::assess_quorum(&facts).state, QuorumState::Unknown);
+    quorum::mark_stopped_member(&mut facts, "n1");
+    assert_eq!(quorum::assess_quorum(&facts).state, QuorumState::Lost);
+}

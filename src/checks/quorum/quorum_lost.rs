@@ -52,6 +52,9 @@ const LOSS: &str = "{why}. No write can succeed.";
 const START_ADDED_VOTER: &str = "A voter was added, and has never started. Start it, and no data is lost: see unstarted-member. It \
     cannot be removed without a quorum. If it can never start, `quorate recover run` shows the plan and asks first.";
 
+const VOTER_CANNOT_JOIN: &str = "A voter was added, and cannot join, because the others are listed at loopback. Make the quorum \
+    without it: `quorate recover run` shows the plan and asks first. Then correct the URL, see peer-urls, and add the member again.";
+
 const NOTHING_TO_RECOVER: &str =
     "The cluster has never had a leader, so there is nothing to recover: see unstarted-member.";
 
@@ -81,7 +84,12 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         return judge_quorum(quorum);
     }
     if facts.backend == BackendKind::Etcd && super::unstarted_member::explains_loss(facts) {
-        return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(START_ADDED_VOTER));
+        let remedy = if super::unstarted_member::cannot_find_others(facts) {
+            VOTER_CANNOT_JOIN
+        } else {
+            START_ADDED_VOTER
+        };
+        return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(remedy));
     }
     if facts.backend == BackendKind::Etcd && super::unstarted_member::has_never_formed(facts) {
         return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(NOTHING_TO_RECOVER));

@@ -1,3 +1,4 @@
+use crate::address::Address;
 use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
@@ -39,7 +40,10 @@ pub(super) const LEAVE_OTHER_CLUSTER: &str = "Stop the server that is in another
 const FORM_CLUSTER: &str = "The cluster has never had a leader, and has no data. Start all members with the same --initial-cluster. \
     If they run, open the peer port between them: `quorate inspect LOGFILE` shows which connection fails.";
 
-const START_ADDED_MEMBER: &str = "Start it with an empty data directory, --name=NAME, --initial-advertise-peer-urls={peer}, \
+const CORRECT_URLS_FIRST: &str =
+    "It cannot join while the other members are listed at loopback: see peer-urls.";
+
+const START_ADDED_MEMBER: &str = "Start it with an empty data directory, a --name=NAME that no other member has, --initial-advertise-peer-urls={peer}, \
     --initial-cluster-state=existing and --initial-cluster={initial_cluster}. Or remove it while a quorum serves: `quorate member \
     remove`. Next time, add a member as a learner: that does not change the quorum.";
 
@@ -49,6 +53,12 @@ pub(super) fn explains_loss(facts: &CommonFacts) -> bool {
     facts.voters().any(|voter| voter.started)
         && facts.voters().any(|voter| !voter.started)
         && facts.voters().all(|voter| !voter.started || runs(voter))
+}
+
+/// Whether all members that have started are listed at loopback, and only those.
+pub(super) fn cannot_find_others(facts: &CommonFacts) -> bool {
+    let is_loopback = |url: &String| Address::parse(url, false, 2380).is_ok_and(|peer| peer.is_loopback());
+    facts.voters().all(|voter| voter.started == voter.peer_urls.iter().all(is_loopback))
 }
 
 pub(super) fn has_never_formed(facts: &CommonFacts) -> bool {
@@ -79,6 +89,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         let problem = unstarted_problem(member, voters, started, needed);
         tally.add_problem(match problem.remedy {
             None if facts.backend == BackendKind::Etcd && started == 0 => problem.with_remedy(FORM_CLUSTER),
+            None if facts.backend == BackendKind::Etcd && cannot_find_others(facts) => {
+                problem.with_remedy(CORRECT_URLS_FIRST)
+            }
             None if facts.backend == BackendKind::Etcd => problem
                 .with_value("initial_cluster", list_initial_cluster(facts))
                 .with_remedy(START_ADDED_MEMBER),

@@ -53,8 +53,9 @@ def restored_under_new_id():
 
 @provokes("node-name-reserved")
 def data_replaced_before_failure_is_noticed():
-    leader = single(autopilot={"server_stabilization_time": "1h"}).start().wait_until_serving()
-    server = joiner().start().wait_until_serving()
+    leader = single().start().wait_until_serving()
+    # A second server could become a voter, and take the quorum with it.
+    server = joiner(server=False).start().wait_until_serving().wait_for_line("Synced node info")
     yield server.stop().move_data_aside().start().wait_for_line("Syncing node info failed.*is reserved").log
     leader.wait_until_failed(server.stop())
     server.start().wait_until_serving()

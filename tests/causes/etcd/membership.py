@@ -161,3 +161,14 @@ def data_of_another_member():
     n3.run_began = n3.log.stat().st_size
     yield n3.wait_for_line("ID mismatch").log
     n3.stop().start().write()
+
+
+@provokes("peer-url-loopback", versions=r"3\.[5-9]")
+def first_member_listed_at_localhost():
+    first, second = plan_cluster(2)
+    loopback = "http://localhost:2380"
+    first.start(initial_advertise_peer_urls=loopback, initial_cluster=f"n1={loopback}").write().add_member(second, "--learner")
+    yield second.start().wait_for_exit().log
+    first.peer_url, real = loopback, first.peer_url
+    first.insist("member", "update", first.find_id(first), f"--peer-urls={real}")
+    second.start(initial_cluster=f"n1={real},n2={second.peer_url}").wait_for_line("established.* TCP streaming connection")

@@ -87,7 +87,10 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                     let guessed = guess_http_addresses(consul, &status, &listed, &responses.statuses).into_iter();
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
                     untried_rpc.extend(listed.iter().filter_map(|(_, text)| Address::parse(text, false, 8300).ok()));
-                    untried_rpc.extend(forming::list_join_addresses(&status));
+                    let joins = forming::list_join_addresses(&status);
+                    let guess = |join: &Address| Address { host: join.host.clone(), ..status.address.clone() };
+                    untried.extend(joins.iter().map(|join| (guess(join), EndpointOrigin::Discovered)));
+                    untried_rpc.extend(joins);
                     let member = status.clone();
                     let quorum_lost = quorum_lost.clone();
                     details.push(async move {

@@ -14,8 +14,13 @@ pub(super) fn describe_forming_cluster(
     last: Option<&LastRun>,
 ) -> Option<FormingCluster> {
     let statuses = &responses.statuses;
-    let waiting: Vec<&MemberStatus> =
+    let mut waiting: Vec<&MemberStatus> =
         statuses.iter().map(Rc::as_ref).filter(|status| status.has_never_joined()).collect();
+    // A server answers under its name and under its address. Copies of a machine have one id.
+    let mut known = BTreeSet::new();
+    waiting.retain(|status| {
+        status.rpc_address().is_none_or(|address| known.insert((status.node_id(), address)))
+    });
     if waiting.is_empty() || statuses.iter().any(|status| status.is_consul && !status.has_never_joined()) {
         return None;
     }

@@ -168,7 +168,10 @@ fn compare_snap(
     snap: &SnapFile,
     found: &mut Vec<Discrepancy>,
 ) {
-    if let Some(applied) = records.and_then(|records| records.meta.consistent_index)
+    // A server that misses its database makes an empty one before it gives up.
+    let read_applied =
+        |records: &SystemRecords| records.meta.consistent_index.or(records.members.is_empty().then_some(0));
+    if let Some(applied) = records.and_then(read_applied)
         && snap.index > applied
     {
         found.push(Discrepancy::SnapAheadOfDatabase { snap: snap.index, consistent_index: applied });
@@ -222,6 +225,13 @@ mod tests {
         for (records, expected) in cases {
             assert_eq!(find_discrepancies(Some(&records), None, None), expected);
         }
+    }
+
+    #[test]
+    fn an_empty_database_is_older_than_any_snap_file() {
+        let snap = SnapFile { index: 100, ..SnapFile::default() };
+        let found = find_discrepancies(Some(&SystemRecords::default()), None, Some(&snap));
+        assert_eq!(found, [Discrepancy::SnapAheadOfDatabase { snap: 100, consistent_index: 0 }]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const MAX_LENGTH: u64 = 32 << 20;
 
 /// What a `.snap` file holds.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct SnapFile {
     /// Raft index that it covers.
     pub index: u64,

@@ -274,9 +274,9 @@ fn check_quorum_lost(
         }
     }
     // These may bring the quorum back, so nobody is asked to call the others dead.
-    Refusal::join(std::iter::once(check_startable_members(&startable)).chain(waiting))?;
+    Refusal::join(std::iter::once(check_startable_members(situation, &startable)).chain(waiting))?;
     if !unproven.is_empty() {
-        return Err(refuse_unproven_members(&unproven));
+        return Err(refuse_unproven_members(situation, &unproven));
     }
     check_no_unmanaged_server(situation, common)?;
     // A statement does not outweigh what can be seen.

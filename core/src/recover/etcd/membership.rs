@@ -9,13 +9,15 @@ use std::cmp::Reverse;
 /// The cluster as its members tell it; where none answers, as the copy that goes furthest tells it.
 pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     let mut common = situation.facts.common.clone();
-    if common.members.iter().all(|member| !member.reachable)
-        && let Some((cluster, copy)) = find_latest_copy(situation)
-    {
+    let is_silent = common.members.iter().all(|member| !member.reachable);
+    let latest = find_latest_copy(situation).filter(|_| is_silent);
+    if let Some((cluster, _)) = &latest {
+        common.cluster_ids = vec![cluster.clone()];
+    }
+    if let Some((_, copy)) = latest.filter(|(_, copy)| !copy.membership.members.is_empty()) {
         common.members =
             copy.membership.members.iter().map(|known| member_from_copy(known, situation)).collect();
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
-        common.cluster_ids = vec![cluster];
         common.membership = Observed::Known(MembershipSource::Declared);
     } else if let (Some(backup), false) = (&situation.backup, common.members.iter().any(has_member_id)) {
         common.members = backup.members().iter().map(|known| member_from_copy(known, situation)).collect();
@@ -52,7 +54,9 @@ fn find_latest_copy(situation: &Situation) -> Option<(String, &EtcdFiles)> {
     let copies = situation.sites.values().filter_map(|site| site.disk.known()?.as_ref()?.copy.known());
     let mut copies: Vec<&EtcdFiles> =
         copies.map(AsRef::as_ref).filter(|copy| copy.identity.is_some() && copy.database.is_some()).collect();
-    copies.sort_by_key(|copy| Reverse((copy.damage.is_empty(), copy.last_entry())));
+    copies.sort_by_key(|copy| {
+        Reverse((!copy.membership.members.is_empty(), copy.damage.is_empty(), copy.last_entry()))
+    });
     let best = *copies.first()?;
     Some((best.identity.as_ref()?.cluster.clone(), best))
 }
@@ -226,6 +230,24 @@ mod tests {
         }
         let refusal = plan_recovery(&situation).expect_err("two members may still run");
         assert_eq!((refusal.rule, refusal.unproven.len()), (RefusalRule::NotProvenDead, 2), "{refusal}");
+    }
+
+    /// A server that misses its database makes an empty one.
+    #[test]
+    fn an_empty_database_does_not_tell_the_members() {
+        let mut situation = sample_situation();
+        situation.sites.retain(|name, _| name == "n1");
+        let copy = EtcdFiles {
+            identity: Some(EtcdIdentity { member: "1".into(), cluster: "aaaa".into() }),
+            database: Some(Default::default()),
+            ..Default::default()
+        };
+        if let Some(Observed::Known(Some(disk))) = situation.sites.get_mut("n1").map(|site| &mut site.disk) {
+            disk.copy = Observed::Known(Box::new(copy));
+        }
+        situation.facts.common.members.iter_mut().for_each(|member| member.reachable = false);
+        let common = super::determine_membership(&situation);
+        assert_eq!((common.members.len(), common.cluster_ids), (3, vec!["aaaa".to_owned()]));
     }
 
     #[test]

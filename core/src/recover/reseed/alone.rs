@@ -70,7 +70,7 @@ pub(super) fn choose_survivor<'a>(
         let others = chosen.survivors.iter().filter(|other| other.id != member.id);
         let others: Vec<String> = others.map(|other| other.label()).collect();
         let lost = chosen.common.members.iter().filter(|other| other.id != member.id).map(Member::label);
-        let assume_dead = format_assume_dead(lost.collect::<Vec<_>>().iter());
+        let assume_dead = format_assume_dead(chosen.situation, lost.collect::<Vec<_>>().iter());
         let others = others.join(" and ");
         return Err(refuse(
             format!("{} voters are left, and only one can go on alone", chosen.survivors.len()),

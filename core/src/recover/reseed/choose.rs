@@ -105,8 +105,8 @@ fn check_lost_members<'a>(
         }
     }
     // These may bring the quorum back, so nobody is asked to call the others dead.
-    Refusal::join(std::iter::once(check_startable_members(&startable)).chain(waiting))?;
-    if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(&unproven)) }
+    Refusal::join(std::iter::once(check_startable_members(situation, &startable)).chain(waiting))?;
+    if unproven.is_empty() { Ok(()) } else { Err(refuse_unproven_members(situation, &unproven)) }
 }
 
 fn refuse_other_history(name: &str) -> Refusal {

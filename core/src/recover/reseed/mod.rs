@@ -274,6 +274,8 @@ impl ReseedChoice<'_> {
                 "Not recovered: {}. {}",
                 names.join(", "),
                 match (self.alone, self.common.backend) {
+                    (None, BackendKind::Consul) =>
+                        "When the cluster has a quorum, autopilot removes them. Then add each with `quorate member add`.",
                     (None, _) => "Replace each with `quorate member replace` when the cluster has a quorum.",
                     (Some(_), BackendKind::Consul) =>
                         "Start new servers with this one in their `retry_join`: they join by themselves.",
