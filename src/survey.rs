@@ -1,7 +1,7 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
 use crate::backend::{ObserveOptions, open_backend};
-use crate::causes;
+use crate::causes::{self, Effect};
 use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
 use crate::drill::report::DrillVerdict;
@@ -15,6 +15,7 @@ use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
 use crate::transport::Deadline;
 use jiff::Timestamp;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -56,16 +57,7 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     let target = &mut target.clone();
     add_members_here(target, &facts.common, deadline).await;
     let looks = look_at_machines(target, facts, deadline).await;
-    let is_down =
-        |machine: &MemberMachine| machine.activity.known().is_some_and(|is| *is != ServerActivity::Running);
-    if !was_found
-        && target.found_here
-        && looks.iter().any(|(_, look)| look.as_ref().is_ok_and(|look| is_down(&look.machine)))
-    {
-        ask_known_peers(target, facts, &ObserveOptions { timeout: deadline.remaining(), ..options.clone() })
-            .await;
-    }
-    let deadline = Deadline::after(DAMAGE_TIMEOUT);
+    let mut machines = BTreeMap::new();
     for (name, look) in looks {
         let mut machine = Observed::from_result(look.map(|look| read_logs(look, target.backend)));
         if let Observed::Known(MemberMachine { activity, log, disk: Observed::Known(disk), .. }) =
@@ -74,13 +66,27 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
             && log.known().is_none_or(|log| causes::find_own_cause(target.backend, log).is_none())
             && disk.has_data
         {
+            let deadline = deadline.limited_to(DAMAGE_TIMEOUT);
             disk.is_damaged = find_damage(&target.members[&name], facts.taken_at, deadline).await;
         }
-        if machine.known().is_some_and(is_down) {
-            mark_stopped_member(&mut facts.common, &name);
-        }
-        facts.common.machines.insert(name, machine);
+        machines.insert(name, machine);
     }
+    let down =
+        machines.iter().filter(|(_, machine)| machine.known().is_some_and(|at| is_down(at, target.backend)));
+    let down: Vec<&String> = down.map(|(name, _)| name).collect();
+    if !was_found && target.found_here && !down.is_empty() {
+        ask_known_peers(target, facts, &ObserveOptions { timeout: deadline.remaining(), ..options.clone() })
+            .await;
+    }
+    down.into_iter().for_each(|name| mark_stopped_member(&mut facts.common, name));
+    facts.common.machines = machines;
+}
+
+/// In a restart loop it has a process at times.
+fn is_down(machine: &MemberMachine, backend: BackendKind) -> bool {
+    let cause = machine.log.known().and_then(|log| causes::find_first_cause(backend, log));
+    machine.activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
+        || cause.is_some_and(|(cause, _)| cause.effect == Effect::Exits)
 }
 
 /// The user has named only a stopped server of this machine. Its files name the others.

@@ -357,6 +357,9 @@ fn explain_unreachable_voters(facts: &CommonFacts, seen: &VoterCounts) -> String
         } else {
             "can be reached from this machine"
         };
+        if voters == 1 {
+            return "the only voter does not answer this machine".to_owned();
+        }
         return format!("none of the {voters} {} voters {fails}", membership_source_word(facts));
     }
     format!(

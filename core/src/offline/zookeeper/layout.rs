@@ -45,8 +45,8 @@ impl ZookeeperLayout {
         let logs = log_dir.map(VersionDir::find).filter(|logs| logs.path != data.path);
         match logs {
             Some(logs) if is_same_directory(&logs.path, &data.path) => {
-                let what = "it is dataDir under another name, which a server accepts only while it is empty: give both \
-                            settings the same path, and move no file";
+                let what =
+                    "it is dataDir under another name (give both settings the same path, and move no file)";
                 layout.refusals.push(StartRefusal::new("dataLogDir", what.to_owned()));
             }
             Some(logs) => layout.add_log_directory(&data.path, &logs)?,

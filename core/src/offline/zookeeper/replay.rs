@@ -7,7 +7,7 @@ use super::start_conditions::StartRefusal;
 use super::start_settings;
 use super::{FileReader, file_name, format_zxid};
 use crate::facts::{ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
-use crate::format::zookeeper::{LogRecord, TxnOperation, Zxid, can_follow};
+use crate::format::zookeeper::{LogRecord, TxnKind, TxnOperation, Zxid, can_follow};
 use crate::offline::recognise::{Unrecognised, unreadable_path};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -305,6 +305,10 @@ fn report_copied_logs(layout: &ZookeeperLayout, reading: &mut FileReader) {
 }
 
 fn find_first_of_root(operation: &TxnOperation) -> Option<i32> {
+    // A multi that failed is logged with the parts before the error, and none is applied.
+    if operation.parts.iter().any(|part| part.kind == TxnKind::Error) {
+        return None;
+    }
     let is_below_root = operation.path.len() > 1 && !operation.path[1..].contains(&b'/');
     let own = operation.nth_child.filter(|_| is_below_root);
     own.or_else(|| operation.parts.iter().find_map(find_first_of_root))

@@ -36,7 +36,10 @@ impl Diagnosis {
 /// `None` for a server that runs, unless its log has a cause.
 pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     if machine.activity.known() == Some(&ServerActivity::Running) {
-        return diagnose_log(facts, name, machine).or_else(|| diagnose_address(facts, machine));
+        let logged = diagnose_log(facts, name, machine);
+        return logged
+            .map(|logged| diagnose_alias(machine).unwrap_or(logged))
+            .or_else(|| diagnose_address(facts, machine));
     }
     diagnose_service(machine)
         .or_else(|| diagnose_alias(machine))

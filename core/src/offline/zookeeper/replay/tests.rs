@@ -1,5 +1,6 @@
+use super::find_first_of_root;
 use crate::facts::{FilesVerdict, ZookeeperFiles};
-use crate::format::zookeeper::LogReader;
+use crate::format::zookeeper::{LogReader, TxnKind, TxnOperation};
 use crate::offline::zookeeper::read_zookeeper_files;
 use std::path::Path;
 
@@ -234,4 +235,22 @@ fn one_directory_under_two_names_is_read_once() {
     let start = start_of(&files);
     assert_eq!((start.transactions, start.missing.len(), start.refusals.len()), (1, 0, 1), "{files:?}");
     assert!(start.refusals[0].contains("move no file"), "{files:?}");
+}
+
+#[test]
+fn a_multi_that_failed_creates_no_node() {
+    let operation = |kind, path: &str, nth_child, parts| TxnOperation {
+        kind,
+        path: path.into(),
+        value: None,
+        parts,
+        more_parts: 0,
+        number: None,
+        nth_child,
+        acl: None,
+    };
+    let create = operation(TxnKind::Create, "/a", Some(7), vec![]);
+    let multi = |parts| find_first_of_root(&operation(TxnKind::Multi, "", None, parts));
+    assert_eq!(multi(vec![create.clone()]), Some(7));
+    assert_eq!(multi(vec![create, operation(TxnKind::Error, "", None, vec![])]), None);
 }
