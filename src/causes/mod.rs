@@ -58,7 +58,8 @@ pub struct LoggedServer {
 }
 
 fn parse_lines(text: &[u8]) -> impl Iterator<Item = Line> {
-    text.split(|byte| *byte == b'\n').filter(|raw| !raw.trim_ascii().is_empty()).map(Line::parse)
+    let line_end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
+    text.split(move |byte| *byte == line_end).filter(|raw| !raw.trim_ascii().is_empty()).map(Line::parse)
 }
 
 /// Reads the log of one server of a known system.

@@ -167,3 +167,10 @@ fn a_restart_loop_of_zookeeper_has_one_cause_at_every_moment() {
         assert_eq!(addresses, ["zk1/10.0.0.1:3888"], "after {written} lines");
     }
 }
+
+#[test]
+fn lines_can_end_with_a_carriage_return_alone() {
+    let log = b"ready to serve client requests\rlisten tcp 10.0.0.1:2380: bind: address already in use\rRunning: args=[]\r";
+    let with_newlines = log.map(|byte| if byte == b'\r' { b'\n' } else { byte });
+    assert_eq!(read_log(log, BackendKind::Etcd), read_log(&with_newlines, BackendKind::Etcd));
+}

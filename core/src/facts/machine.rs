@@ -93,6 +93,9 @@ pub struct DiskState {
     /// Whether ZooKeeper's dataLogDir is its dataDir under another name.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_log_dir_alias: bool,
+    /// Whether the file system of the data directory is mounted read-only.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_read_only: bool,
 }
 
 /// What the last run in a log shows. Secrets are taken out, but the text is not yet escaped.

@@ -2,7 +2,7 @@
 
 import contextlib
 
-from harness import NOBODY, provokes, shell
+from harness import NOBODY, provokes, shell, wait
 
 from .server import NETTY, NO_LEADER, Server, listen, serve_all, server_line, set_hosts
 
@@ -120,8 +120,13 @@ def peer_not_started():
 def too_many_connections_of_one_client():
     server = Server(voters=0).set({"maxClientCnxns": 3}).serve()
     with contextlib.ExitStack() as held:
-        for _ in range(8):
+
+        def is_refused():
+            """One at a time: the server counts a connection only after a moment."""
             with contextlib.suppress(OSError):
                 held.enter_context(server.connect())
-        yield server.wait_for_lines("Too many connections")
+            return "Too many connections" in server.log.read_text()
+
+        wait("a connection is refused", is_refused)
+        yield server.log
     server.set({"maxClientCnxns": 100}).restart()

@@ -28,11 +28,12 @@ pub(super) async fn read_disk(
     let Some(dir) = &member.data_dir else {
         return Observed::unknown("the config file has no `data_dir` of it");
     };
-    let (has_data, free, foreign_file, is_log_dir_alias) = tokio::join!(
+    let (has_data, free, foreign_file, is_log_dir_alias, is_read_only) = tokio::join!(
         has_data(backend, dir, host, deadline),
         free_space_near(host, dir, deadline),
         find_foreign_file(member, user, host, deadline),
         is_log_dir_alias(backend, member, host, deadline),
+        is_read_only(dir, host, deadline),
     );
     Observed::from_result(has_data.map(|has_data| DiskState {
         has_data,
@@ -40,7 +41,14 @@ pub(super) async fn read_disk(
         foreign_file,
         is_damaged: None,
         is_log_dir_alias: is_log_dir_alias == Some(true),
+        is_read_only: is_read_only == Some(true),
     }))
+}
+
+async fn is_read_only(dir: &Path, host: &dyn Host, deadline: Deadline) -> Option<bool> {
+    let options =
+        run_script(host, r#"findmnt -n -o OPTIONS -T "$1" | tail -n 1"#, &[dir.to_str()?], deadline).await;
+    Some(options.ok()?.starts_with(b"ro,"))
 }
 
 async fn is_log_dir_alias(

@@ -254,7 +254,7 @@ mod tests {
             (|_| {}, "retry_join is not set"),
             (
                 |sample| sample.consul_settings_mut("n3").joins = vec!["consul.example".into()],
-                "the network may block",
+                "the network blocks",
             ),
         ];
         for (change, cause) in table {

@@ -35,15 +35,12 @@ impl Diagnosis {
 
 /// `None` for a server that runs, unless its log has a cause.
 pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
+    let logged = diagnose_log(facts, name, machine).map(|logged| refine(logged, machine));
     if machine.activity.known() == Some(&ServerActivity::Running) {
-        let logged = diagnose_log(facts, name, machine);
-        return logged
-            .map(|logged| diagnose_alias(machine).unwrap_or(logged))
-            .or_else(|| diagnose_address(facts, machine));
+        return logged.or_else(|| diagnose_address(facts, machine));
     }
     diagnose_service(machine)
-        .or_else(|| diagnose_alias(machine))
-        .or_else(|| diagnose_log(facts, name, machine))
+        .or(logged)
         .or_else(|| diagnose_disk(machine))
         .or_else(|| describe_ending(machine))
 }
@@ -171,15 +168,23 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
     })
 }
 
-/// The log only says that files are in the wrong directory.
-fn diagnose_alias(machine: &MemberMachine) -> Option<Diagnosis> {
-    machine.disk.known().filter(|disk| disk.is_log_dir_alias)?;
-    let summary = "dataDir and dataLogDir are one directory under two names, which ZooKeeper refuses once it has files.";
-    let fix = format!(
-        "Give both the same path in {}. Move no file.",
-        machine.settings.as_deref().unwrap_or("its zoo.cfg")
-    );
-    Some(Diagnosis::new("log-dir-alias", summary.to_owned(), fix, LastStep::Start))
+/// Where a line of the log has several causes, and the disk tells them apart.
+fn refine(logged: Diagnosis, machine: &MemberMachine) -> Diagnosis {
+    let Some(disk) = machine.disk.known() else { return logged };
+    let (id, summary, fix) = match logged.id.as_str() {
+        "snapshots-in-log-dir" | "logs-in-data-dir" if disk.is_log_dir_alias => (
+            "log-dir-alias",
+            "dataDir and dataLogDir are one directory under two names, which ZooKeeper refuses once it has files.",
+            format!("Give both the same path in {}. Move no file.", machine.settings.as_deref().unwrap_or("its zoo.cfg")),
+        ),
+        "data-permission" if disk.is_read_only => (
+            "disk-read-only",
+            "The file system of its data is mounted read-only.",
+            "Look for disk errors with `dmesg`. Repair the file system if there are any, then mount it read-write.".to_owned(),
+        ),
+        _ => return logged,
+    };
+    Diagnosis { id: id.to_owned(), summary: summary.to_owned(), fix, ..logged }
 }
 
 fn diagnose_disk(machine: &MemberMachine) -> Option<Diagnosis> {

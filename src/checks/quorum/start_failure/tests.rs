@@ -156,3 +156,18 @@ fn a_jvm_that_was_told_to_stop_has_not_failed() {
     let sample = stop(zookeeper_ensemble(3), vec![("n2", MemberMachine { service, ..stopped_machine("") })]);
     assert_says(&sample, "start-failure", &["It is stopped."]);
 }
+
+#[test]
+fn the_disk_tells_apart_what_the_log_of_zookeeper_does_not() {
+    let with = |line: &str, disk| {
+        let log = Observed::Known(crate::causes::read_log(line.as_bytes(), BackendKind::Zookeeper));
+        stop(zookeeper_ensemble(3), vec![("n2", MemberMachine { log, ..with_disk(disk) })])
+    };
+    let whole = DiskState { has_data: true, ..DiskState::default() };
+    let unwritable = "DatadirException: Cannot write to data directory /data/version-2";
+    assert_says(&with(unwritable, whole.clone()), "start-failure", &["chown -R"]);
+    let read_only = DiskState { is_read_only: true, ..whole.clone() };
+    assert_says(&with(unwritable, read_only), "start-failure", &["mounted read-only"]);
+    let alias = DiskState { is_log_dir_alias: true, ..whole };
+    assert_says(&with("Log directory has snapshot files", alias), "start-failure", &["Move no file"]);
+}
