@@ -1,6 +1,6 @@
 //! raft-lag for Consul: progress as each server reports it, and the health that autopilot reports.
 
-use crate::facts::{CommonFacts, ConsulFacts, Member, Role, ServerHealth};
+use crate::facts::{CommonFacts, ConsulFacts, Member, ServerHealth};
 use crate::finding::{Outcome, Problem, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -47,12 +47,6 @@ fn unhealthy_voters<'a>(
     facts: &'a CommonFacts,
 ) -> impl Iterator<Item = (&'a Member, &'a ServerHealth)> {
     let servers = consul.health.known().map(|health| &health.servers);
-    // Then the report is still that of the time without a leader.
-    let is_stale = |member: &Member| {
-        member.role == Role::Leader
-            && servers.and_then(|servers| servers.get(&member.id)).is_some_and(|own| !own.healthy)
-    };
-    let servers = servers.filter(|_| !facts.members.iter().any(is_stale));
     servers.into_iter().flatten().filter_map(|(id, health)| {
         let member = facts.find_member(id).filter(|m| m.reachable && m.voter)?;
         // Directly after an election the leader has not contacted every server yet.
