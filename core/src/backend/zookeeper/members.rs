@@ -96,9 +96,10 @@ fn find_listed_members(
         && let Some(source) = last.membership_source()
         && in_files.as_ref().is_none_or(|list| list.servers.keys().eq(last.members.keys()))
     {
+        let listed = use_declared_endpoints(zookeeper, last.members.clone());
         return Members {
-            responses: match_client_addresses(&last.members, responses),
-            listed: last.members.clone(),
+            responses: match_client_addresses(&listed, responses),
+            listed,
             source: Observed::Known(source),
             votes: last.votes.clone(),
             ..Members::default()
@@ -138,6 +139,17 @@ fn add_unlisted_servers(
         members.occupied.extend(occupant.map(|index| (key.clone(), index)));
     }
     members
+}
+
+/// The config file outranks what was remembered, which may be an address of the members' own network.
+fn use_declared_endpoints(zookeeper: &Zookeeper, mut listed: ListedMembers) -> ListedMembers {
+    for member in listed.values_mut() {
+        let declared = zookeeper.connection.find_declared_endpoint(&member.name);
+        if let Some(address) = declared.and_then(|endpoint| zookeeper.member_address(endpoint).ok()) {
+            member.client_urls = vec![address.authority()];
+        }
+    }
+    listed
 }
 
 fn match_client_addresses(listed: &ListedMembers, responses: &[ServerResponse]) -> BTreeMap<String, usize> {
