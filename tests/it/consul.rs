@@ -33,8 +33,9 @@ pub(crate) fn found(report: &Value, check: &str) -> Vec<String> {
 }
 
 /// What a slow machine may be found to have.
-pub(crate) const SLOW: [&str; 8] = [
+pub(crate) const SLOW: [&str; 9] = [
     "wal-fsync",
+    "shared-disk",
     "commit-latency",
     "linearizable-read",
     "raft-lag",

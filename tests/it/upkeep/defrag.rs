@@ -53,7 +53,9 @@ for_each_etcd!(files_shrink_with_one_handover);
 fn history_is_dropped_only_on_request() {
     let cluster = Cluster::etcd("3.6.16", 1);
     fill(&cluster, "/same", 32, 1);
-    assert!(cluster.run(&["defrag", "--yes"]).exits(0).stdout.contains("Nothing to do"));
+    // The history is 97% of the data. Each commit copies the last leaf, which can leave a quarter of the file free.
+    let kept = cluster.run(&["defrag", "--min-free=70", "--yes"]).exits(0);
+    assert!(kept.stdout.contains("Nothing to do"), "{}", kept.stdout);
     cluster.run(&["defrag", "-o", "script"]).exits(4).says(&["only a recovery"]);
     cluster.run(&["defrag", "--min-free", "101"]).exits(64);
     let done = cluster.home.run(&["defrag", &cluster.target(), "--compact", "--yes"]).exits(0);

@@ -45,9 +45,9 @@ fn fragment(cluster: &Cluster) {
         let revision = deleted.header().expect("a header").revision();
         client.compact(revision, Some(CompactionOptions::new().with_physical())).await.expect("compacted");
     });
-    // Pages are counted as free after later commits.
+    // Pages are counted as free after later commits. A large value would make each of those free more pages.
     crate::cluster::wait("free pages", || {
-        fill(cluster, "/small", 1, 1);
+        block_on(async { cluster.client().await.put("/small0", "x", None).await.expect("written") });
         read_statuses(cluster).iter().all(|status| status.db_size() - status.raft_used_db_size() > 4 << 20)
     });
 }
