@@ -1,8 +1,9 @@
-"""What is done to a member. Each function returns what undoes it, if a start with the right settings does not."""
+"""The generic faults, which every system has. Each function returns what undoes it, if a start with the right settings does not."""
 
-import collections
+import dataclasses
 import shutil
 import socket
+from collections.abc import Callable
 
 from world import wait
 
@@ -12,14 +13,13 @@ def stop(victim, _):
 
 
 def start_in_vain(victim):
-    logged = victim.log.stat().st_size
-    victim.start()
-    wait("the server exits", lambda: victim.log.stat().st_size > logged and not victim.is_running())
+    victim.start_new_run()
+    wait("the server exits", lambda: victim.read_run() and not victim.is_running())
 
 
 def set_wrongly(victim, system):
     victim.stop()
-    system.configure(victim, wrong=True)
+    system.configure(victim, system.wrong_setting)
     start_in_vain(victim)
 
 
@@ -81,9 +81,32 @@ def cut_off(victim, system):
     return lambda: route("del")
 
 
-# `causes` name it rightly on the first victim's machine.
-Fault = collections.namedtuple("Fault", "victims cause causes outlasts_start", defaults=((), False))
-FAULTS = {
+@dataclasses.dataclass
+class Fault:
+    victims: int
+    cause: Callable
+    # The ids that name it rightly. One of them must be reported on the first victim's machine.
+    causes: tuple = ()
+    outlasts_start: bool = False
+    # It exists only in these layouts, or in all but those.
+    only: tuple = ()
+    never: tuple = ()
+    # The number of the victim, where the outcome depends on it.
+    number: int | None = None
+    # The victim still takes the cluster's writes. The truth is healthy, and the cause may be left unnamed.
+    serves: bool = False
+    # The victim takes writes for a cluster of its own.
+    stands_alone: bool = False
+    # The victim is no longer a voter. The two others are a healthy cluster.
+    is_removed: bool = False
+    # The victim runs, and the fix changes the cluster: only with a config file is that a whole command.
+    needs_config: bool = False
+
+    def exists_in(self, layout):
+        return layout in (self.only or [layout]) and layout not in self.never
+
+
+GENERIC = {
     "none": Fault(0, stop),
     "stopped": Fault(1, stop, ("stopped",)),
     "wrong-setting": Fault(1, set_wrongly, ("flag-invalid", "invalid-value", "config-invalid"), True),

@@ -11,9 +11,11 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 import uuid
 
-from faults import FAULTS
+import catalogue
+from certificates import make_certificates
 from systems import SYSTEMS
 from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, shell, wait
 
@@ -23,13 +25,21 @@ TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
 ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreement", "unstarted-member", "split-brain", "membership-drift"}
 
 
+def print_log(machine):
+    lines = [line[:400] for line in machine.read_run().splitlines() if not line.startswith("\t")]
+    print(*(f"    | {line}" for line in lines[-20:]), sep="\n", flush=True)
+
+
 class Trial:
     def __init__(self, args):
         self.program = args.program
         self.layout = args.layout
+        self.faults = catalogue.list_faults(args.system)
         self.machines = make_machines(args.layout)
+        make_certificates()
         self.system = SYSTEMS[args.system](self.machines, args.layout)
         self.acknowledged = []
+        self.alone = []
         self.grades = collections.Counter()
         port = self.system.port
         if args.layout == "balancer":
@@ -43,7 +53,7 @@ class Trial:
 
     def write(self, machine):
         key = uuid.uuid4().hex
-        if self.system.succeeds(self.system.write, machine, key):
+        if machine not in self.alone and self.system.succeeds(self.system.write, machine, key):
             self.acknowledged.append(key)
         return key in self.acknowledged
 
@@ -61,7 +71,7 @@ class Trial:
 
     def heal(self):
         for machine in self.machines:
-            self.system.configure(machine)
+            self.system.configure(machine, {})
             machine.start()
         assert self.settle() == "healthy"
         for key in self.acknowledged:
@@ -85,14 +95,15 @@ class Trial:
         (ROOT / "cluster.toml").write_text("\n".join(lines) + "\n")
         return ["c", f"--config={ROOT}/cluster.toml"]
 
-    def stand(self, standpoint, victim, healthy):
+    def stand(self, standpoint, victim, healthy, needs_config):
         """Returns the words before quorate, and those that name the cluster."""
         options = [f"--cacert={ROOT}/ca.pem", f"--server-name={SERVER_NAME}"] * self.system.has_tls
         options += self.system.login_options if self.system.has_login else []
         if standpoint.endswith("-machine"):
             own = victim if standpoint == "broken-machine" else healthy
             # A server that runs is found without a config file.
-            return own.enter(), options if own.is_running() else self.write_config(own)
+            is_found = own.is_running() and not (needs_config and own is victim)
+            return own.enter(), options if is_found else self.write_config(own)
         addresses = dict.fromkeys(self.addresses[machine] for machine in (self.machines if standpoint == "outside-all" else [healthy]))
         return [], [f"--backend={self.system.backend}", f"--endpoints={','.join(map(self.system.url, addresses))}", *options]
 
@@ -101,8 +112,9 @@ class Trial:
         env = {"PATH": os.environ["PATH"], "HOME": tempfile.mkdtemp(dir=ROOT)}
         return subprocess.run([*place, *argv], env=env, cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
 
-    def judge(self, fault, standpoint, truth, victim, healthy):
-        place, target = self.stand(standpoint, victim, healthy)
+    def judge(self, name, standpoint, truth, victim, healthy):
+        fault = self.faults[name]
+        place, target = self.stand(standpoint, victim, healthy, fault.needs_config)
         checked = self.run(place, [self.program, "check", *target, "--timeout=6s", "--output=json"])
         assert checked.stdout, checked.stderr
         (cluster,) = json.loads(checked.stdout)["clusters"]
@@ -114,19 +126,21 @@ class Trial:
         grade = "unknown" if quorum["state"] == "unknown" or is_partial else "right" if quorum["state"] == truth else "WRONG"
         # From the smaller side, a split of the network looks like machines that are gone. It says so, and sends the user there.
         is_hedged = any(f["check"] == "quorum-lost" and f.get("basis") == "inferred" and f["remedy"].startswith("Log in") for f in failed)
-        if grade == "WRONG" and fault == "cut-off" and is_hedged:
+        if grade == "WRONG" and name == "cut-off" and is_hedged:
             grade = "inferred"
-        if truth == "healthy" and failed:
+        if truth == "healthy" and len(failed) > sum(cause in fault.causes for cause in causes):
             grade = "WRONG"
-        if standpoint == "broken-machine" and FAULTS[fault].causes and not set(causes) & set(FAULTS[fault].causes):
+        if standpoint == "broken-machine" and fault.causes and not fault.serves and not set(causes) & set(fault.causes):
             grade = "WRONG"
         # A server that was only left alone has no fault of its own.
-        if set(causes) - {"peer-unreachable", *FAULTS[fault].causes}:
+        if set(causes) - {"peer-unreachable", *fault.causes}:
             grade = "WRONG"
         self.grades[grade] += 1
-        print(f"{grade:8} {fault:14} {standpoint:16} {truth}: {quorum['state']} {' '.join(causes)}", flush=True)
+        print(f"{grade:8} {name:32} {standpoint:16} {truth}: {quorum['state']} {' '.join(causes)}", flush=True)
         if grade != "right":
             print(*[quorum["why"], *(f"{f['check']}: {f['summary']}" for f in failed), *cluster["unreachable"]], sep="\n    ")
+        if grade == "WRONG" and standpoint == "broken-machine":
+            print_log(victim)
         if failed and grade != "WRONG":
             self.type_fix(place, failed[0]["remedy"], truth)
 
@@ -135,7 +149,8 @@ class Trial:
         for command in re.findall(r": `([^`]*)`", remedy):
             argv = shlex.split(command)
             if argv[0] == "quorate" and "--config" in argv:
-                self.run(place, [self.program, *argv[1:], *["--yes"] * (argv[1] in ("member", "restart"))])
+                typed = self.run(place, [self.program, *argv[1:], *["--yes"] * (argv[1] in ("member", "restart"))])
+                print(f"    typed `{command}`: exit {typed.returncode}", typed.stderr[-600:] if typed.returncode else "", flush=True)
             elif command.startswith(str(ROOT)) and not self.is_still_broken:
                 self.run(place, argv)
         if truth != "lost":
@@ -149,31 +164,46 @@ class Trial:
             if inspected.returncode:
                 print(inspected.stdout)
 
-    def try_fault(self, fault, standpoints, chance):
-        order = chance.sample(self.machines, 3)
-        victims = order[: FAULTS[fault].victims]
-        undo = [FAULTS[fault].cause(victim, self.system) for victim in victims]
-        self.is_still_broken = FAULTS[fault].outlasts_start
-        truth = self.settle(victims)
-        for standpoint in standpoints:
-            self.judge(fault, standpoint, truth, order[0], order[2])
-        if fault == "none":
-            self.read_logs()
-        for step in filter(None, undo):
-            step()
-        self.heal()
+    def try_fault(self, name, standpoints, chance):
+        fault = self.faults[name]
+        order = sorted(chance.sample(self.machines, 3), key=lambda machine: machine.number != fault.number)
+        victims = order[: fault.victims]
+        try:
+            undo = [fault.cause(victim, self.system) for victim in victims]
+            self.is_still_broken = fault.outlasts_start
+            self.alone = victims if fault.stands_alone else []
+            truth = self.settle([] if fault.serves else victims)
+            truth = "healthy" if fault.is_removed else truth
+            for standpoint in standpoints:
+                self.judge(name, standpoint, truth, order[0], order[2])
+            if name == "none":
+                self.read_logs()
+            for step in filter(None, undo):
+                step()
+            self.alone = []
+            self.heal()
+        except Exception:
+            print(f"{name} failed on {order[0].home}")
+            print_log(order[0])
+            raise
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--program", type=os.path.abspath, required=True)
-    parser.add_argument("--server", required=True, help="its directory")
-    parser.add_argument("--seed", type=int, default=1, help="chooses the order of the faults, and their members")
-    parser.add_argument("--faults", default="all", help="names, separated by commas")
+    parser.add_argument("--program", type=os.path.abspath)
+    parser.add_argument("--server", help="its directory")
+    parser.add_argument("--seed", type=int, default=1, help="chooses the order of the faults, their members, and the share")
+    parser.add_argument("--faults", default="all", help="all, generic, share, share:PART/PARTS, or names separated by commas")
+    parser.add_argument("--list", action="store_true", help="print what becomes of each id of the catalogue; needs no root")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("system", choices=SYSTEMS)
-    parser.add_argument("layout", choices=LAYOUTS)
+    parser.add_argument("layout", choices=LAYOUTS, nargs="?")
     args = parser.parse_args()
+    if args.list:
+        return catalogue.print_coverage(args.system)
+    if not (args.program and args.server and args.layout in SYSTEMS[args.system].layouts):
+        parser.error(f"give --program, --server and one of these layouts: {', '.join(SYSTEMS[args.system].layouts)}")
+    faults = catalogue.choose_faults(args.system, args.layout, args.faults, args.seed)
     if not args.inside:
         namespaces = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
         os.execvp("unshare", [*namespaces, sys.executable, "-B", __file__, "--inside", *sys.argv[1:]])
@@ -182,9 +212,10 @@ def main():
     shell(f"mkdir {SERVER} && mount --bind -o ro {args.server} {SERVER}")
     chance = random.Random(f"{args.seed} {args.system} {args.layout}")
     trial = Trial(args)
-    faults = list(FAULTS) if args.faults == "all" else args.faults.split(",")
     for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: fault != "none"):
+        began = time.monotonic()
         trial.try_fault(fault, STANDPOINTS, chance)
+        print(f"    {fault} took {time.monotonic() - began:.0f} s", flush=True)
     print(f"{args.system} {args.layout}, seed {args.seed}:", dict(trial.grades))
     return 1 if trial.grades["WRONG"] or not trial.grades["right"] else 0
 

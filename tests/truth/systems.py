@@ -1,18 +1,46 @@
 """Each system in each layout, and a client of its own protocol: that is the oracle."""
 
 import base64
+import functools
 import http.client
 import json
 import re
+import shlex
 import ssl
 import struct
 
-from world import ROOT, SERVER, SERVER_NAME, wait
+from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, wait
 
 SECRET = "aaaaaaaa-1111-2222-3333-444444444444"
+GOSSIP_KEY = base64.b64encode(b"a" * 32).decode()
+
+# Keys of `changes` that are not settings: the words before the program, and more options for it.
+WRAPPER, OPTIONS = "(wrapper)", "(options)"
+
+
+def apply_changes(settings, changes):
+    """A value of None leaves the setting out."""
+    return {key: value for key, value in (settings | changes).items() if value is not None and key not in (WRAPPER, OPTIONS)}
+
+
+def build_command(changes, program, before_options, after_options=()):
+    return [*shlex.split(changes.get(WRAPPER, "")), program, *before_options, *shlex.split(changes.get(OPTIONS, "")), *after_options]
+
+
+def nest(settings):
+    """Turns keys with dots into objects."""
+    nested = {}
+    for key, value in settings.items():
+        *path, last = key.split(".")
+        functools.reduce(lambda parent, name: parent.setdefault(name, {}), path, nested)[last] = value
+    return nested
 
 
 class System:
+    layouts = [layout for layout in LAYOUTS if layout != "peer-sasl"]
+    login_options = ["--user=root", f"--password-file={ROOT}/secret"]
+    login_setting = f'auth = {{ user = "root", password_file = "{ROOT}/secret" }}'
+
     def __init__(self, machines, layout):
         self.machines = machines
         self.layout = layout
@@ -30,6 +58,9 @@ class System:
 
     def after_first_start(self):
         pass
+
+    def list_peers(self, machine):
+        return [peer for peer in self.machines if peer is not machine]
 
     def wait_until_settled(self, running):
         """Until the members have noticed who runs. What they report of each other lags by a moment."""
@@ -58,32 +89,37 @@ class System:
 
 
 class Etcd(System):
-    backend, port, peer_port = "etcd", 2379, 2380
+    backend, port = "etcd", 2379
     vital_files = "member/snap/db"
-    login_options = ["--user=root", f"--password-file={ROOT}/secret"]
-    login_setting = f'auth = {{ user = "root", password_file = "{ROOT}/secret" }}'
+    wrong_setting = {"election-timeout": "soon"}
     is_locked = False
 
-    def configure(self, machine, wrong=False):
-        scheme = "https" if self.has_peer_tls else "http"
-        initial = ",".join(f"{self.name(peer)}={scheme}://{peer.peer_host}:2380" for peer in self.machines)
+    @property
+    def peer_scheme(self):
+        return "https" if self.has_peer_tls else "http"
+
+    def peer_url(self, machine):
+        return f"{self.peer_scheme}://{machine.peer_host}:2380"
+
+    def configure(self, machine, changes):
+        initial = ",".join(f"{self.name(peer)}={self.peer_url(peer)}" for peer in self.machines)
         advertised = "127.0.0.1" if self.layout == "loopback" else machine.host
         flags = {
             "name": self.name(machine),
             "data-dir": machine.data,
             "listen-client-urls": self.url(f"{machine.listens_on}:2379"),
             "advertise-client-urls": self.url(f"{advertised}:2379"),
-            "listen-peer-urls": f"{scheme}://{machine.peer_ip}:2380",
-            "initial-advertise-peer-urls": f"{scheme}://{machine.peer_host}:2380",
+            "listen-peer-urls": f"{self.peer_scheme}://{machine.peer_ip}:2380",
+            "initial-advertise-peer-urls": self.peer_url(machine),
             "initial-cluster": initial,
-            "election-timeout": "soon" if wrong else 2000,
+            "election-timeout": 2000,
             "bcrypt-cost": 4,
         }
         if self.has_tls:
             flags |= {"cert-file": ROOT / "cert.pem", "key-file": ROOT / "key.pem"}
         if self.has_peer_tls:
             flags |= {"peer-cert-file": ROOT / "peer.pem", "peer-key-file": ROOT / "key.pem", "peer-trusted-ca-file": ROOT / "ca.pem"}
-        machine.install([SERVER / "etcd", *(f"--{name}={value}" for name, value in flags.items())])
+        machine.install(build_command(changes, SERVER / "etcd", [f"--{name}={value}" for name, value in apply_changes(flags, changes).items()]))
 
     def call(self, machine, path, body):
         headers = {}
@@ -114,19 +150,20 @@ class Etcd(System):
 
 
 class Consul(System):
-    backend, port, peer_port = "consul", 8500, 8300
+    backend, port = "consul", 8500
+    wrong_setting = {"bootstrap_expect": "many"}
     vital_files = "raft/raft.db"
     login_options = [f"--token-file={ROOT}/secret"]
     login_setting = f'auth = {{ token_file = "{ROOT}/secret" }}'
 
-    def configure(self, machine, wrong=False):
+    def configure(self, machine, changes):
         settings = {
             "server": True,
             "node_name": self.name(machine),
             "data_dir": str(machine.data),
             "bind_addr": machine.peer_ip,
             "client_addr": machine.listens_on,
-            "bootstrap_expect": "many" if wrong else 3,
+            "bootstrap_expect": 3,
             "retry_join": [peer.peer_host for peer in self.machines],
             "retry_interval": "500ms",
             "performance": {"raft_multiplier": 2},
@@ -134,17 +171,17 @@ class Consul(System):
             "disable_update_check": True,
         }
         if self.has_tls:
-            settings["ports"] = {"http": -1, "https": 8500}
-            settings["tls"] = {"https": {"cert_file": f"{ROOT}/cert.pem", "key_file": f"{ROOT}/key.pem"}}
+            settings |= {"ports.http": -1, "ports.https": 8500}
+            settings |= {"tls.https.cert_file": f"{ROOT}/cert.pem", "tls.https.key_file": f"{ROOT}/key.pem"}
         if self.has_peer_tls:
             files = {"cert_file": f"{ROOT}/peer.pem", "key_file": f"{ROOT}/key.pem", "ca_file": f"{ROOT}/ca.pem"}
             checks = dict.fromkeys(("verify_incoming", "verify_outgoing", "verify_server_hostname"), True)
-            settings["tls"] = {"internal_rpc": files | checks}
+            settings |= {f"tls.internal_rpc.{key}": value for key, value in (files | checks).items()} | {"encrypt": GOSSIP_KEY}
         if self.has_login:
-            tokens = {"initial_management": SECRET, "agent": SECRET}
-            settings["acl"] = {"enabled": True, "default_policy": "deny", "tokens": tokens}
-        (machine.home / "consul.json").write_text(json.dumps(settings))
-        machine.install([SERVER / "consul", "agent", f"-config-file={machine.home}/consul.json"])
+            settings |= {"acl.enabled": True, "acl.default_policy": "deny"}
+            settings |= {"acl.tokens.initial_management": SECRET, "acl.tokens.agent": SECRET}
+        (machine.home / "consul.json").write_text(json.dumps(nest(apply_changes(settings, changes))))
+        machine.install(build_command(changes, SERVER / "consul", ["agent", f"-config-file={machine.home}/consul.json"]))
 
     def call(self, machine, method, path):
         return self.request(machine, method, f"/v1/{path}", headers={"X-Consul-Token": SECRET} if self.has_login else {})
@@ -164,12 +201,19 @@ class Consul(System):
         wait("autopilot", lambda: self.succeeds(has_noticed))
 
 
+DIGEST = "org.apache.zookeeper.server.auth.DigestLoginModule required"
+JAAS = f'QuorumServer {{ {DIGEST} user_peer="right"; }};\nQuorumLearner {{ {DIGEST} username="peer" password="right"; }};\n'
+REQUIRE_SASL = {f"quorum.auth.{key}": "true" for key in ("enableSasl", "learnerRequireSasl", "serverRequireSasl")}
+
+
 def sized(data):
     return struct.pack(">i", len(data)) + data
 
 
 class Zookeeper(System):
-    backend, port, peer_port = "zookeeper", 2181, 3888
+    backend, port = "zookeeper", 2181
+    layouts = list(LAYOUTS)
+    wrong_setting = {"tickTime": "soon"}
     vital_files = "version-2/snapshot.*"
 
     def name(self, machine):
@@ -178,9 +222,9 @@ class Zookeeper(System):
     def url(self, address):
         return f"zk+tls://{address}" if self.has_tls else address
 
-    def configure(self, machine, wrong=False):
+    def configure(self, machine, changes):
         settings = {
-            "tickTime": "soon" if wrong else 1000,
+            "tickTime": 1000,
             "initLimit": 30,
             "syncLimit": 10,
             "dataDir": machine.data,
@@ -192,7 +236,7 @@ class Zookeeper(System):
             settings |= {
                 "secureClientPort": 2181,
                 "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory",
-                "ssl.keyStore.location": ROOT / "store.pem",
+                "ssl.keyStore.location": ROOT / "cert-store.pem",
                 "ssl.clientAuth": "none",
             }
         else:
@@ -200,41 +244,54 @@ class Zookeeper(System):
         if self.has_peer_tls:
             stores = {"ssl.quorum.keyStore.location": ROOT / "peer-store.pem", "ssl.quorum.trustStore.location": ROOT / "ca.pem"}
             settings |= {"sslQuorum": "true", **stores}
-        (machine.home / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        if self.has_login:
+            settings |= {"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}
+        jvm = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
+        if self.layout == "peer-sasl":
+            settings |= REQUIRE_SASL | {"fips-mode": "false"}
+            (machine.home / "jaas.conf").write_text(JAAS)
+            jvm += [f"-Djava.security.auth.login.config={machine.home}/jaas.conf"]
+        (machine.home / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in apply_changes(settings, changes).items()))
         pattern = "<encoder><pattern>%d{ISO8601} - %-5p [%t:%C{1}@%L] - %m%n</pattern></encoder>"
         appender = f'<appender name="OUT" class="ch.qos.logback.core.ConsoleAppender">{pattern}</appender>'
         root = '<root level="INFO"><appender-ref ref="OUT"/></root>'
         (ROOT / "logback.xml").write_text(f"<configuration>{appender}{root}</configuration>")
         machine.data.mkdir(exist_ok=True)
         (machine.data / "myid").write_text(f"{machine.number}\n")
-        jvm = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
         main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
         logging = f"-Dlogback.configurationFile={ROOT}/logback.xml"
-        machine.install(["java", *jvm, logging, "-cp", f"'{SERVER}/lib/*'", main, machine.home / "zoo.cfg"])
+        machine.install(build_command(changes, "java", [*jvm, logging, "-cp", f"{SERVER}/lib/*"], [main, machine.home / "zoo.cfg"]))
+
+    def reports(self, machine, metric):
+        with self.connect(machine) as connection, connection.makefile("rb") as answer:
+            connection.sendall(b"mntr")
+            return metric in answer.read().decode()
+
+    def list_peers(self, machine):
+        """Of a member that is stopped. The leader comes first."""
+        peers = super().list_peers(machine)
+        self.wait_until_settled(peers)
+        return sorted(peers, key=lambda peer: not self.succeeds(self.reports, peer, "zk_server_state\tleader"))
 
     def wait_until_settled(self, running):
-        def read_metrics(machine):
-            with self.connect(machine) as connection, connection.makefile("rb") as answer:
-                connection.sendall(b"mntr")
-                return answer.read()
-
-        synced = f"zk_synced_followers\t{len(running) - 1}\n".encode()
-        wait("the leader's followers", lambda: any(synced in (self.succeeds(read_metrics, machine) or b"") for machine in running))
+        synced = f"zk_synced_followers\t{len(running) - 1}\n"
+        wait("the leader's followers", lambda: any(self.succeeds(self.reports, machine, synced) for machine in running))
 
     def call(self, machine, *requests):
         """Returns whether the last request succeeded."""
         with self.connect(machine) as connection, connection.makefile("rb") as answers:
             session = struct.pack(">iqiq", 0, 0, 4000, 0) + sized(bytes(16)) + b"\0"
-            for request in (session, *(struct.pack(">ii", 1, code) + body for code, body in requests)):
+            login = struct.pack(">iii", -4, 100, 0) + sized(b"digest") + sized(f"root:{SECRET}".encode())
+            for request in (session, *[login] * self.has_login, *(struct.pack(">ii", 1, code) + body for code, body in requests)):
                 connection.sendall(sized(request))
                 answer = answers.read(int.from_bytes(answers.read(4), "big"))
                 if not answer:
                     raise ConnectionResetError
             return struct.unpack_from(">iqi", answer)[2] == 0
 
-    def write(self, machine, key):
+    def write(self, machine, key, size=0):
         anyone = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
-        return self.call(machine, (1, sized(f"/{key}".encode()) + sized(b"") + anyone + bytes(4)))
+        return self.call(machine, (1, sized(f"/{key}".encode()) + sized(bytes(size)) + anyone + bytes(4)))
 
     def has(self, machine, key):
         return self.call(machine, (9, sized(b"/")), (3, sized(f"/{key}".encode()) + b"\0"))

@@ -5,6 +5,7 @@ import ctypes
 import itertools
 import os
 import pathlib
+import shlex
 import socket
 import subprocess
 import threading
@@ -19,7 +20,8 @@ PATIENCE = 120
 LAYOUTS = {
     "plain": "",
     "tls-name": "clients need TLS, and the certificate has only a name",
-    "peer-tls": "peers need TLS, and a certificate of the cluster's CA",
+    "peer-tls": "peers need TLS, and a certificate of the cluster's CA; Consul also has a gossip key",
+    "peer-sasl": "peers need a password (ZooKeeper)",
     "login": "clients need a password or a token",
     "loopback": "the API listens on loopback; the operator has tunnels",
     "balancer": "the operator reaches only a load balancer",
@@ -53,6 +55,7 @@ class Machine:
         self.peer_host = self.back if layout == "peer-network" else self.host
         self.peer_ip = self.front if layout == "inside-names" else self.peer_host
         self.listens_on = "127.0.0.1" if layout == "loopback" else "0.0.0.0"
+        self.run_began = 0
         self.home.mkdir()
         # Its first process collects those that have ended.
         init = ["sh", "-c", "while :; do sleep 3600 & wait; done"]
@@ -79,7 +82,7 @@ class Machine:
         """Writes the commands of its service."""
         running = f"[ -e {self.home}/pid ] && grep -qs . /proc/$(cat {self.home}/pid)/cmdline"
         scripts = {
-            "start": f"setsid {' '.join(map(str, argv))} >>{self.log} 2>&1 </dev/null &\necho $! >{self.home}/pid",
+            "start": f"setsid {shlex.join(map(str, argv))} >>{self.log} 2>&1 </dev/null &\necho $! >{self.home}/pid",
             "stop": f"while {running}; do kill -9 $(cat {self.home}/pid); sleep 0.1; done",
             "status": running,
         }
@@ -89,6 +92,14 @@ class Machine:
 
     def start(self):
         self.shell(f"{self.home}/status || {self.home}/start")
+
+    def start_new_run(self):
+        self.run_began = self.log.stat().st_size
+        self.start()
+
+    def read_run(self):
+        """The log since `start_new_run`."""
+        return self.log.read_bytes()[self.run_began :].decode(errors="replace")
 
     def stop(self):
         self.shell(f"{self.home}/stop")
@@ -121,15 +132,7 @@ def make_machines(layout):
     if layout not in ("balancer", "published"):
         shell("ip addr add 10.77.0.1/24 dev br77")
     names = "".join(f"10.77.0.1{number} n{number}.inside.test n{number}\n" for number in (1, 2, 3))
-    (ROOT / "hosts").write_text(f"127.0.0.1 localhost\n{names}")
-    shell(
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ca.key -out ca.pem -subj /CN=ca -days 400 && "
-        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem -subj /CN=server "
-        f"-days 400 -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:{SERVER_NAME} -addext basicConstraints=CA:FALSE && "
-        "openssl req -x509 -key key.pem -out peer.pem -subj /CN=peer -days 400 -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE "
-        "-addext subjectAltName=DNS:server.dc1.consul,IP:10.77.0.11,IP:10.77.0.12,IP:10.77.0.13 && "
-        "cat key.pem cert.pem >store.pem && cat key.pem peer.pem >peer-store.pem"
-    )
+    (ROOT / "hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 debian\n{names}")
     return [Machine(number, layout) for number in (1, 2, 3)]
 
 

@@ -1,0 +1,70 @@
+"""Which causes of src/causes/ are faults, and which of them a run takes."""
+
+import dataclasses
+import itertools
+import pathlib
+import random
+import sys
+import tomllib
+
+import consul_faults
+import etcd_faults
+import zookeeper_faults
+from faults import GENERIC
+from systems import SYSTEMS
+
+TABLES = {"etcd": etcd_faults, "zookeeper": zookeeper_faults, "consul": consul_faults}
+LAYOUTS_PER_FAULT = 2
+
+
+def list_faults(system):
+    """A fault of the catalogue is named ID, or ID/VARIANT."""
+    own = TABLES[system].FAULTS
+    return GENERIC | {name: dataclasses.replace(fault, causes=(name.split("/")[0], *fault.causes)) for name, fault in own.items()}
+
+
+def deal_share(system, seed):
+    """Returns the faults of each layout. They are dealt like cards, so that no seed makes a run much longer than another."""
+    chance = random.Random(f"{seed} {system}")
+    layouts = SYSTEMS[system].layouts
+    faults = TABLES[system].FAULTS
+    turns = itertools.cycle(chance.sample(layouts, len(layouts)))
+    share = {layout: [] for layout in layouts}
+    names = chance.sample(list(faults), len(faults))
+    for name in names:
+        if faults[name].only:
+            chosen = chance.sample(faults[name].only, min(LAYOUTS_PER_FAULT, len(faults[name].only)))
+        else:
+            chosen = itertools.islice(filter(faults[name].exists_in, turns), LAYOUTS_PER_FAULT)
+        for layout in chosen:
+            share[layout].append(name)
+    return share
+
+
+def choose_faults(system, layout, choice, seed):
+    possible = [name for name, fault in list_faults(system).items() if fault.exists_in(layout)]
+    word, _, fraction = choice.partition(":")
+    if word == "share":
+        part, parts = map(int, (fraction or "0/1").split("/"))
+        return deal_share(system, seed)[layout][part::parts]
+    names = {"all": possible, "generic": list(GENERIC)}.get(choice) or choice.split(",")
+    if unknown := set(names) - set(possible):
+        sys.exit(f"{system} has no such fault in the layout {layout}: {', '.join(sorted(unknown))}")
+    return names
+
+
+def print_coverage(system):
+    """Fails unless each id of the catalogue is either a fault or left out, and the tables have no other id."""
+    table = TABLES[system]
+    file = pathlib.Path(__file__).parents[2] / f"src/causes/{system}.toml"
+    ids = {cause["id"] for cause in tomllib.loads(file.read_text())["cause"]}
+    rows = [(name, "fault") for name in {name.split("/")[0] for name in table.FAULTS}]
+    rows += [(name, f"generic fault {generic}") for name, generic in table.AS_GENERIC.items()]
+    rows += [(name, f"left out: {reason}") for reason, names in table.LEFT_OUT.items() for name in names.split()]
+    for name, text in sorted(rows):
+        print(f"{name:32} {text}")
+    listed = [name for name, _ in rows]
+    problems = [f"{name} is neither a fault nor left out" for name in ids - set(listed)]
+    problems += [f"{name} is not in the catalogue" for name in set(listed) - ids]
+    problems += [f"{name} is listed twice" for name in ids if listed.count(name) > 1]
+    return "\n".join(f"{table.__name__}.py: {problem}" for problem in sorted(problems)) or 0

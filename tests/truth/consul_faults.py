@@ -1,0 +1,109 @@
+"""The causes of src/causes/consul.toml, for one server of a running cluster."""
+
+import base64
+
+from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, rejoin, runs
+from systems import OPTIONS, WRAPPER
+from world import wait
+
+OTHER_KEY = base64.b64encode(b"b" * 32).decode()
+RPC = "tls.internal_rpc."
+NO_TLS = {RPC + key: None for key in ("cert_file", "key_file", "ca_file", "verify_incoming", "verify_outgoing", "verify_server_hostname")}
+JOIN_ENDS = "Join cluster (failed|completed)"
+NO_VOTE = "failed to make requestVote"
+ADDRESSES = "ip addr VERB {own.front}/24 dev front && ip addr VERB {own.back}/24 dev back"
+# The user nobody cannot read their key.
+WITH_KEY = ("tls-name", "peer-tls")
+
+
+def use_certificate(name):
+    """The peers log what is wrong with it. The server itself may only learn that they refuse it."""
+    return runs("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused",))
+
+
+def take_snapshot(victim, system):
+    rejoin({"raft_trailing_logs": 1}, writes=3)(victim, system)
+    wait("a snapshot", lambda: system.succeeds(system.call, victim, "GET", "snapshot?stale"))
+
+
+def write_peers(own_id):
+    return f"""printf '[{{{{"id": "%s", "address": "{{own.peer_ip}}:8300"}}}}]' {own_id} >raft/peers.json"""
+
+
+FAULTS = {
+    # It runs.
+    "gossip-key-mismatch": runs(JOIN_ENDS, {"encrypt": OTHER_KEY}, "rm serf/*.keyring", only=PEER_TLS),
+    "keyring-overrides-config": runs(JOIN_ENDS, files=f"""echo '["{OTHER_KEY}"]' >serf/local.keyring""", only=PEER_TLS),
+    # Only so that the keyring which it writes is taken back.
+    "gossip-encryption-mismatch": runs(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
+    "gossip-address-refused": runs("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}),
+    "datacenter-mismatch": runs(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS),
+    "node-id-duplicate": runs(JOIN_ENDS, files="cp {peer.data}/node-id ."),
+    "node-name-duplicate": runs(JOIN_ENDS, {"node_name": "n{peer.number}"}),
+    "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
+    "peer-unreachable": runs(NO_VOTE, machine=block_ports(8300)),
+    "certificate-untrusted": runs("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
+    "certificate-refused": use_certificate("foreign"),
+    "certificate-expired": use_certificate("expired"),
+    "certificate-name": use_certificate("misnamed"),
+    "certificate-usage": use_certificate("client-only"),
+    "peer-uses-tls": runs("no certificates configured", NO_TLS, only=PEER_TLS),
+    "peer-without-tls": runs(
+        "Non-TLS connection",
+        {RPC + "cert_file": "{root}/peer.pem", RPC + "key_file": "{root}/key.pem", RPC + "ca_file": "{root}/ca.pem"}
+        | {RPC + "verify_incoming": True, RPC + "verify_outgoing": True},
+        never=PEER_TLS,
+    ),
+    # It finds its peers again from its own data.
+    "join-wrong-port": runs(JOIN_ENDS, {"retry_join": ["{peer.peer_ip}:8300"]}, serves=True),
+    "peer-name-unresolved": runs(JOIN_ENDS, {"retry_join": ["peer.invalid"]}, serves=True),
+    "peers-json-ignored": runs("deleted peers.json", files=write_peers("$(cat node-id)") + " && rm raft/peers.info", serves=True),
+    "peers-json-wrong-id": runs("deleted peers.json", files=write_peers("n{own.number}"), serves=True),
+    "agent-token-missing": runs("blocked by ACLs", {"acl.tokens.agent": None}, only=("login",), serves=True),
+    "connection-limit": runs("exceeded", {"limits.rpc_max_conns_per_client": 1}, serves=True),
+    "node-name-reserved": runs("is reserved", files="rm -r *", serves=True),
+    # It needs new data.
+    "snapshot-damaged": exits(files="truncate -s 100 raft/snapshots/*/state.bin", prepare=take_snapshot),
+    "snapshot-missing": exits(files="rm -r raft/snapshots/*", prepare=take_snapshot),
+    # It exits.
+    "config-missing": exits({OPTIONS: "-config-file={root}/missing.json"}),
+    "config-permission": exits(AS_NOBODY | {OPTIONS: "-config-file={own.data}/more.json"}, "install -m 600 /dev/null more.json"),
+    "config-unknown-key": exits({"retry_joins": []}),
+    "config-syntax": exits(files="truncate -s 50 ../consul.json"),
+    "flag-invalid": exits({OPTIONS: "-datadir={own.data}"}),
+    "data-dir-unset": exits({"data_dir": None}),
+    "data-dir-not-directory": exits({"data_dir": "{own.data}/node-id"}),
+    "grpc-tls-port": exits({"ports.grpc": 8502, "tls.defaults.cert_file": "{root}/peer.pem", "tls.defaults.key_file": "{root}/key.pem"}),
+    "script-checks-disabled": exits({"checks": [{"name": "always", "args": ["/bin/true"], "interval": "10s"}]}),
+    "log-file": exits({"log_file": "{root}/missing/consul.log"}),
+    "pid-file": exits({"pid_file": "{root}/missing/consul.pid"}),
+    "open-files": exits({WRAPPER: "prlimit --nofile=100"}),
+    "address-ambiguous": exits({"bind_addr": None}),
+    "address-not-found": exits({"bind_addr": None}, machine=[ADDRESSES.replace("VERB", verb) for verb in ("del", "add")]),
+    "address-not-ip": exits({"bind_addr": "node"}),
+    "address-not-local": exits({"bind_addr": ELSEWHERE}),
+    "advertise-unspecified": exits({"advertise_addr": "0.0.0.0"}),
+    "port-permission": exits(AS_NOBODY | {"ports.dns": 53}, GIVE_TO_NOBODY, never=WITH_KEY),
+    "port-duplicate": exits({"ports.dns": 8500}),
+    "certificate-file": exits({RPC + "ca_file": "{root}/missing.pem"}),
+    "certificate-key-mismatch": exits({RPC + "cert_file": "{root}/peer.pem", RPC + "key_file": "{root}/ca.key"}),
+    "certificate-unset": exits(NO_TLS | {RPC + "verify_incoming": True}),
+    "data-permission": exits(AS_NOBODY, never=WITH_KEY),
+    "disk-full": exits(machine=fill_disk()),
+    "node-id-damaged": exits(files=": >node-id"),
+    "gossip-key-invalid": exits({"encrypt": "not a key"}),
+    "keyring-damaged": exits(files=": >serf/local.keyring", only=PEER_TLS),
+    "peers-json-invalid": exits(files="echo n1 >raft/peers.json"),
+    "peers-json-without-data": exits(files="rm -r raft/raft.db raft/snapshots && " + write_peers("$(cat node-id)")),
+    "peers-json-not-deleted": exits(AS_NOBODY, f"{write_peers('$(cat node-id)')} && {GIVE_TO_NOBODY} && chown 0 raft", never=WITH_KEY),
+    "join-gave-up": exits({"start_join": [ELSEWHERE]}),
+}
+
+AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "database-damaged": "data-damaged", "disk-read-only": "read-only"}
+
+LEFT_OUT = {
+    "it matters only before the first leader": "bootstrap-expect-mismatch",
+    "it needs a change on two servers": "bootstrap-twice",
+    "it needs data that another version of Consul wrote": "data-from-newer-version",
+    "its large value would stay in the log, and break the later faults that use peers.json": "peers-json-large-entry",
+}
