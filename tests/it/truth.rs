@@ -4,7 +4,28 @@ use crate::causes::{find_installation, run_python};
 use crate::cluster::variable;
 use crate::needs;
 
-const ALL: &str = "all";
+/// The shares of a system's layouts together have each fault of its catalogue.
+const SHARE: &str = "generic,share";
+
+#[test]
+fn every_cause_is_a_fault_or_left_out() {
+    for system in ["etcd", "zookeeper", "consul"] {
+        assert!(run_python("truth/run.py", &["--list", system]).contains(" fault\n"));
+    }
+}
+
+/// A layout without a case would take its share of the faults out of `make test-all`.
+#[test]
+fn every_layout_has_a_case() {
+    for system in ["etcd", "zookeeper", "consul"] {
+        let layouts = run_python("truth/run.py", &["--layouts", system]);
+        assert!(!layouts.is_empty());
+        for layout in layouts.lines() {
+            let case = format!("({system:?}, {layout:?}, SHARE)");
+            assert!(include_str!("truth.rs").contains(&case), "add the case {case}");
+        }
+    }
+}
 
 #[expect(clippy::print_stderr, reason = "the share of unknown verdicts, for --no-capture")]
 fn holds_as_root(system: &str, layout: &str, faults: &str) {
@@ -22,32 +43,35 @@ fn holds_as_root(system: &str, layout: &str, faults: &str) {
 
 cases!(holds_as_root {
     etcd_inside_names("etcd", "inside-names", "none,wrong-setting"),
+    zookeeper_peer_network("zookeeper", "peer-network", "none,myid-missing"),
     consul_loopback("consul", "loopback", "none,stopped"),
 } matrix {
-    etcd_plain("etcd", "plain", ALL),
-    etcd_tls_name("etcd", "tls-name", ALL),
-    etcd_login("etcd", "login", ALL),
-    etcd_peer_tls("etcd", "peer-tls", ALL),
-    etcd_loopback("etcd", "loopback", ALL),
-    etcd_balancer("etcd", "balancer", ALL),
-    etcd_peer_network("etcd", "peer-network", ALL),
-    etcd_published("etcd", "published", ALL),
-    etcd_inside_names("etcd", "inside-names", ALL),
-    zookeeper_plain("zookeeper", "plain", ALL),
-    zookeeper_tls_name("zookeeper", "tls-name", ALL),
-    zookeeper_peer_tls("zookeeper", "peer-tls", ALL),
-    zookeeper_loopback("zookeeper", "loopback", ALL),
-    zookeeper_balancer("zookeeper", "balancer", ALL),
-    zookeeper_peer_network("zookeeper", "peer-network", ALL),
-    zookeeper_published("zookeeper", "published", ALL),
-    zookeeper_inside_names("zookeeper", "inside-names", ALL),
-    consul_plain("consul", "plain", ALL),
-    consul_tls_name("consul", "tls-name", ALL),
-    consul_login("consul", "login", ALL),
-    consul_peer_tls("consul", "peer-tls", ALL),
-    consul_loopback("consul", "loopback", ALL),
-    consul_balancer("consul", "balancer", ALL),
-    consul_peer_network("consul", "peer-network", ALL),
-    consul_published("consul", "published", ALL),
-    consul_inside_names("consul", "inside-names", ALL),
+    etcd_plain("etcd", "plain", SHARE),
+    etcd_tls_name("etcd", "tls-name", SHARE),
+    etcd_login("etcd", "login", SHARE),
+    etcd_peer_tls("etcd", "peer-tls", SHARE),
+    etcd_loopback("etcd", "loopback", SHARE),
+    etcd_balancer("etcd", "balancer", SHARE),
+    etcd_peer_network("etcd", "peer-network", SHARE),
+    etcd_published("etcd", "published", SHARE),
+    etcd_inside_names("etcd", "inside-names", SHARE),
+    zookeeper_plain("zookeeper", "plain", SHARE),
+    zookeeper_tls_name("zookeeper", "tls-name", SHARE),
+    zookeeper_login("zookeeper", "login", SHARE),
+    zookeeper_peer_sasl("zookeeper", "peer-sasl", SHARE),
+    zookeeper_peer_tls("zookeeper", "peer-tls", SHARE),
+    zookeeper_loopback("zookeeper", "loopback", SHARE),
+    zookeeper_balancer("zookeeper", "balancer", SHARE),
+    zookeeper_peer_network("zookeeper", "peer-network", SHARE),
+    zookeeper_published("zookeeper", "published", SHARE),
+    zookeeper_inside_names("zookeeper", "inside-names", SHARE),
+    consul_plain("consul", "plain", SHARE),
+    consul_tls_name("consul", "tls-name", SHARE),
+    consul_login("consul", "login", SHARE),
+    consul_peer_tls("consul", "peer-tls", SHARE),
+    consul_loopback("consul", "loopback", SHARE),
+    consul_balancer("consul", "balancer", SHARE),
+    consul_peer_network("consul", "peer-network", SHARE),
+    consul_published("consul", "published", SHARE),
+    consul_inside_names("consul", "inside-names", SHARE),
 });

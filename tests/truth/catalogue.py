@@ -1,7 +1,6 @@
 """Which causes of src/causes/ are faults, and which of them a run takes."""
 
 import dataclasses
-import itertools
 import pathlib
 import random
 import sys
@@ -14,7 +13,6 @@ from faults import GENERIC
 from systems import SYSTEMS
 
 TABLES = {"etcd": etcd_faults, "zookeeper": zookeeper_faults, "consul": consul_faults}
-LAYOUTS_PER_FAULT = 2
 
 
 def list_faults(system):
@@ -24,30 +22,20 @@ def list_faults(system):
 
 
 def deal_share(system, seed):
-    """Returns the faults of each layout. They are dealt like cards, so that no seed makes a run much longer than another."""
+    """Gives each fault of the catalogue to one layout: of those that have it, the one with the fewest so far."""
     chance = random.Random(f"{seed} {system}")
     layouts = SYSTEMS[system].layouts
     faults = TABLES[system].FAULTS
-    turns = itertools.cycle(chance.sample(layouts, len(layouts)))
-    share = {layout: [] for layout in layouts}
-    names = chance.sample(list(faults), len(faults))
-    for name in names:
-        if faults[name].only:
-            chosen = chance.sample(faults[name].only, min(LAYOUTS_PER_FAULT, len(faults[name].only)))
-        else:
-            chosen = itertools.islice(filter(faults[name].exists_in, turns), LAYOUTS_PER_FAULT)
-        for layout in chosen:
-            share[layout].append(name)
+    share = {layout: [] for layout in chance.sample(layouts, len(layouts))}
+    for name in sorted(chance.sample(list(faults), len(faults)), key=lambda name: not faults[name].only):
+        min((names for layout, names in share.items() if faults[name].exists_in(layout)), key=len).append(name)
     return share
 
 
 def choose_faults(system, layout, choice, seed):
     possible = [name for name, fault in list_faults(system).items() if fault.exists_in(layout)]
-    word, _, fraction = choice.partition(":")
-    if word == "share":
-        part, parts = map(int, (fraction or "0/1").split("/"))
-        return deal_share(system, seed)[layout][part::parts]
-    names = {"all": possible, "generic": list(GENERIC)}.get(choice) or choice.split(",")
+    groups = {"all": possible, "generic": list(GENERIC), "share": deal_share(system, seed)[layout]}
+    names = [name for word in choice.split(",") for name in groups.get(word, [word])]
     if unknown := set(names) - set(possible):
         sys.exit(f"{system} has no such fault in the layout {layout}: {', '.join(sorted(unknown))}")
     return names

@@ -16,9 +16,14 @@ ADDRESSES = "ip addr VERB {own.front}/24 dev front && ip addr VERB {own.back}/24
 WITH_KEY = ("tls-name", "peer-tls")
 
 
+def only_gossips(line, changes=None, **options):
+    """Its RPC fails. Autopilot keeps the last statistics that it got, and may go on calling the server healthy."""
+    return runs(line, changes, never_settles=True, **options)
+
+
 def use_certificate(name):
     """The peers log what is wrong with it. The server itself may only learn that they refuse it."""
-    return runs("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused",))
+    return only_gossips("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused",))
 
 
 def take_snapshot(victim, system):
@@ -41,14 +46,14 @@ FAULTS = {
     "node-id-duplicate": runs(JOIN_ENDS, files="cp {peer.data}/node-id ."),
     "node-name-duplicate": runs(JOIN_ENDS, {"node_name": "n{peer.number}"}),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
-    "peer-unreachable": runs(NO_VOTE, machine=block_ports(8300)),
-    "certificate-untrusted": runs("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
+    "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
+    "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
     "certificate-refused": use_certificate("foreign"),
     "certificate-expired": use_certificate("expired"),
     "certificate-name": use_certificate("misnamed"),
     "certificate-usage": use_certificate("client-only"),
-    "peer-uses-tls": runs("no certificates configured", NO_TLS, only=PEER_TLS),
-    "peer-without-tls": runs(
+    "peer-uses-tls": only_gossips("no certificates configured", NO_TLS, only=PEER_TLS),
+    "peer-without-tls": only_gossips(
         "Non-TLS connection",
         {RPC + "cert_file": "{root}/peer.pem", RPC + "key_file": "{root}/key.pem", RPC + "ca_file": "{root}/ca.pem"}
         | {RPC + "verify_incoming": True, RPC + "verify_outgoing": True},
@@ -89,7 +94,7 @@ FAULTS = {
     "certificate-key-mismatch": exits({RPC + "cert_file": "{root}/peer.pem", RPC + "key_file": "{root}/ca.key"}),
     "certificate-unset": exits(NO_TLS | {RPC + "verify_incoming": True}),
     "data-permission": exits(AS_NOBODY, never=WITH_KEY),
-    "disk-full": exits(machine=fill_disk()),
+    "disk-full": exits(machine=fill_disk("node-id")),
     "node-id-damaged": exits(files=": >node-id"),
     "gossip-key-invalid": exits({"encrypt": "not a key"}),
     "keyring-damaged": exits(files=": >serf/local.keyring", only=PEER_TLS),

@@ -28,6 +28,11 @@ def use_certificate(name, **options):
     return runs(PROBER, {"peer-cert-file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused",), **options)
 
 
+def fails_one_way(line, changes=None, **options):
+    """etcd sends its messages over the connections in the other direction."""
+    return runs(line, changes, serves=True, never_settles=True, **options)
+
+
 def write_marker(victim, system):
     wait("the marker", lambda: system.succeeds(system.write, victim, "intact"))
     # The database is written every 100 ms.
@@ -70,16 +75,16 @@ FAULTS = {
     "certificate-expired": use_certificate("expired"),
     "certificate-not-yet-valid": use_certificate("early"),
     "certificate-name": use_certificate("misnamed"),
-    # Connections fail in one direction only, and etcd sends its messages over the others.
-    "certificate-usage": runs("rejected connection", {"peer-cert-file": "{root}/client-only.pem"}, only=PEER_TLS, serves=True),
-    "certificate-revoked": runs("revoked", {"peer-crl-file": "{root}/peer.crl"}, only=PEER_TLS, serves=True),
-    "certificate-source-address": runs(
-        PROBER, machine=(" && ".join(OTHER_SOURCE).format("add"), OTHER_SOURCE[0].format("del")), only=PEER_TLS, serves=True
+    "certificate-usage": fails_one_way("rejected connection", {"peer-cert-file": "{root}/client-only.pem"}, only=PEER_TLS),
+    "certificate-revoked": fails_one_way("revoked", {"peer-crl-file": "{root}/peer.crl"}, only=PEER_TLS),
+    "certificate-source-address": fails_one_way(
+        PROBER, machine=(" && ".join(OTHER_SOURCE).format("add"), OTHER_SOURCE[0].format("del")), only=PEER_TLS
     ),
-    "peer-without-tls": runs("ready to serve", {"listen-peer-urls": "http://{own.peer_ip}:2380"}, only=PEER_TLS, serves=True),
-    "peer-url-without-tls": runs("rejected connection", {"listen-peer-urls": "https://{own.peer_ip}:2380"} | PEER_FILES, never=PEER_TLS, serves=True),
-    "peer-name-unresolved": runs(PROBER, machine=(OWN_HOSTS, "umount /etc/hosts"), only=("inside-names",), serves=True),
-    "peer-proxy": runs(PROBER, {WRAPPER: "env HTTP_PROXY=127.0.0.1:3128 HTTPS_PROXY=127.0.0.1:3128"}, serves=True),
+    "peer-without-tls": fails_one_way("ready to serve", {"listen-peer-urls": "http://{own.peer_ip}:2380"}, only=PEER_TLS),
+    "peer-url-without-tls": fails_one_way("rejected connection", {"listen-peer-urls": "https://{own.peer_ip}:2380"} | PEER_FILES, never=PEER_TLS),
+    "peer-name-unresolved": fails_one_way(PROBER, machine=(OWN_HOSTS, "umount /etc/hosts"), only=("inside-names",)),
+    # HTTPS_PROXY would also break etcd's own gateway, which the oracle uses.
+    "peer-proxy": fails_one_way(PROBER, {WRAPPER: "env HTTP_PROXY=127.0.0.1:3128"}, never=PEER_TLS),
     # It needs new data.
     "member-removed": Fault(1, remove_member, outlasts_start=True, is_removed=True),
     "already-bootstrapped": exits(files=EMPTY),
@@ -122,9 +127,9 @@ FAULTS = {
     "port-permission": exits(AS_NOBODY | {"listen-client-urls": "http://127.0.0.1:379"}, GIVE_TO_NOBODY, never=PEER_TLS),
     "open-files": exits({WRAPPER: "prlimit --nofile=128"}),
     "data-permission": exits(AS_NOBODY, never=("tls-name", "peer-tls")),
-    "data-dir-missing": exits(AS_NOBODY, "rm -r {own.data}", never=("tls-name", "peer-tls")),
+    "data-dir-missing": exits(AS_NOBODY, "rm -r {own.data}", never=("tls-name", "peer-tls"), before_fix="install -d -o 65534 -m 700 data"),
     "data-dir-not-directory": exits({"data-dir": "{own.data}/member/snap/db"}),
-    "disk-full": exits(machine=fill_disk()),
+    "disk-full": exits(machine=fill_disk("member/snap/db")),
     "proxy-directory": exits(files="mkdir proxy"),
     "certificate-file": exits({"peer-cert-file": "{root}/missing.pem"}, only=PEER_TLS),
     "certificate-permission": exits(AS_NOBODY, GIVE_TO_NOBODY, only=PEER_TLS),

@@ -95,6 +95,10 @@ class Fault:
     number: int | None = None
     # The victim still takes the cluster's writes. The truth is healthy, and the cause may be left unnamed.
     serves: bool = False
+    # Only some of its connections fail, so the members do not come to agree on whether it is healthy.
+    never_settles: bool = False
+    # A line of shell in the victim's home: what the sentences of the fix ask for before its command.
+    before_fix: str = ""
     # The victim takes writes for a cluster of its own.
     stands_alone: bool = False
     # The victim is no longer a voter. The two others are a healthy cluster.

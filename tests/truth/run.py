@@ -3,6 +3,7 @@
 
 import argparse
 import collections
+import concurrent.futures
 import json
 import os
 import random
@@ -19,7 +20,6 @@ from certificates import make_certificates
 from systems import SYSTEMS
 from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, shell, wait
 
-# The broken member's machine is last, because its fix changes the cluster.
 STANDPOINTS = ["healthy-machine", "outside-all", "outside-one", "broken-machine"]
 TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
 ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreement", "unstarted-member", "split-brain", "membership-drift"}
@@ -27,7 +27,7 @@ ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreem
 
 def print_log(machine):
     lines = [line[:400] for line in machine.read_run().splitlines() if not line.startswith("\t")]
-    print(*(f"    | {line}" for line in lines[-20:]), sep="\n", flush=True)
+    print(*(f"    | {line}" for line in lines[-12:]), sep="\n", flush=True)
 
 
 class Trial:
@@ -57,7 +57,7 @@ class Trial:
             self.acknowledged.append(key)
         return key in self.acknowledged
 
-    def settle(self, victims=()):
+    def settle(self, victims=(), unsettled=()):
         """Waits until the oracle agrees with what was done, and returns the truth."""
         running = [machine for machine in self.machines if machine not in victims]
         for machine in self.machines if len(running) < 2 else victims:
@@ -66,7 +66,7 @@ class Trial:
             return TRUTH[len(running)]
         for machine in running:
             wait(f"a write through {machine.home}", lambda: self.write(machine))
-        self.system.wait_until_settled(running)
+        self.system.wait_until_settled([machine for machine in running if machine not in unsettled], unsettled)
         return TRUTH[len(running)]
 
     def heal(self):
@@ -92,8 +92,8 @@ class Trial:
             if machine is own:
                 service = ", ".join(f'{verb} = "{own.home}/{verb}"' for verb in ("start", "stop", "status"))
                 lines += ["host = { local = true }", f'data_dir = "{own.data}"', f'log = "{own.log}"', f"service = {{ {service} }}"]
-        (ROOT / "cluster.toml").write_text("\n".join(lines) + "\n")
-        return ["c", f"--config={ROOT}/cluster.toml"]
+        (own.home / "cluster.toml").write_text("\n".join(lines) + "\n")
+        return ["c", f"--config={own.home}/cluster.toml"]
 
     def stand(self, standpoint, victim, healthy, needs_config):
         """Returns the words before quorate, and those that name the cluster."""
@@ -112,12 +112,15 @@ class Trial:
         env = {"PATH": os.environ["PATH"], "HOME": tempfile.mkdtemp(dir=ROOT)}
         return subprocess.run([*place, *argv], env=env, cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
 
-    def judge(self, name, standpoint, truth, victim, healthy):
-        fault = self.faults[name]
+    def check(self, fault, standpoint, victim, healthy):
         place, target = self.stand(standpoint, victim, healthy, fault.needs_config)
         checked = self.run(place, [self.program, "check", *target, "--timeout=6s", "--output=json"])
         assert checked.stdout, checked.stderr
         (cluster,) = json.loads(checked.stdout)["clusters"]
+        return place, cluster
+
+    def judge(self, name, standpoint, truth, victim, place, cluster):
+        fault = self.faults[name]
         quorum = cluster["quorum"]
         failed = [finding for finding in cluster["findings"] if finding["status"] == "fail" and finding["check"] in ABOUT_MEMBERS]
         causes = [finding["evidence"]["cause"] for finding in failed if finding["check"] == "start-failure"]
@@ -138,23 +141,30 @@ class Trial:
         self.grades[grade] += 1
         print(f"{grade:8} {name:32} {standpoint:16} {truth}: {quorum['state']} {' '.join(causes)}", flush=True)
         if grade != "right":
-            print(*[quorum["why"], *(f"{f['check']}: {f['summary']}" for f in failed), *cluster["unreachable"]], sep="\n    ")
+            print(*[quorum["why"], *(f"{f['check']}: {f['summary']} Fix: {f.get('remedy')}" for f in failed), *cluster["unreachable"]], sep="\n    ")
         if grade == "WRONG" and standpoint == "broken-machine":
             print_log(victim)
         if failed and grade != "WRONG":
+            if fault.before_fix and standpoint == "broken-machine":
+                victim.shell(f"cd {victim.home} && {fault.before_fix}")
             self.type_fix(place, failed[0]["remedy"], truth)
 
     def type_fix(self, place, remedy, truth):
         """Only whole commands: not those with a placeholder, and not those that a sentence only names."""
-        for command in re.findall(r": `([^`]*)`", remedy):
+        commands = [command for command in re.findall(r": `([^`]*)`", remedy) if not re.search(r"[ =][A-Z]{2,}\b", command)]
+        for command in commands:
             argv = shlex.split(command)
             if argv[0] == "quorate" and "--config" in argv:
                 typed = self.run(place, [self.program, *argv[1:], *["--yes"] * (argv[1] in ("member", "restart"))])
-                print(f"    typed `{command}`: exit {typed.returncode}", typed.stderr[-600:] if typed.returncode else "", flush=True)
+                print(f"    typed `{command}`: exit {typed.returncode}", flush=True)
+                if typed.returncode:
+                    print(f"    {remedy}", *typed.stderr.splitlines()[-4:], sep="\n    ", flush=True)
             elif command.startswith(str(ROOT)) and not self.is_still_broken:
                 self.run(place, argv)
-        if truth != "lost":
-            wait("the cluster is no worse", lambda: sum(map(self.write, self.machines)) >= 2)
+            else:
+                continue
+            if truth != "lost":
+                wait("the cluster is no worse", lambda: sum(map(self.write, self.machines)) >= 2)
 
     def read_logs(self):
         """The probes of `check` leave lines in the logs of healthy servers."""
@@ -164,7 +174,7 @@ class Trial:
             if inspected.returncode:
                 print(inspected.stdout)
 
-    def try_fault(self, name, standpoints, chance):
+    def try_fault(self, name, chance):
         fault = self.faults[name]
         order = sorted(chance.sample(self.machines, 3), key=lambda machine: machine.number != fault.number)
         victims = order[: fault.victims]
@@ -172,10 +182,13 @@ class Trial:
             undo = [fault.cause(victim, self.system) for victim in victims]
             self.is_still_broken = fault.outlasts_start
             self.alone = victims if fault.stands_alone else []
-            truth = self.settle([] if fault.serves else victims)
+            truth = self.settle([] if fault.serves else victims, victims if fault.never_settles else [])
             truth = "healthy" if fault.is_removed else truth
-            for standpoint in standpoints:
-                self.judge(name, standpoint, truth, order[0], order[2])
+            # At once, because each may wait for its whole timeout. No fix is typed until all have ended.
+            with concurrent.futures.ThreadPoolExecutor(len(STANDPOINTS)) as threads:
+                reports = list(threads.map(lambda standpoint: self.check(fault, standpoint, order[0], order[2]), STANDPOINTS))
+            for standpoint, report in zip(STANDPOINTS, reports):
+                self.judge(name, standpoint, truth, order[0], *report)
             if name == "none":
                 self.read_logs()
             for step in filter(None, undo):
@@ -193,14 +206,17 @@ def main():
     parser.add_argument("--program", type=os.path.abspath)
     parser.add_argument("--server", help="its directory")
     parser.add_argument("--seed", type=int, default=1, help="chooses the order of the faults, their members, and the share")
-    parser.add_argument("--faults", default="all", help="all, generic, share, share:PART/PARTS, or names separated by commas")
+    parser.add_argument("--faults", default="all", help="all, generic, share or names of faults, separated by commas")
     parser.add_argument("--list", action="store_true", help="print what becomes of each id of the catalogue; needs no root")
+    parser.add_argument("--layouts", action="store_true", help="print the layouts of the system; needs no root")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("system", choices=SYSTEMS)
     parser.add_argument("layout", choices=LAYOUTS, nargs="?")
     args = parser.parse_args()
     if args.list:
         return catalogue.print_coverage(args.system)
+    if args.layouts:
+        return print(*SYSTEMS[args.system].layouts, sep="\n")
     if not (args.program and args.server and args.layout in SYSTEMS[args.system].layouts):
         parser.error(f"give --program, --server and one of these layouts: {', '.join(SYSTEMS[args.system].layouts)}")
     faults = catalogue.choose_faults(args.system, args.layout, args.faults, args.seed)
@@ -214,7 +230,7 @@ def main():
     trial = Trial(args)
     for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: fault != "none"):
         began = time.monotonic()
-        trial.try_fault(fault, STANDPOINTS, chance)
+        trial.try_fault(fault, chance)
         print(f"    {fault} took {time.monotonic() - began:.0f} s", flush=True)
     print(f"{args.system} {args.layout}, seed {args.seed}:", dict(trial.grades))
     return 1 if trial.grades["WRONG"] or not trial.grades["right"] else 0

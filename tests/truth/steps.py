@@ -109,10 +109,11 @@ def block_ports(*ports):
     return tuple(" && ".join(f"ip rule {verb} {rule}" for rule in rules) for verb in ("add", "del"))
 
 
-def fill_disk(files="true"):
-    """For `machine`: the data directory is a full disk. `files` is a line of shell that puts files there first, from the old one."""
+def fill_disk(without=""):
+    """For `machine`: the data is on a full disk. `without` is a file that the server then has to write at its start."""
     mount = "cd {own.data} && mount -t tmpfs -o size=16m,mode=700 tmpfs {own.data}"
-    return f"{mount} && {files} && ! cat /dev/zero >{{own.data}}/other 2>/dev/null", "umount {own.data}"
+    copy = f"cp -r --sparse=always . {{own.data}} && cd {{own.data}} && rm -f {without}"
+    return f"{mount} && {copy} && ! cat /dev/zero >other 2>/dev/null", "umount {own.data}"
 
 
 def overwrite(file, offset, count, byte="377"):

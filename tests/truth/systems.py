@@ -62,7 +62,7 @@ class System:
     def list_peers(self, machine):
         return [peer for peer in self.machines if peer is not machine]
 
-    def wait_until_settled(self, running):
+    def wait_until_settled(self, running, ignored=()):
         """Until the members have noticed who runs. What they report of each other lags by a moment."""
 
     def connect(self, machine):
@@ -141,7 +141,7 @@ class Etcd(System):
     def has(self, machine, key):
         return "kvs" in self.call(machine, "kv/range", {"key": base64.b64encode(key.encode()).decode()})
 
-    def wait_until_settled(self, running):
+    def wait_until_settled(self, running, ignored=()):
         def has_noticed(machine):
             page = self.request(machine, "GET", "/metrics").decode()
             return len(re.findall(r"(?m)^etcd_network_active_peers.* [1-9]$", page)) >= len(running) - 1
@@ -192,11 +192,11 @@ class Consul(System):
     def has(self, machine, key):
         return self.call(machine, "GET", f"kv/{key}?consistent")
 
-    def wait_until_settled(self, running):
+    def wait_until_settled(self, running, ignored=()):
         def has_noticed():
             state = json.loads(self.call(running[0], "GET", "operator/autopilot/state"))
             healthy = {server["Name"] for server in state["Servers"].values() if server["Healthy"] and server["Status"] != "non-voter"}
-            return healthy == set(map(self.name, running))
+            return healthy - set(map(self.name, ignored)) == set(map(self.name, running))
 
         wait("autopilot", lambda: self.succeeds(has_noticed))
 
@@ -273,7 +273,7 @@ class Zookeeper(System):
         self.wait_until_settled(peers)
         return sorted(peers, key=lambda peer: not self.succeeds(self.reports, peer, "zk_server_state\tleader"))
 
-    def wait_until_settled(self, running):
+    def wait_until_settled(self, running, ignored=()):
         synced = f"zk_synced_followers\t{len(running) - 1}\n"
         wait("the leader's followers", lambda: any(self.succeeds(self.reports, machine, synced) for machine in running))
 

@@ -54,7 +54,10 @@ FAULTS = {
     # The member with the higher number opens the connection that is kept.
     "listens-on-loopback": looks_for_leader({OWN: "debian:2888:3888"}, number=1),
     "myid-duplicate": runs("our own ID", {LEADER: OWN_ADDRESS, FOLLOWER: OWN_ADDRESS}, never=PEER_SASL, number=3),
-    "myid-too-large": runs("too large", {"extendedTypesEnabled": "true", OWN: None, "server.255": OWN_ADDRESS}, "echo 255 >myid"),
+    # A follower checks its id only for local sessions.
+    "myid-too-large": runs(
+        "too large", {"extendedTypesEnabled": "true", "localSessionsEnabled": "true", OWN: None, "server.255": OWN_ADDRESS}, "echo 255 >myid"
+    ),
     "member-list-differs": looks_for_leader({LEADER: None}),
     "leader-record-too-large": runs("Unreasonable length", {OPTIONS: "-Djute.maxbuffer=200000"}, prepare=miss_large_node),
     "keystore-password": looks_for_leader({KEY_STORE: "{root}/peer.p12", "ssl.quorum.keyStore.password": "wrong"}, only=PEER_TLS),
@@ -100,7 +103,7 @@ FAULTS = {
     "own-name-unresolved": exits({OWN: "own.invalid:2888:3888"}),
     "data-permission": exits(AS_NOBODY),
     "data-dir-missing": exits({"datadir.autocreate": "false", "dataLogDir": "{own.home}/missing"}),
-    "disk-full": exits(machine=fill_disk("cp -r --sparse=always . {own.data}")),
+    "disk-full": exits(machine=fill_disk()),
     "snappy-library": runs(
         "UnsatisfiedLinkError", {"snapshot.compression.method": "snappy", OPTIONS: "-Djava.io.tmpdir={own.home}/tmp"}, "rm -r version-2", machine=NO_EXEC
     ),
