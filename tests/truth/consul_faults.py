@@ -2,7 +2,7 @@
 
 import base64
 
-from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, rejoin, runs
+from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, rejoin, runs, write_through
 from systems import OPTIONS, WRAPPER
 from world import wait
 
@@ -16,9 +16,21 @@ ADDRESSES = "ip addr VERB {own.front}/24 dev front && ip addr VERB {own.back}/24
 WITH_KEY = ("tls-name", "peer-tls")
 
 
+def fall_behind(victim, system):
+    """It then cannot win an election with the connections that still work."""
+    victim.stop()
+    write_through(system.list_peers(victim)[0], system)
+
+
+def lacks_gossip(line, changes=None, files=None, **options):
+    """It still takes entries from the leader, but cannot find the leader for its own clients."""
+    return runs(line, changes, files, prepare=fall_behind, **options)
+
+
 def only_gossips(line, changes=None, **options):
     """Its RPC fails. Autopilot keeps the last statistics that it got, and may go on calling the server healthy."""
-    return runs(line, changes, never_settles=True, **options)
+    has_tried = rf"(?s)\A(?=.*{line})(?=.*agent running)(.*?entering candidate state){{2}}"
+    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, **options)
 
 
 def use_certificate(name):
@@ -37,14 +49,14 @@ def write_peers(own_id):
 
 FAULTS = {
     # It runs.
-    "gossip-key-mismatch": runs(JOIN_ENDS, {"encrypt": OTHER_KEY}, "rm serf/*.keyring", only=PEER_TLS),
-    "keyring-overrides-config": runs(JOIN_ENDS, files=f"""echo '["{OTHER_KEY}"]' >serf/local.keyring""", only=PEER_TLS),
+    "gossip-key-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "rm serf/*.keyring", only=PEER_TLS),
+    "keyring-overrides-config": lacks_gossip(JOIN_ENDS, files=f"""echo '["{OTHER_KEY}"]' >serf/local.keyring""", only=PEER_TLS),
     # Only so that the keyring which it writes is taken back.
-    "gossip-encryption-mismatch": runs(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
-    "gossip-address-refused": runs("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}),
-    "datacenter-mismatch": runs(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS),
-    "node-id-duplicate": runs(JOIN_ENDS, files="cp {peer.data}/node-id ."),
-    "node-name-duplicate": runs(JOIN_ENDS, {"node_name": "n{peer.number}"}),
+    "gossip-encryption-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
+    "gossip-address-refused": lacks_gossip("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}, never_settles=True),
+    "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS),
+    "node-id-duplicate": lacks_gossip(JOIN_ENDS, files="cp {peer.data}/node-id ."),
+    "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
     "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
     "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
@@ -63,7 +75,8 @@ FAULTS = {
     "join-wrong-port": runs(JOIN_ENDS, {"retry_join": ["{peer.peer_ip}:8300"]}, serves=True),
     "peer-name-unresolved": runs(JOIN_ENDS, {"retry_join": ["peer.invalid"]}, serves=True),
     "peers-json-ignored": runs("deleted peers.json", files=write_peers("$(cat node-id)") + " && rm raft/peers.info", serves=True),
-    "peers-json-wrong-id": runs("deleted peers.json", files=write_peers("n{own.number}"), serves=True),
+    # Its own member list is then really another.
+    "peers-json-wrong-id": runs("deleted peers.json", files=write_peers("n{own.number}"), serves=True, also=("membership-drift",)),
     "agent-token-missing": runs("blocked by ACLs", {"acl.tokens.agent": None}, only=("login",), serves=True),
     "connection-limit": runs("exceeded", {"limits.rpc_max_conns_per_client": 1}, serves=True),
     "node-name-reserved": runs("is reserved", files="rm -r *", serves=True),

@@ -131,7 +131,7 @@ class Trial:
         is_hedged = any(f["check"] == "quorum-lost" and f.get("basis") == "inferred" and f["remedy"].startswith("Log in") for f in failed)
         if grade == "WRONG" and name == "cut-off" and is_hedged:
             grade = "inferred"
-        if truth == "healthy" and len(failed) > sum(cause in fault.causes for cause in causes):
+        if truth == "healthy" and len(failed) > sum(found in fault.causes for found in causes + [f["check"] for f in failed]):
             grade = "WRONG"
         if standpoint == "broken-machine" and fault.causes and not fault.serves and not set(causes) & set(fault.causes):
             grade = "WRONG"

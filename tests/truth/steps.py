@@ -30,7 +30,7 @@ def runs(line, changes=None, files=None, *, prepare=None, machine=None, also=(),
     changes: of its settings.
     files: a line of shell in a copy of its data directory, or a function. The original returns, unless a fix has cured the member.
     machine: a line of shell on its machine, and the line that undoes it.
-    also: ids that name the fault as rightly as its own.
+    also: ids of causes or checks that name the fault as rightly as its own.
 
     Texts may have {root}, {system}, and the machines {own}, {peer} and {third}."""
 
