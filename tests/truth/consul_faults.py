@@ -33,9 +33,9 @@ def only_gossips(line, changes=None, **options):
     return runs(has_tried, changes, prepare=fall_behind, never_settles=True, **options)
 
 
-def use_certificate(name):
+def use_certificate(name, *also):
     """The peers log what is wrong with it. The server itself may only learn that they refuse it."""
-    return only_gossips("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused",))
+    return only_gossips("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused", *also))
 
 
 def take_snapshot(victim, system):
@@ -54,13 +54,14 @@ FAULTS = {
     # Only so that the keyring which it writes is taken back.
     "gossip-encryption-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
     "gossip-address-refused": lacks_gossip("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}, never_settles=True),
-    "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS),
+    "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS, never_settles=True),
     "node-id-duplicate": lacks_gossip(JOIN_ENDS, files="cp {peer.data}/node-id ."),
     "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
     "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
     "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
-    "certificate-refused": use_certificate("foreign"),
+    # It also dials itself, and does not trust its own certificate.
+    "certificate-refused": use_certificate("foreign", "certificate-untrusted"),
     "certificate-expired": use_certificate("expired"),
     "certificate-name": use_certificate("misnamed"),
     "certificate-usage": use_certificate("client-only"),

@@ -26,7 +26,9 @@ ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreem
 
 
 def print_log(machine):
+    """The last lines, without those that differ only in their numbers."""
     lines = [line[:400] for line in machine.read_run().splitlines() if not line.startswith("\t")]
+    lines = list({re.sub(r"\d+", "", line): line for line in lines}.values())
     print(*(f"    | {line}" for line in lines[-12:]), sep="\n", flush=True)
 
 

@@ -1,7 +1,9 @@
 """The causes of src/causes/zookeeper.toml, for one member of a running ensemble."""
 
+import time
+
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, overwrite, rejoin, runs, write_through
-from systems import OPTIONS, REQUIRE_SASL, WRAPPER
+from systems import JAAS, OPTIONS, REQUIRE_SASL, WRAPPER
 from world import wait
 
 NO_LEADER = "Notification time out"
@@ -13,6 +15,7 @@ PEER_SASL = ("peer-sasl",)
 TLS_NAME = ("tls-name",)
 LAST_LOG = "$(ls -t version-2/log.* | head -1)"
 NO_EXEC = "mkdir -p {own.home}/tmp && mount -t tmpfs -o noexec tmpfs {own.home}/tmp", "umount {own.home}/tmp"
+OWN_JAAS = {OPTIONS: "-Djava.security.auth.login.config={own.data}/jaas.conf"}
 FAILING_LOGIN = "echo 'Server {{ com.sun.security.auth.module.KeyStoreLoginModule required; }};' >jaas.conf"
 RSA_ONLY = {"ssl.quorum.enabledProtocols": "TLSv1.2", "ssl.quorum.ciphersuites": "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"}
 
@@ -22,8 +25,14 @@ def looks_for_leader(changes=None, files=None, **options):
 
 
 def use_certificate(name):
-    """The peers log what is wrong with it. The member itself may only learn that they refuse it."""
-    return looks_for_leader({KEY_STORE: f"{{root}}/{name}-store.pem"}, only=PEER_TLS, also=("certificate-refused",))
+    """The peers log what is wrong with it. The member itself may only learn that they refuse it.
+
+    The peers dial the member with the lowest number. A member that dials may log only a broken pipe, and its name is not checked."""
+    return looks_for_leader({KEY_STORE: f"{{root}}/{name}-store.pem"}, only=PEER_TLS, also=("certificate-refused",), number=1)
+
+
+def write_jaas(victim, _):
+    (victim.data / "jaas.conf").write_text(JAAS)
 
 
 def write_large_node(machine, system, size):
@@ -34,6 +43,12 @@ def write_large_node(machine, system, size):
 def miss_large_node(victim, system):
     victim.stop()
     write_large_node(system.list_peers(victim)[0], system, 900_000)
+
+
+def follow_idle_leader(victim, system):
+    """Each session of the oracle ends with a transaction, after 4 s. Those must not take the leader ahead of the member."""
+    rejoin({})(victim, system)
+    time.sleep(6)
 
 
 def get_ahead_without_logs(victim, system):
@@ -74,7 +89,7 @@ FAULTS = {
     "peer-uses-tls": looks_for_leader({"sslQuorum": "false"}, only=PEER_TLS),
     "sasl-fips-mode": looks_for_leader({"fips-mode": None}, only=PEER_SASL),
     "sasl-refused": looks_for_leader(files="sed -i /Learner/s/right/wrong/ ../jaas.conf", only=PEER_SASL),
-    "peer-without-sasl": looks_for_leader(dict.fromkeys(REQUIRE_SASL), only=PEER_SASL),
+    "peer-without-sasl": looks_for_leader(REQUIRE_SASL | OWN_JAAS | {"fips-mode": "false"}, write_jaas, never=PEER_SASL + PEER_TLS, number=1),
     # It needs new data.
     "epoch-ahead": runs("Leaders epoch", files="printf 1000 >version-2/acceptedEpoch", needs_config=True),
     "epoch-file-invalid": exits(files=": >version-2/currentEpoch"),
@@ -85,7 +100,7 @@ FAULTS = {
     "log-gap": exits(
         files="cd version-2 && rm $(ls -t snapshot.* | head -5) $(ls -t log.* | sed -n 3p)", prepare=rejoin({"snapCount": 10}, writes=50)
     ),
-    "truncate-failed": exits(files=get_ahead_without_logs, prepare=rejoin({})),
+    "truncate-failed": exits(files=get_ahead_without_logs, prepare=follow_idle_leader),
     # It exits.
     "jvm-option": exits({OPTIONS: "-XX:+UseParNewGC"}),
     "jvm-memory": exits({WRAPPER: f"prlimit --as={8 << 30}", OPTIONS: "-Xmx16g"}),
@@ -103,7 +118,7 @@ FAULTS = {
     "own-name-unresolved": exits({OWN: "own.invalid:2888:3888"}),
     "data-permission": exits(AS_NOBODY),
     "data-dir-missing": exits({"datadir.autocreate": "false", "dataLogDir": "{own.home}/missing"}),
-    "disk-full": exits(machine=fill_disk()),
+    "disk-full": runs("No space left", machine=fill_disk()),
     "snappy-library": runs(
         "UnsatisfiedLinkError", {"snapshot.compression.method": "snappy", OPTIONS: "-Djava.io.tmpdir={own.home}/tmp"}, "rm -r version-2", machine=NO_EXEC
     ),
@@ -112,7 +127,7 @@ FAULTS = {
     "snapshots-in-log-dir": exits({"dataDir": "{own.data}/new", "dataLogDir": "{own.data}"}, "mkdir new && cp myid new"),
     "record-too-large": exits({OPTIONS: "-Djute.maxbuffer=20000"}, prepare=lambda victim, system: write_large_node(victim, system, 100_000)),
     "tls-needs-netty": exits({"serverCnxnFactory": None}, only=TLS_NAME),
-    "sasl-login": exits({OPTIONS: "-Djava.security.auth.login.config={own.data}/jaas.conf"}, FAILING_LOGIN, never=PEER_SASL),
+    "sasl-login": exits(OWN_JAAS, FAILING_LOGIN, never=PEER_SASL),
     "jaas-file": exits(files="sed -i 's/; / /' ../jaas.conf", only=PEER_SASL),
     "jaas-section-missing": exits(files="sed -i /Learner/d ../jaas.conf", only=PEER_SASL),
 }
