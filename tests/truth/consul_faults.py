@@ -55,7 +55,6 @@ FAULTS = {
     "gossip-encryption-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
     "gossip-address-refused": lacks_gossip("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}, never_settles=True),
     "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS, never_settles=True),
-    "node-id-duplicate": lacks_gossip(JOIN_ENDS, files="cp {peer.data}/node-id ."),
     "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
     "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
@@ -122,6 +121,7 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 
 LEFT_OUT = {
     "it matters only before the first leader": "bootstrap-expect-mismatch",
+    "the state of autopilot then differs from run to run, so the truth is not known": "node-id-duplicate",
     "it needs a change on two servers": "bootstrap-twice",
     "it needs data that another version of Consul wrote": "data-from-newer-version",
     "its large value would stay in the log, and break the later faults that use peers.json": "peers-json-large-entry",

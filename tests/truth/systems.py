@@ -243,7 +243,8 @@ class Zookeeper(System):
             settings |= {"clientPort": 2181, "clientPortAddress": machine.listens_on}
         if self.has_peer_tls:
             stores = {"ssl.quorum.keyStore.location": ROOT / "peer-store.pem", "ssl.quorum.trustStore.location": ROOT / "ca.pem"}
-            settings |= {"sslQuorum": "true", **stores}
+            # In FIPS mode, the default, peers do not check the names in certificates.
+            settings |= {"sslQuorum": "true", "fips-mode": "false", "ssl.quorum.hostnameVerification": "true", **stores}
         if self.has_login:
             settings |= {"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"}
         jvm = ["-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]

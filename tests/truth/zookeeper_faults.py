@@ -27,8 +27,9 @@ def looks_for_leader(changes=None, files=None, **options):
 def use_certificate(name):
     """The peers log what is wrong with it. The member itself may only learn that they refuse it.
 
-    The peers dial the member with the lowest number. A member that dials may log only a broken pipe, and its name is not checked."""
-    return looks_for_leader({KEY_STORE: f"{{root}}/{name}-store.pem"}, only=PEER_TLS, also=("certificate-refused",), number=1)
+    Only a member that dials learns even that, and not at each attempt. The one with the highest number dials both peers."""
+    is_refused = rf"(?s)\A(?=.*Received fatal alert)(.*?{NO_LEADER}){{3}}"
+    return runs(is_refused, {KEY_STORE: f"{{root}}/{name}-store.pem"}, only=PEER_TLS, also=("certificate-refused",), number=3)
 
 
 def write_jaas(victim, _):
