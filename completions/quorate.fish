@@ -54,14 +54,17 @@ complete -c quorate -n "__fish_quorate_needs_command" -f -a "completions" -d 'Pr
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "man" -d 'Print a manual page, or write all of them'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
 json\t'for scripts, as in `quorate schema check`'
@@ -93,14 +96,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l insecure-skip-
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l deep -d 'Also run expensive checks'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand status" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
@@ -310,14 +316,17 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l dry-run -d 'Show what would be written; write nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -s n -l count -d 'Number of writes' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from commit" -l timeout -d 'Timeout for each write' -r
@@ -336,6 +345,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l cacert -d 'CA certificates [default: the system\'s]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l truststore-password-file -d 'File that contains the password of --cacert, if that is a PKCS#12 store' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l server-name -d 'Name to expect instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l timeout -d 'Time limit for everything' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from tls" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -362,14 +372,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_s
 complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "lead" -d 'Make another voter the leader'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and not __fish_seen_subcommand_from list add remove promote replace update lead help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
@@ -381,13 +394,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l service-timeout -d 'How long a service may take to start or stop' -r
@@ -408,13 +424,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -430,13 +449,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -453,13 +475,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from promote" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l peer-urls -d 'New peer URLs [default: the old ones]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l name -d 'New name [default: the old one]' -r
@@ -481,13 +506,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'Its new peer URLs' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
@@ -504,13 +532,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from update" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -l timeout -d 'Maximum wait for the servers [default: 60s; on a machine, 5m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from lead" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -534,14 +565,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "lead" -d 'Make another voter the leader'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l min-free -d 'Leave out members with less of their file free' -r
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l skip -d 'Go on without these checks' -r -f -a "version-known-bug\t''
@@ -561,14 +595,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l yes -d 'Do no
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand defrag" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l run -d 'Shell command for each machine, while its member is stopped' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l members -d 'Restart only these members [default: all]' -r
@@ -602,14 +639,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "list" -d 'List the snapshots in a directory'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "prune" -d 'Delete old snapshots in a directory'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l from -d 'Member to save from' -r
@@ -645,14 +685,17 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l examples -d 'Number of keys to show' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit for each member' -r
@@ -705,14 +748,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "abandon" -d 'End an interrupted defrag, restart or member change'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "status" -d 'List recoveries and unfinished runs, or show one'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
@@ -736,14 +782,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
@@ -766,14 +815,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
@@ -789,14 +841,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
@@ -812,14 +867,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l run -d 'Run [default: the only unfinished one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from abandon" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -858,13 +916,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -f -a "show" -d 'Show who holds a lock and who waits for it'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -f -a "release" -d 'Take a lock from its holder'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and not __fish_seen_subcommand_from exec show release help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l kubeconfig -d 'Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
@@ -879,13 +940,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l kubeconfig -d 'Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -899,13 +963,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from show" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l kubeconfig -d 'Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from release" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
@@ -933,13 +1000,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_se
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -f -a "run" -d 'Run a command on one machine of several'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -f -a "show" -d 'Show who leads, and when the job ran last'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and not __fish_seen_subcommand_from run show help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l kubeconfig -d 'Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
@@ -954,13 +1024,16 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l backend -d 'System at --endpoints [default: etcd]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -l kubeconfig -d 'Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from show" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -1088,14 +1161,17 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_s
 complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -f -a "show" -d 'Show the settings in force, and where each comes from'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -f -a "check" -d 'Compare the config file with the cluster and its machines'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and not __fish_seen_subcommand_from init show check help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l ssh -d 'User for SSH to the machines of the other members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l name -d 'Name of the cluster in the file [default: name of its system]' -r
@@ -1116,14 +1192,17 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from show" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l backend -d 'System at --endpoints [default: etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cacert -d 'CA certificates (PEM) to verify the servers with' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cert -d 'Client certificate (PEM)' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l key -d 'Client key (PEM)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from check" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"

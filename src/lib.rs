@@ -8,7 +8,7 @@
 pub use quorate_core::{
     address, backend, consent, dialer, facts, failure, files, format, host, input, interrupt, inventory, lab,
     listener, lock, maintain, membership, offline, plan, policy, private, probe, quorum, quote, recover,
-    service, site, snapshot, stored, suggest, target, transport, trust, value,
+    service, site, snapshot, stored, suggest, target, text, transport, trust, value,
 };
 
 pub mod runbook;

@@ -52,7 +52,7 @@ pub fn redact_argument(text: &str) -> Cow<'_, str> {
 pub struct Address {
     /// Whether the scheme is https.
     pub tls: bool,
-    /// Host name or IP address, without brackets.
+    /// Host name, IP address without brackets, or the path of a Unix socket, which has a slash and the port 0.
     pub host: String,
     pub port: u16,
 }
@@ -61,9 +61,13 @@ impl Address {
     /// Reads `http://host:port`, `https://[::1]:port`, `host:port` (`tls` then from `default_tls`), or `host`
     /// (port then from `default_port`). The error says what to write instead.
     pub fn parse(text: &str, default_tls: bool, default_port: u16) -> Result<Address, String> {
+        if let Some(socket) = Address::parse_socket(text) {
+            return Ok(socket);
+        }
         let (tls, rest) = match text.split_once("://") {
             Some(("http", rest)) => (false, rest),
             Some(("https", rest)) => (true, rest),
+            Some(("unix" | "unixs", _)) => return Err("the socket is missing: write unix:///PATH".into()),
             Some((scheme, _)) => {
                 return Err(format!("scheme `{scheme}` is not http or https: write https://HOST:PORT"));
             }
@@ -91,11 +95,29 @@ impl Address {
         Ok(Address { tls, host: host.to_owned(), port })
     }
 
+    /// `unix:///PATH`, or `unix://NAME` in the current directory. etcd's `unixs` is the same with TLS.
+    fn parse_socket(text: &str) -> Option<Address> {
+        let (scheme, path) =
+            text.split_once("://").filter(|(scheme, _)| matches!(*scheme, "unix" | "unixs"))?;
+        let host = if path.contains('/') { path.to_owned() } else { format!("./{path}") };
+        let is_file = !host.ends_with('/') && !host.contains(char::is_control);
+        is_file.then_some(Address { tls: scheme == "unixs", host, port: 0 })
+    }
+
+    pub fn is_socket(&self) -> bool {
+        self.host.contains('/')
+    }
+
+    /// What a request calls the server.
+    pub fn http_host(&self) -> String {
+        if self.is_socket() { "localhost".to_owned() } else { self.authority() }
+    }
+
     /// Like [`Address::parse`], but refuses a path instead of ignoring it: for addresses that a user gives.
     pub fn parse_endpoint(text: &str, default_tls: bool, default_port: u16) -> Result<Address, String> {
         let bare = text.split_once("://").map_or(text, |(_, rest)| rest);
         match bare.find(['/', '?', '#']).map(|at| &bare[at..]) {
-            Some(path) if path != "/" && !bare.contains('@') => {
+            Some(path) if path != "/" && !bare.contains('@') && Address::parse_socket(text).is_none() => {
                 Err(format!("`{path}` after the address has no meaning: write HOST:PORT"))
             }
             _ => Address::parse(text, default_tls, default_port),
@@ -104,7 +126,9 @@ impl Address {
 
     /// `host:port`, with brackets around IPv6.
     pub fn authority(&self) -> String {
-        if self.host.contains(':') {
+        if self.is_socket() {
+            self.host.strip_prefix("./").filter(|name| !name.contains('/')).unwrap_or(&self.host).to_owned()
+        } else if self.host.contains(':') {
             format!("[{}]:{}", self.host, self.port)
         } else {
             format!("{}:{}", self.host, self.port)
@@ -118,7 +142,8 @@ impl Address {
 
     /// With scheme.
     pub fn url(&self) -> String {
-        format!("{}://{}", if self.tls { "https" } else { "http" }, self.authority())
+        let scheme = if self.is_socket() { "unix" } else { "http" };
+        format!("{scheme}{}://{}", if self.tls { "s" } else { "" }, self.authority())
     }
 
     /// Whether the host means every interface (0.0.0.0, ::).
@@ -141,7 +166,9 @@ impl Address {
     }
 
     pub fn is_loopback(&self) -> bool {
-        self.host == "localhost" || self.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        self.is_socket()
+            || self.host == "localhost"
+            || self.host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
     }
 }
 

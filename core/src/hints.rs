@@ -8,7 +8,7 @@ use crate::offline::{RankError, Unrecognised};
 use crate::probe::disk::DiskError;
 use crate::quote;
 use crate::snapshot::SaveError;
-use crate::transport::tls::TlsFileError;
+use crate::transport::tls_files::{CA_FILE, TlsFileError};
 use std::io;
 
 impl From<TlsFileError> for Failure {
@@ -17,13 +17,21 @@ impl From<TlsFileError> for Failure {
             TlsFileError::Unreadable { .. } => {
                 "check the path (in the config file it is relative to that file) and its permissions"
             }
-            TlsFileError::NotPem { .. } => "give a PEM file: it contains -----BEGIN …----- lines",
+            TlsFileError::WrongContent { .. } => {
+                "give a file in PEM, DER or base64 form, or a PKCS#12 or JKS store"
+            }
+            TlsFileError::Password { what: CA_FILE, .. } => {
+                "give its password with --truststore-password-file FILE (or tls.truststore_password_file)"
+            }
+            TlsFileError::Password { .. } => {
+                "give its password with --keystore-password-file FILE (or tls.keystore_password_file)"
+            }
             TlsFileError::Encrypted { .. } => {
-                "quorate cannot ask for its passphrase: decrypt it with `openssl pkey -in KEY -out PLAINKEY` and give \
-                 PLAINKEY"
+                "give its passphrase with --keystore-password-file FILE. If that does not open it, decrypt it with \
+                 `openssl pkey -in KEY -out PLAINKEY` and give PLAINKEY"
             }
             TlsFileError::HalfAPair { .. } => {
-                "give both --cert and --key (or tls.cert and tls.key), or neither"
+                "give both --cert and --key (or tls.cert and tls.key), or one file with both as --cert"
             }
             TlsFileError::Mismatch { .. } => "give the key that the certificate was made with",
         };

@@ -8,7 +8,7 @@ use std::fs::{File, Metadata};
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 /// Bytes that a file of this kind may have: the CA bundles of whole systems have less than one megabyte.
@@ -20,7 +20,9 @@ pub enum InputPurpose {
     Password,
     Token,
     /// Certificates or a key, and what errors call them. One input may hold both.
-    Pem(&'static str),
+    Certificates(&'static str),
+    StorePassword,
+    Jaas,
 }
 
 impl fmt::Display for InputPurpose {
@@ -28,7 +30,9 @@ impl fmt::Display for InputPurpose {
         f.write_str(match self {
             InputPurpose::Password => "password",
             InputPurpose::Token => "token",
-            InputPurpose::Pem(what) => what,
+            InputPurpose::Certificates(what) => what,
+            InputPurpose::StorePassword => "password of a key store",
+            InputPurpose::Jaas => "JAAS configuration",
         })
     }
 }
@@ -47,6 +51,12 @@ pub fn is_stdin(path: &Path) -> bool {
     path == Path::new("-")
 }
 
+/// `~/` is the home directory also where no shell has replaced it: in a config file, or after `--option=`.
+pub fn expand_home(path: &Path) -> PathBuf {
+    let below_home = path.strip_prefix("~").ok().and_then(|rest| Some(std::env::home_dir()?.join(rest)));
+    below_home.unwrap_or_else(|| path.to_owned())
+}
+
 /// Reads an input. One that can be read only once is not given out for two purposes: a password must not be sent where a
 /// token is meant.
 pub fn read_input(path: &Path, purpose: InputPurpose) -> io::Result<Vec<u8>> {
@@ -54,6 +64,7 @@ pub fn read_input(path: &Path, purpose: InputPurpose) -> io::Result<Vec<u8>> {
         let stdin = File::from(io::stdin().as_fd().try_clone_to_owned()?);
         return read_once(&stdin.metadata()?, purpose, || trust::read_to_limit(stdin, MAX_INPUT_BYTES));
     }
+    let path = &expand_home(path);
     let about = std::fs::metadata(path)?;
     if about.is_file() {
         return trust::read_given(path, MAX_INPUT_BYTES);
@@ -88,7 +99,6 @@ mod tests {
     use super::*;
     use std::io::Write;
     use std::os::fd::AsRawFd;
-    use std::path::PathBuf;
 
     #[test]
     fn a_pipe_is_read_once_and_only_for_one_purpose() {

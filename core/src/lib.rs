@@ -7,6 +7,7 @@
 
 pub mod address;
 pub mod quote;
+pub mod text;
 pub mod facts;
 pub mod quorum;
 pub mod membership;

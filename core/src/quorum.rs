@@ -252,7 +252,8 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
         return (QuorumState::Unknown, None, why);
     }
     let reads = || facts.voters().filter_map(|m| m.quorum_read.known());
-    let served = reads().any(|read| matches!(read, QuorumRead::Served { .. }));
+    let served =
+        facts.relayed_leader.is_some() || reads().any(|read| matches!(read, QuorumRead::Served { .. }));
     let refused = reads().any(|read| matches!(read, QuorumRead::Failed { refused: true, .. }));
     let untried = reads().next().is_none();
     let led = seen.leader.as_ref().is_some_and(|id| facts.voters().any(|m| m.reachable && &m.id == id));
@@ -402,7 +403,11 @@ fn agreed_leader(facts: &CommonFacts) -> Option<String> {
             *term = (*term).max(member.term.known().copied().unwrap_or(0));
         }
     }
-    votes.into_iter().max_by_key(|(_, votes)| *votes).map(|(id, _)| id.to_owned())
+    votes
+        .into_iter()
+        .max_by_key(|(_, votes)| *votes)
+        .map(|(id, _)| id.to_owned())
+        .or_else(|| facts.relayed_leader.clone())
 }
 
 #[cfg(test)]

@@ -23,27 +23,23 @@ pub fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
         return (Vec::new(), Some(target.name.clone()));
     }
     let options = connection_options(target).into_iter().map(|option| quote::shell_join(&[option])).collect();
-    (options, Some(target_url(target.backend, &target.endpoints)))
+    let chroot = target.lock_scope.chroot.as_deref().unwrap_or_default();
+    (options, Some(target_url(target.backend, &target.endpoints) + chroot))
 }
 
 /// Without a secret: only the file that has it is named.
 fn connection_options(target: &Target) -> Vec<String> {
     let tls = &target.tls;
-    let (user, password, token) = match &target.auth {
+    let (user, secret) = match &target.auth {
         Some(Auth::Password { user, file, .. }) => {
-            (Some(redact_user(user).into_owned()), file.as_ref(), None)
+            (Some(redact_user(user).into_owned()), file.as_ref().map(|file| ("--password-file", file)))
         }
-        Some(Auth::Token { file, .. }) => (None, None, file.as_ref()),
-        None => (None, None, None),
+        Some(Auth::Sasl { file, .. }) => (None, Some(("--jaas-file", file))),
+        Some(Auth::Token { file, .. }) => (None, file.as_ref().map(|file| ("--token-file", file))),
+        None => (None, None),
     };
-    let files = [
-        ("--cacert", tls.ca.as_ref()),
-        ("--cert", tls.cert.as_ref()),
-        ("--key", tls.key.as_ref()),
-        ("--password-file", password),
-        ("--token-file", token),
-    ];
-    let files = files.into_iter().filter_map(|(flag, file)| Some(format!("{flag}={}", file?.display())));
+    let files = tls.list_files().map(|(_, flag, file)| (flag, file)).chain(secret);
+    let files = files.map(|(flag, file)| format!("{flag}={}", file.display()));
     let names = [("--server-name", tls.server_name.as_ref()), ("--user", user.as_ref())];
     let names = names.into_iter().filter_map(|(flag, name)| Some(format!("{flag}={}", name?)));
     let unverified = tls.insecure_skip_verify.then(|| "--insecure-skip-tls-verify".to_owned());
@@ -57,8 +53,14 @@ pub fn target_url(backend: BackendKind, endpoints: &[String]) -> String {
         BackendKind::Zookeeper => "zk",
         BackendKind::Consul => "consul",
     };
-    for (prefix, transport) in [("https://", "+https"), ("http://", ""), ("zk+tls://", "+tls"), ("zk://", "")]
-    {
+    for (prefix, transport) in [
+        ("https://", "+https"),
+        ("http://", ""),
+        ("zk+tls://", "+tls"),
+        ("zk://", ""),
+        ("unix://", "+unix"),
+        ("unixs://", "+unixs"),
+    ] {
         let bare: Option<Vec<&str>> = endpoints.iter().map(|url| url.strip_prefix(prefix)).collect();
         if let Some(bare) = bare {
             return format!("{scheme}{transport}://{}", bare.join(","));

@@ -16,6 +16,9 @@ pub struct Target {
     pub endpoints: Vec<String>,
     pub tls: TlsFiles,
     pub auth: Option<Auth>,
+    /// `USER:PASSWORD` for a proxy in front of the HTTP API.
+    pub proxy_login: Option<Secret>,
+    pub lock_scope: LockScope,
     /// Prefix of Kubernetes objects in etcd, `/…/`, if it is not a usual one.
     pub kubernetes_prefix: Option<String>,
     /// Directory of its snapshots, if the config file declares it.
@@ -29,18 +32,68 @@ pub struct Target {
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct TlsFiles {
-    /// CA bundle (PEM); the system's CAs when absent.
+    /// A file or a directory; the system's CAs when absent.
     pub ca: Option<PathBuf>,
     pub cert: Option<PathBuf>,
+    /// Absent if the key is in `cert`.
     pub key: Option<PathBuf>,
+    /// File with the password of `cert` and `key`.
+    pub keystore_password: Option<PathBuf>,
+    /// File with the password of `ca`, if that is another.
+    pub truststore_password: Option<PathBuf>,
     /// Name to verify instead of the dialled one.
     pub server_name: Option<String>,
     /// Accept any server certificate; problems with it are still reported.
     pub insecure_skip_verify: bool,
 }
 
+impl TlsFiles {
+    /// Each file that is given, with its key in the config file and its option.
+    pub fn list_files(&self) -> impl Iterator<Item = (&'static str, &'static str, &PathBuf)> {
+        let files = [
+            ("ca", "--cacert", &self.ca),
+            ("cert", "--cert", &self.cert),
+            ("key", "--key", &self.key),
+            ("keystore_password_file", "--keystore-password-file", &self.keystore_password),
+            ("truststore_password_file", "--truststore-password-file", &self.truststore_password),
+        ];
+        files.into_iter().filter_map(|(key, option, file)| Some((key, option, file.as_ref()?)))
+    }
+
+    /// Takes from `other` what is not given here.
+    #[must_use]
+    pub fn or(self, other: &TlsFiles) -> TlsFiles {
+        TlsFiles {
+            ca: self.ca.or_else(|| other.ca.clone()),
+            cert: self.cert.or_else(|| other.cert.clone()),
+            key: self.key.or_else(|| other.key.clone()),
+            keystore_password: self.keystore_password.or_else(|| other.keystore_password.clone()),
+            truststore_password: self.truststore_password.or_else(|| other.truststore_password.clone()),
+            server_name: self.server_name.or_else(|| other.server_name.clone()),
+            insecure_skip_verify: self.insecure_skip_verify || other.insecure_skip_verify,
+        }
+    }
+}
+
+/// The part of a cluster in which locks are taken.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LockScope {
+    /// ZooKeeper: the path at the end of a connect string, such as `/kafka`.
+    pub chroot: Option<String>,
+    /// Consul Enterprise.
+    pub namespace: Option<String>,
+    pub partition: Option<String>,
+}
+
 #[derive(Debug, Clone)]
 pub enum Auth {
+    /// ZooKeeper: SASL DIGEST-MD5, and nothing else.
+    Sasl {
+        user: String,
+        password: Secret,
+        /// The JAAS file that it was read from.
+        file: PathBuf,
+    },
     Password {
         user: String,
         password: Secret,
@@ -52,6 +105,18 @@ pub enum Auth {
         /// The file that it was read from.
         file: Option<PathBuf>,
     },
+}
+
+impl Auth {
+    /// User and password.
+    pub fn to_account(&self) -> Option<(String, Secret)> {
+        match self {
+            Auth::Password { user, password, .. } | Auth::Sasl { user, password, .. } => {
+                Some((user.clone(), password.clone()))
+            }
+            Auth::Token { .. } => None,
+        }
+    }
 }
 
 /// Never printed.

@@ -1,6 +1,7 @@
 //! The catalogue: all checks, in the order in which they are shown. To add a check, write its file, then add
 //! its `mod` line and its list entry in the `mod.rs` of its family.
 
+mod keeper;
 mod access;
 mod at_rest;
 mod backup;
@@ -109,7 +110,15 @@ pub fn evaluate_checks(
 ) -> Vec<Finding> {
     let selected = catalogue().filter(|check| selection.includes(check));
     let outcomes = selected
-        .map(|check| (check, drop_gaps_of_forming_cluster(check.run(facts, policy), facts)))
+        .map(|check| {
+            (
+                check,
+                drop_gaps_of_forming_cluster(
+                    keeper::judge_keeper(check, facts, policy).unwrap_or_else(|| check.run(facts, policy)),
+                    facts,
+                ),
+            )
+        })
         .collect();
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
     quorum::start_failure::mark_consequences(&mut findings, &facts.common);

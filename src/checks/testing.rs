@@ -49,6 +49,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         machines: Default::default(),
         votes: VoteRule::Majority,
         forming: None,
+        relayed_leader: None,
         drills: None,
         unlisted: Vec::new(),
         members,

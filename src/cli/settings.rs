@@ -1,22 +1,22 @@
 //! Chooses targets and their credentials: flag over environment over file over default.
 
+mod ad_hoc;
 mod credentials;
+mod jaas;
 mod local;
 mod tunnels;
 
 use super::Context;
-use crate::address::{redact_argument, redact_credentials};
+use crate::address::redact_credentials;
 use crate::backend::{self, Backend, OpenError};
-use crate::config::values::parse_endpoint;
 use crate::config::{self, ClusterConfig, Config};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::lock::{self, LockService};
 use crate::nearest::closest_match;
 use crate::quote;
-use crate::suggest::ad_hoc_name;
 use crate::target::{Target, TlsFiles};
-use crate::transport::tls::TlsFileError;
+use crate::transport::tls_files::{self, TlsFileError};
 use clap::builder::Resettable;
 use clap::{Arg, Args};
 use std::path::{Path, PathBuf};
@@ -37,21 +37,27 @@ pub struct TargetArgs {
     /// All clusters in the config file
     #[arg(long, conflicts_with_all = ["targets", "endpoints"])]
     pub all: bool,
-    /// System at --endpoints [default: etcd]
+    /// System at --endpoints [default: that of the scheme or the port, else etcd]
     #[arg(long, value_name = "etcd|zookeeper|consul", hide_short_help = true, help_heading = CONNECTION)]
     pub backend: Option<String>,
     /// Client URLs of one cluster, separated by commas; instead of TARGET
     #[arg(long, value_delimiter = ',', value_name = "URL,…", conflicts_with = "targets", hide_short_help = true, help_heading = CONNECTION)]
     pub endpoints: Vec<String>,
-    /// CA certificates (PEM) to verify the servers with
+    /// CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub cacert: Option<PathBuf>,
-    /// Client certificate (PEM)
+    /// Client certificate (PEM or DER), or key store (PKCS#12 or JKS)
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub cert: Option<PathBuf>,
-    /// Client key (PEM)
+    /// Client key, if it is not in the file of --cert
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub key: Option<PathBuf>,
+    /// File that contains the password of --cert or --key, or - for stdin
+    #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
+    pub keystore_password_file: Option<PathBuf>,
+    /// File that contains the password of --cacert, if that is another
+    #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
+    pub truststore_password_file: Option<PathBuf>,
     /// Name to expect in the servers' certificates, instead of the host
     #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = CONNECTION)]
     pub server_name: Option<String>,
@@ -64,9 +70,26 @@ pub struct TargetArgs {
     /// File that contains the password, or - for stdin
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
     pub password_file: Option<PathBuf>,
+    /// JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["user", "password_file", "token_file"], hide_short_help = true, help_heading = CONNECTION)]
+    pub jaas_file: Option<PathBuf>,
     /// File that contains the Consul token, or - for stdin
     #[arg(long, value_name = "FILE", conflicts_with = "user", hide_short_help = true, help_heading = CONNECTION)]
     pub token_file: Option<PathBuf>,
+}
+
+impl TargetArgs {
+    fn list_tls_files(&self) -> TlsFiles {
+        TlsFiles {
+            ca: self.cacert.clone(),
+            cert: self.cert.clone(),
+            key: self.key.clone(),
+            keystore_password: self.keystore_password_file.clone(),
+            truststore_password: self.truststore_password_file.clone(),
+            server_name: self.server_name.clone(),
+            insecure_skip_verify: self.insecure_skip_tls_verify,
+        }
+    }
 }
 
 /// For commands that work on one cluster: they refuse `--all`.
@@ -134,20 +157,23 @@ impl Settings {
     fn config_location(&self, error: &TlsFileError, target: &Target) -> Option<&str> {
         let cluster = self.config.clusters.get(&target.name)?;
         let key = match error {
-            TlsFileError::Unreadable { what, .. } | TlsFileError::NotPem { what, .. } => match *what {
-                "CA file" => "tls.ca",
-                "client certificate" => "tls.cert",
+            TlsFileError::Unreadable { what, .. }
+            | TlsFileError::WrongContent { what, .. }
+            | TlsFileError::Password { what, .. } => match *what {
+                tls_files::CA_FILE => "tls.ca",
+                tls_files::CLIENT_CERTIFICATE => "tls.cert",
+                tls_files::KEY_STORE_PASSWORD => "tls.keystore_password_file",
+                tls_files::TRUST_STORE_PASSWORD => "tls.truststore_password_file",
                 _ => "tls.key",
             },
             TlsFileError::Encrypted { .. } | TlsFileError::Mismatch { .. } => "tls.key",
             TlsFileError::HalfAPair { given, .. } if *given == "cert" => "tls.cert",
             TlsFileError::HalfAPair { .. } => "tls.key",
         };
-        let from_file = match key {
-            "tls.ca" => cluster.tls.ca == target.tls.ca,
-            "tls.cert" => cluster.tls.cert == target.tls.cert,
-            _ => cluster.tls.key == target.tls.key,
+        let find = |files: &TlsFiles| {
+            files.list_files().find(|(name, ..)| key == format!("tls.{name}")).map(|file| file.2.clone())
         };
+        let from_file = find(&cluster.tls) == find(&target.tls);
         cluster.places.get(key).filter(|_| from_file).map(String::as_str)
     }
 }
@@ -164,7 +190,7 @@ pub(crate) fn load_config(context: &Context) -> Result<Config, Failure> {
 pub(super) fn find_config_file(context: &Context) -> Option<PathBuf> {
     let from_environment = || context.var("QUORATE_CONFIG").map(PathBuf::from);
     if let Some(path) = context.options.config.clone().or_else(from_environment) {
-        return Some(path);
+        return Some(crate::input::expand_home(&path));
     }
     let home = || context.var("HOME").map(|home| Path::new(home).join(".config"));
     let user = context
@@ -180,7 +206,13 @@ pub(super) fn find_config_file(context: &Context) -> Option<PathBuf> {
 pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Settings, Failure> {
     let config = load_config(context)?;
     let targets = choose_targets(args, &config, context)?;
-    targets.iter().for_each(|target| credentials::warn_if_exposed(target, context));
+    for target in &targets {
+        credentials::warn_if_exposed(target, context);
+        let declared = config.clusters.get(&target.name).and_then(|cluster| cluster.jaas_file.as_ref());
+        if let Some(file) = args.jaas_file.as_ref().or(declared).filter(|_| target.auth.is_none()) {
+            context.notify(&jaas::describe_kerberos(file));
+        }
+    }
     Ok(Settings { config, targets })
 }
 
@@ -238,25 +270,21 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
         return config.clusters.iter().map(|(name, cluster)| declared_target(name, cluster, args)).collect();
     }
     if !args.endpoints.is_empty() {
-        let backend = match args.backend.as_deref() {
-            Some(text) => parse_backend(text)?,
-            // As etcdctl's are.
-            None => BackendKind::Etcd,
-        };
-        return Ok(vec![ad_hoc_target(backend, &args.endpoints, args, context)?]);
+        let backend = args.backend.as_deref().map(parse_backend).transpose()?;
+        return Ok(vec![ad_hoc::parse_endpoints(backend, &args.endpoints.join(","), args, context)?]);
     }
     if !args.targets.is_empty() {
-        return args.targets.iter().map(|text| parse_target(text, args, config, context)).collect();
+        let texts = ad_hoc::join_split_lists(&args.targets);
+        return texts.iter().map(|text| parse_target(text, args, config, context)).collect();
     }
     if config.clusters.len() == 1 {
         return config.clusters.iter().map(|(name, cluster)| declared_target(name, cluster, args)).collect();
     }
     if let Some(endpoints) = context.var("ETCDCTL_ENDPOINTS") {
-        let endpoints: Vec<String> = endpoints.split(',').map(|e| e.trim().to_owned()).collect();
-        return Ok(vec![ad_hoc_target(BackendKind::Etcd, &endpoints, args, context)?]);
+        return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Etcd), endpoints, args, context)?]);
     }
-    if let Some(endpoints) = credentials::consul_endpoints(context)? {
-        return Ok(vec![ad_hoc_target(BackendKind::Consul, &endpoints, args, context)?]);
+    if let Some(endpoint) = credentials::consul_endpoint(context) {
+        return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Consul), &endpoint, args, context)?]);
     }
     let names: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
     let Some(first) = names.first() else { return Ok(vec![local::find_local_target(args, context)?]) };
@@ -273,11 +301,11 @@ fn no_target_hint() -> &'static str {
 }
 
 pub(super) fn parse_backend(text: &str) -> Result<BackendKind, Failure> {
-    match text {
+    match text.to_ascii_lowercase().as_str() {
         "etcd" => Ok(BackendKind::Etcd),
         "zk" | "zookeeper" => Ok(BackendKind::Zookeeper),
         "consul" => Ok(BackendKind::Consul),
-        other => Err(Failure::usage(format!("`{}` is not a backend", redact_credentials(other)))
+        _ => Err(Failure::usage(format!("`{}` is not a backend", redact_credentials(text)))
             .hint("write etcd, zookeeper or consul")),
     }
 }
@@ -291,132 +319,29 @@ fn parse_target(
     if let Some(cluster) = config.clusters.get(text) {
         return declared_target(text, cluster, args);
     }
-    let Some((scheme, rest)) = text.split_once("://") else {
-        if text.contains(':') {
-            let shown = redact_argument(text);
-            return Err(Failure::usage(format!("`{shown}` does not say which backend runs there"))
-                .hint(format!("write etcd://{shown}")));
-        }
-        let known: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
-        let file = config
-            .path
-            .as_ref()
-            .map_or_else(|| "no config file was found".into(), |p| p.display().to_string());
-        let failure = Failure::usage(format!("there is no cluster `{}` ({file})", redact_credentials(text)));
-        return Err(match closest_match(text, known.iter().copied()) {
-            Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
-            None if known.is_empty() => failure.hint(no_target_hint()),
-            None => failure.hint(format!("known: {}", known.join(", "))),
-        });
-    };
-    let (name, tls) = match scheme.split_once('+') {
-        Some((name, "https" | "tls")) => (name, Some(true)),
-        Some((name, "http")) => (name, Some(false)),
-        Some((_, other)) => {
-            return Err(Failure::usage(format!(
-                "`{}` is not a transport: write +http or +https",
-                redact_credentials(other)
-            )));
-        }
-        None if matches!(scheme, "http" | "https") => {
-            return Err(Failure::usage(format!(
-                "`{}` does not say which backend runs there",
-                redact_credentials(text)
-            ))
-            .hint(format!(
-                "write etcd{}://{}",
-                if scheme == "https" { "+https" } else { "" },
-                redact_credentials(rest)
-            )));
-        }
-        None => (scheme, None),
-    };
-    let backend = parse_backend(name)?;
-    let rest = rest.trim_end_matches('/');
-    if rest.is_empty() {
-        return Err(Failure::usage(format!("`{text}` names no endpoint"))
-            .hint(format!("write {text}HOST:2379 or {text}HOST:2379,HOST:2379").replace(":///", "://")));
+    if text.contains(':') {
+        return ad_hoc::parse_target(text, args, context);
     }
-    let scheme = |endpoint: &str| match tls {
-        _ if endpoint.contains("://") => endpoint.to_owned(),
-        // Without a word about TLS its own settings decide.
-        None if backend == BackendKind::Zookeeper => endpoint.to_owned(),
-        Some(tls) if backend == BackendKind::Zookeeper => {
-            format!("{}://{endpoint}", if tls { "zk+tls" } else { "zk" })
-        }
-        Some(true) => format!("https://{endpoint}"),
-        Some(false) => format!("http://{endpoint}"),
-        // A CA or a client certificate means TLS, as it does for etcdctl.
-        None if args.cacert.is_some() || args.cert.is_some() => format!("https://{endpoint}"),
-        None if backend == BackendKind::Consul && credentials::consul_uses_tls(context) => {
-            format!("https://{endpoint}")
-        }
-        None => format!("http://{endpoint}"),
-    };
-    let endpoints: Vec<String> = rest.split(',').map(|endpoint| scheme(endpoint.trim())).collect();
-    ad_hoc_target(backend, &endpoints, args, context)
-}
-
-fn ad_hoc_target(
-    backend: BackendKind,
-    endpoints: &[String],
-    args: &TargetArgs,
-    context: &Context,
-) -> Result<Target, Failure> {
-    check_endpoints(backend, endpoints)?;
-    Ok(Target {
-        name: ad_hoc_name(endpoints),
-        backend,
-        endpoints: endpoints.to_vec(),
-        tls: credentials::ad_hoc_tls(backend, args, context),
-        auth: credentials::ad_hoc_auth(backend, args, context)?,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        dialer: Default::default(),
+    let known: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
+    let file =
+        config.path.as_ref().map_or_else(|| "no config file was found".into(), |p| p.display().to_string());
+    let failure = Failure::usage(format!("there is no cluster `{}` ({file})", redact_credentials(text)));
+    Err(match closest_match(text, known.iter().copied()) {
+        Some(nearest) => failure.hint(format!("did you mean `{nearest}`?")),
+        None if known.is_empty() => failure.hint(no_target_hint()),
+        None => failure.hint(format!("known: {}", known.join(", "))),
     })
 }
 
-fn check_endpoints(backend: BackendKind, endpoints: &[String]) -> Result<(), Failure> {
-    // Check the whole text first: the password itself may contain a comma.
-    let all = endpoints.join(",");
-    if all.contains(['@', '?']) {
-        return Err(Failure::usage(format!(
-            "a URL must not contain credentials, or a query: {}",
-            redact_credentials(&all)
-        ))
-        .hint("write only HOST:PORT")
-        .hint(
-            "give --user NAME and --password-file FILE, or ETCDCTL_USER and ETCDCTL_PASSWORD; \
-             for Consul, --token-file FILE",
-        ));
-    }
-    for (at, endpoint) in endpoints.iter().enumerate() {
-        if endpoints[..at].contains(endpoint) {
-            return Err(Failure::usage(format!("endpoint `{endpoint}` is given twice"))
-                .hint("give each endpoint once"));
-        }
-        parse_endpoint(backend, endpoint)
-            .map_err(|reason| Failure::usage(format!("endpoint `{endpoint}`: {reason}")))?;
-    }
-    Ok(())
-}
-
 fn declared_target(name: &str, cluster: &ClusterConfig, args: &TargetArgs) -> Result<Target, Failure> {
-    let tls = TlsFiles {
-        ca: args.cacert.clone().or_else(|| cluster.tls.ca.clone()),
-        cert: args.cert.clone().or_else(|| cluster.tls.cert.clone()),
-        key: args.key.clone().or_else(|| cluster.tls.key.clone()),
-        server_name: args.server_name.clone().or_else(|| cluster.tls.server_name.clone()),
-        insecure_skip_verify: args.insecure_skip_tls_verify || cluster.tls.insecure_skip_verify,
-    };
     Ok(Target {
         name: name.to_owned(),
         backend: cluster.backend,
         endpoints: cluster.endpoints.clone(),
-        tls,
+        tls: args.list_tls_files().or(&cluster.tls),
         auth: credentials::declared_auth(cluster, args)?,
+        lock_scope: cluster.lock_scope.clone(),
+        proxy_login: None,
         kubernetes_prefix: cluster.kubernetes_prefix.clone(),
         snapshots: cluster.snapshots.clone(),
         members: cluster.members.clone(),

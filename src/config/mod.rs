@@ -1,5 +1,6 @@
 //! The config file: read, checked and explained. Every error names the file, the line, the key, and what to write.
 
+pub mod endpoints;
 mod gate;
 pub mod values;
 mod validate;
@@ -17,7 +18,7 @@ use crate::policy::Policy;
 use crate::quote::shell_join;
 use crate::service::ServiceManager;
 use crate::stored::StoredFormat;
-use crate::target::{DeclaredMember, TlsFiles};
+use crate::target::{DeclaredMember, LockScope, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
 pub use gate::{ClusterGate, parse_bytes};
 use raw::{RawCluster, RawConfig, RawMember, RawService, RawWaiver};
@@ -27,7 +28,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 3);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 4);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -59,6 +60,8 @@ pub struct ClusterConfig {
     pub user: Option<String>,
     pub password_file: Option<PathBuf>,
     pub token_file: Option<PathBuf>,
+    pub jaas_file: Option<PathBuf>,
+    pub lock_scope: LockScope,
     /// Locations of keys for files and credentials, such as `tls.ca` → `quorate.toml:4: clusters.prod.tls.ca`.
     pub places: BTreeMap<&'static str, String>,
     /// Where Kubernetes keeps its objects, `/…/`, where that is not the usual place.
@@ -193,9 +196,20 @@ impl ConfigSource<'_> {
             }
         };
         let mut endpoints: Vec<String> = Vec::new();
-        for endpoint in raw.endpoints {
-            let span = endpoint.span();
-            let endpoint = endpoint.into_inner();
+        let mut chroot = None;
+        // A password may contain a comma, and must not be shown in parts.
+        let split = |list: &str| match list.contains('@') || list.trim().is_empty() {
+            true => vec![list.to_owned()],
+            false => endpoints::split_list(list).collect(),
+        };
+        for (span, mut endpoint) in
+            raw.endpoints.iter().flat_map(|list| std::iter::repeat(list.span()).zip(split(list.get_ref())))
+        {
+            if backend == BackendKind::Zookeeper {
+                endpoints::take_chroot(&mut endpoint, &mut chroot).map_err(|why| {
+                    self.failure_at(span.clone(), format!("clusters.{name}.endpoints: {why}"))
+                })?;
+            }
             if endpoints.contains(&endpoint) {
                 let message =
                     format!("clusters.{name}.endpoints: `{}` is listed twice", redact_credentials(&endpoint));
@@ -218,6 +232,14 @@ impl ConfigSource<'_> {
             .into_iter()
             .map(|(member, raw)| Ok((member.clone(), self.parse_member(name, &member, backend, raw)?)))
             .collect::<Result<_, Failure>>()?;
+        if let Some(key) =
+            raw.namespace.as_ref().or(raw.partition.as_ref()).filter(|_| backend != BackendKind::Consul)
+        {
+            return Err(self.failure_at(
+                key.span(),
+                format!("clusters.{name}: only Consul has a namespace and a partition"),
+            ));
+        }
         let mut places = BTreeMap::new();
         let mut place = |key, span: Option<Range<usize>>| {
             if let Some(span) = span {
@@ -227,6 +249,9 @@ impl ConfigSource<'_> {
         place("tls.ca", raw.tls.ca.as_ref().map(Spanned::span));
         place("tls.cert", raw.tls.cert.as_ref().map(Spanned::span));
         place("tls.key", raw.tls.key.as_ref().map(Spanned::span));
+        place("tls.keystore_password_file", raw.tls.keystore_password_file.as_ref().map(Spanned::span));
+        place("tls.truststore_password_file", raw.tls.truststore_password_file.as_ref().map(Spanned::span));
+        place("auth.jaas_file", raw.auth.jaas_file.as_ref().map(Spanned::span));
         place("auth.user", raw.auth.user.as_ref().map(Spanned::span));
         place("auth.password_file", raw.auth.password_file.as_ref().map(Spanned::span));
         place("auth.token_file", raw.auth.token_file.as_ref().map(Spanned::span));
@@ -239,12 +264,20 @@ impl ConfigSource<'_> {
                 ca: raw.tls.ca.map(|p| self.resolve_path(p.get_ref())),
                 cert: raw.tls.cert.map(|p| self.resolve_path(p.get_ref())),
                 key: raw.tls.key.map(|p| self.resolve_path(p.get_ref())),
+                keystore_password: raw.tls.keystore_password_file.map(|p| self.resolve_path(p.get_ref())),
+                truststore_password: raw.tls.truststore_password_file.map(|p| self.resolve_path(p.get_ref())),
                 server_name: raw.tls.server_name,
                 insecure_skip_verify: raw.tls.insecure_skip_verify,
             },
             user: raw.auth.user.map(Spanned::into_inner),
             password_file: raw.auth.password_file.map(|p| self.resolve_path(p.get_ref())),
             token_file: raw.auth.token_file.map(|p| self.resolve_path(p.get_ref())),
+            jaas_file: raw.auth.jaas_file.map(|p| self.resolve_path(p.get_ref())),
+            lock_scope: LockScope {
+                chroot,
+                namespace: raw.namespace.map(Spanned::into_inner),
+                partition: raw.partition.map(Spanned::into_inner),
+            },
             kubernetes_prefix: raw
                 .kubernetes_prefix
                 .map(|prefix| kubernetes::normalize_prefix(prefix.get_ref())),
@@ -256,6 +289,7 @@ impl ConfigSource<'_> {
 
     /// Paths in the file are relative to the file.
     fn resolve_path(&self, path: &Path) -> PathBuf {
+        let path = &crate::input::expand_home(path);
         self.path.parent().map_or_else(|| path.to_owned(), |dir| dir.join(path))
     }
 

@@ -42,6 +42,12 @@ pub(super) struct RawCluster {
     /// Login
     #[serde(default)]
     pub(super) auth: RawAuth,
+    /// Namespace of Consul Enterprise in which locks are taken
+    #[schemars(with = "Option<String>")]
+    pub(super) namespace: Option<Spanned<String>>,
+    /// Admin partition of Consul Enterprise in which locks are taken
+    #[schemars(with = "Option<String>")]
+    pub(super) partition: Option<Spanned<String>>,
     /// kube-apiserver's `--etcd-prefix`, where it is not `/registry`
     #[schemars(with = "Option<String>")]
     pub(super) kubernetes_prefix: Option<Spanned<String>>,
@@ -73,15 +79,21 @@ pub(super) struct RawCluster {
 #[derive(Deserialize, Default, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawTls {
-    /// CA certificates (PEM) that verify the servers; default: those of the system
+    /// CA certificates that verify the servers (PEM, DER, PKCS#12, JKS, or a directory); default: those of the system
     #[schemars(with = "Option<PathBuf>")]
     pub(super) ca: Option<Spanned<PathBuf>>,
-    /// Client certificate (PEM)
+    /// Client certificate (PEM or DER), or a key store (PKCS#12 or JKS)
     #[schemars(with = "Option<PathBuf>")]
     pub(super) cert: Option<Spanned<PathBuf>>,
-    /// Key of the client certificate (PEM, not encrypted)
+    /// Key of the client certificate (PEM or DER), if it is not in `cert`
     #[schemars(with = "Option<PathBuf>")]
     pub(super) key: Option<Spanned<PathBuf>>,
+    /// File that contains the password of the key store or the key
+    #[schemars(with = "Option<PathBuf>")]
+    pub(super) keystore_password_file: Option<Spanned<PathBuf>>,
+    /// File that contains the password of `ca`, if that is another
+    #[schemars(with = "Option<PathBuf>")]
+    pub(super) truststore_password_file: Option<Spanned<PathBuf>>,
     /// Name to expect in the certificates of the servers, instead of the host
     pub(super) server_name: Option<String>,
     /// Connect even if the certificate of a server is invalid; `check` still reports it
@@ -98,6 +110,9 @@ pub(super) struct RawAuth {
     /// File that contains the password of the user
     #[schemars(with = "Option<PathBuf>")]
     pub(super) password_file: Option<Spanned<PathBuf>>,
+    /// JAAS file whose section `Client` has the SASL login of ZooKeeper; instead of `user`
+    #[schemars(with = "Option<PathBuf>")]
+    pub(super) jaas_file: Option<Spanned<PathBuf>>,
     /// File that contains the ACL token of Consul
     #[schemars(with = "Option<PathBuf>")]
     pub(super) token_file: Option<Spanned<PathBuf>>,

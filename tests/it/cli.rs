@@ -236,7 +236,7 @@ fn config_errors_name_file_line_and_key() {
         "[clusters.prod.tls]\ncert = \"no.pem\"\nkey = \"no.pem\"\n",
         &["quorate.toml:5: clusters.prod.tls.cert: "],
     );
-    wrong(&tls("cert = \"a.pem\""), &["quorate.toml:4: clusters.prod.tls.cert: ", "key"]);
+    wrong(&tls("cert = \"a.pem\""), &["quorate.toml:4: clusters.prod.tls.cert: ", "a.pem"]);
     let auth = "auth = { user = \"root\", password_file = \"no.pass\" }\n";
     wrong(auth, &["quorate.toml:4: clusters.prod.auth.password_file: cannot read", "no.pass"]);
     wrong("auth = { user = \"root\" }\n", &["quorate.toml:4: clusters.prod.auth.user: ", "password"]);
@@ -331,7 +331,6 @@ fn targets_that_are_none() {
     for bare in ["etcd://", "etcd+https://", "etcd:///"] {
         desk.refuses(&["check", bare], &["names no endpoint", "HOST:2379"]);
     }
-    desk.refuses(&["check", "127.0.0.1:2379"], &["hint: ", "etcd://127.0.0.1:2379"]);
     desk.refuses(&["check", "a:1,b:1"], &["hint: ", "etcd://a:1,b:1"]);
     desk.refuses(&["check", "etcd://h:2379/path"], &["/path", "HOST:PORT"]);
     desk.refuses(&["check", "etcd://h:2379?x=1"], &["HOST:PORT"]);

@@ -29,6 +29,8 @@ fn observe_by_route(cluster: &Cluster, backend: BackendKind, host: &str) -> Fact
         snapshots: None,
         members: Default::default(),
         found_here: false,
+        lock_scope: Default::default(),
+        proxy_login: None,
         dialer: Dialer::default().with_route(host, CLOSED_PORT, through),
     };
     crate::consul::run(

@@ -5,6 +5,7 @@
 #[macro_use]
 mod cases;
 
+mod as_users_have_it;
 mod backup_origin;
 mod catalogue;
 mod causes;

@@ -73,7 +73,7 @@ fn every_command_of_consul_in_a_page_is_one() {
         };
         for flag in words.iter().filter(|word| word.starts_with('-')) {
             let flag = flag.split('=').next().unwrap_or_default();
-            // From 1.16 on, and the page says so.
+            // From 1.15 on, and the page says so.
             let newer = command.contains("transfer-leader");
             assert!(newer || help.contains(flag), "{page}: {command}: {flag} is not in {help}");
         }

@@ -172,6 +172,7 @@ impl Connection {
             unlisted: Vec::new(),
             votes: VoteRule::Majority,
             forming: None,
+            relayed_leader: None,
         }
     }
 

@@ -303,6 +303,9 @@ pub struct CommonFacts {
     /// Set while the servers that answer wait for their first leader: there is no member list yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub forming: Option<FormingCluster>,
+    /// Id of the leader, if it has served a quorum read that an endpoint which is no member passed on: a client agent of Consul.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub relayed_leader: Option<String>,
 }
 
 /// Which sets of voters are a quorum.

@@ -11,6 +11,9 @@ use std::collections::BTreeMap;
 pub struct ZookeeperFacts {
     /// One for each address that was asked, in the order of `CommonFacts::endpoints`.
     pub members: Vec<ZookeeperMember>,
+    /// Whether a server is ClickHouse Keeper, which speaks ZooKeeper's protocol to clients and has nothing else in common with it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_keeper: bool,
     /// How many addresses the user gave: more than one means that an ensemble is expected.
     pub addresses_given: usize,
     /// Whether the root's ACL gives everybody every right.
@@ -200,6 +203,9 @@ impl ZookeeperFacts {
 pub struct ZookeeperSrvr {
     /// Version, such as `3.9.5`.
     pub version: String,
+    /// Whether it is ClickHouse Keeper.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_keeper: bool,
     /// `leader`, `follower`, `observer`, `standalone`, `read-only`.
     pub mode: String,
     /// Whether it is in read-only mode: it has lost the others and serves old data to those who ask for it.
@@ -215,6 +221,13 @@ pub struct ZookeeperSrvr {
     pub latency_avg_ms: Option<f64>,
     /// The slowest of them, in milliseconds.
     pub latency_max_ms: Option<f64>,
+}
+
+impl ZookeeperSrvr {
+    /// Keeper's zxid is only a counter.
+    pub fn epoch(&self) -> u64 {
+        if self.is_keeper { 0 } else { self.zxid >> 32 }
+    }
 }
 
 /// The servers of the ensemble, by decimal `myid`, as one server has them.

@@ -2,6 +2,7 @@
 
 pub mod base64;
 pub mod consul;
+pub mod java;
 pub mod kubernetes;
 pub mod prometheus;
 pub mod source;

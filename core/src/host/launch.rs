@@ -2,11 +2,13 @@
 
 pub mod manifest;
 mod started;
+mod variables;
 
 use super::Process;
 use crate::facts::etcd_variable;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use variables::{parse_variables, split_words};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LaunchCommand {
@@ -94,12 +96,16 @@ impl UnitLaunch {
             .find_map(|value| value.split_once("argv[]=")?.1.split(" ; ignore_errors=").next());
         let cwd = properties(shown, "WorkingDirectory").next().filter(|dir| dir.starts_with('/'));
         // `/etc/default/etcd (ignore_errors=yes)`
-        let files = properties(shown, "EnvironmentFiles").filter_map(|value| value.split(" (").next());
+        let files =
+            properties(shown, "EnvironmentFiles").filter_map(|value| value.split(" (ignore_errors=").next());
         UnitLaunch {
             command: LaunchCommand {
                 argv: command.into_iter().flat_map(str::split_whitespace).map(str::to_owned).collect(),
                 env: properties(shown, "Environment")
-                    .flat_map(|line| parse_variables(&split_environment(line)))
+                    .flat_map(split_words)
+                    .filter_map(|word| {
+                        word.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()))
+                    })
                     .collect(),
                 cwd: cwd.unwrap_or("/").into(),
             },
@@ -121,39 +127,17 @@ fn properties<'a>(shown: &'a str, name: &'a str) -> impl Iterator<Item = &'a str
     shown.lines().filter_map(move |line| line.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// `A=1 "B=2 3"` with each variable on a line of its own.
-fn split_environment(line: &str) -> String {
-    let mut quoted = false;
-    let split = |c: char| {
-        quoted ^= c == '"';
-        if c == ' ' && !quoted { '\n' } else { c }
-    };
-    line.chars().map(split).collect()
-}
-
-/// `NAME=value` lines, with or without quotes.
-fn parse_variables(text: &str) -> BTreeMap<String, String> {
-    let lines = text.lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    let pairs = lines.filter_map(|line| line.trim_matches('"').split_once('='));
-    let unquoted = |value: &str| value.trim().trim_matches(['"', '\'']).to_owned();
-    pairs.map(|(name, value)| (name.trim().to_owned(), unquoted(value))).collect()
-}
-
 impl LaunchCommand {
     /// Puts variables into the arguments, as systemd does: `$NAME` becomes several words, `${NAME}` a part of one.
     fn expand_variables(&mut self) {
         let mut argv = Vec::new();
         for word in &self.argv {
-            let whole = word.strip_prefix('$').filter(|name| !name.starts_with('{'));
-            if let Some(value) = whole.map(|name| self.env.get(name)) {
-                argv.extend(value.into_iter().flat_map(|value| value.split_whitespace()).map(str::to_owned));
-                continue;
+            match word.strip_prefix('$').filter(|name| !name.starts_with(['{', '$'])) {
+                Some(name) => {
+                    argv.extend(self.env.get(name).into_iter().flat_map(|value| split_words(value)))
+                }
+                None => argv.push(variables::expand_word(word, &self.env)),
             }
-            let replaced = self
-                .env
-                .iter()
-                .fold(word.clone(), |word, (name, value)| word.replace(&format!("${{{name}}}"), value));
-            argv.push(replaced);
         }
         self.argv = argv;
     }

@@ -182,6 +182,7 @@ fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> Result<Strin
         address.as_deref().and_then(|text| text.split_whitespace().next()).filter(|at| !at.contains("{{"));
     let host = match first.map(|address| address.trim_matches(['[', ']'])) {
         None | Some("0.0.0.0" | "::") => "127.0.0.1".to_owned(),
+        Some(socket) if socket.starts_with("unix:///") && http > 0 => return Ok(socket.to_owned()),
         Some(socket) if socket.starts_with("unix:") => return Err(format!("its HTTP API is on {socket}")),
         Some(ip) if ip.contains(':') => format!("[{ip}]"),
         Some(host) => host.to_owned(),
@@ -221,7 +222,7 @@ mod tests {
         let only_hcl_1 = r#""ports" { http = -1, https = 9 }"#;
         assert_eq!(endpoint("consul agent", &[only_hcl_1]).as_deref(), Ok("https://127.0.0.1:9"));
         let socket = "addresses { http = \"unix:///run/consul.sock\" }";
-        assert!(endpoint("consul agent", &[socket]).is_err_and(|why| why.contains("consul.sock")));
+        assert_eq!(endpoint("consul agent", &[socket]).as_deref(), Ok("unix:///run/consul.sock"));
         for address in ["fd00::5", "[fd00::5]"] {
             let line = format!("consul agent -client={address}");
             assert_eq!(endpoint(&line, &[]).as_deref(), Ok("http://[fd00::5]:8500"));

@@ -180,7 +180,7 @@ fn guess_members(initial: &[String], own: &str, endpoint: &str) -> BTreeMap<Stri
 fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String, String> {
     let default = [DEFAULT_CLIENT_URL.to_owned()];
     let listens = if listens.is_empty() { &default[..] } else { listens };
-    let parse = |url: &String| Address::parse(url, false, 1).ok();
+    let parse = |url: &String| Address::parse(url, false, 1).ok().filter(|address| !address.is_socket());
     let listening: Vec<Address> = listens.iter().filter_map(parse).collect();
     let is_served = |wanted: &Address| {
         listening.iter().any(|at| at.port == wanted.port && (at.host == wanted.host || is_wildcard(&at.host)))
@@ -188,12 +188,13 @@ fn choose_client_url(listens: &[String], advertised: &[String]) -> Result<String
     let advertised = advertised.iter().filter_map(parse).find(is_served).map(|address| address.url());
     advertised
         .or_else(|| listens.iter().find_map(|url| reachable_url(url)))
+        .or_else(|| listens.iter().find(|url| url.contains(":///")).cloned())
         .ok_or_else(|| format!("it listens only on {}", listens.join(", ")))
 }
 
 /// An address that a client on the same machine can use; `None` for a socket.
 fn reachable_url(url: &str) -> Option<String> {
-    let address = Address::parse(url, false, 1).ok()?;
+    let address = Address::parse(url, false, 1).ok().filter(|address| !address.is_socket())?;
     let host = match address.host.as_str() {
         "0.0.0.0" => "127.0.0.1".to_owned(),
         "::" => "::1".to_owned(),
@@ -225,7 +226,7 @@ mod tests {
             Ok("http://127.0.0.1:2379")
         );
         assert_eq!(choose(&[], &[]).as_deref(), Ok("http://localhost:2379"));
-        assert!(choose(&["unix:///run/etcd.sock"], &[]).is_err());
+        assert_eq!(choose(&["unix:///run/etcd.sock"], &[]).as_deref(), Ok("unix:///run/etcd.sock"));
     }
 
     #[test]

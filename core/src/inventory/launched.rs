@@ -72,6 +72,16 @@ impl LaunchedServer {
         let bytes = host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())?;
         String::from_utf8(bytes).map_err(|_| format!("{} is not a text file", path.display()))
     }
+
+    pub(super) async fn read_properties(
+        &self,
+        host: &dyn Host,
+        path: &Path,
+        deadline: Deadline,
+    ) -> Result<String, String> {
+        let bytes = host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())?;
+        Ok(crate::format::java::properties::decode_properties(&bytes))
+    }
 }
 
 /// `etcd` of `etcd.service`.

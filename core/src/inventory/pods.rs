@@ -45,7 +45,14 @@ fn find_pod_server(text: &str, path: &Path) -> Option<LaunchedServer> {
     parse_manifest(text).ok()?.into_iter().find_map(|container| {
         let (backend, command) = find_server_command(&container.command)?;
         let service = Some(ServiceManager::static_pod(path));
-        Some(LaunchedServer { backend, command, paths: container.paths, service, pid: None, user: None })
+        Some(LaunchedServer {
+            backend,
+            command,
+            paths: container.paths,
+            service,
+            pid: None,
+            user: container.user,
+        })
     })
 }
 

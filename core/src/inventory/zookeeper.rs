@@ -78,12 +78,18 @@ pub(super) async fn describe_server(
     let id = id.map(|id| id.trim().to_owned());
     // Since 3.5 the list may be in a file of its own.
     let dynamic = match settings.get("dynamicConfigFile") {
-        Some(path) => server.read_file(host, &server.on_host(path)?, deadline).await.unwrap_or_default(),
+        Some(path) => {
+            server.read_properties(host, &server.on_host(path)?, deadline).await.unwrap_or_default()
+        }
         None => String::new(),
     };
     let list = parse_member_list(&dynamic).or_else(|| parse_member_list(&text)).unwrap_or_default();
     let own = id.as_ref().and_then(|id| list.servers.get(id)?.client.clone());
-    let (endpoint, tls) = choose_endpoint(&settings, own, server)?;
+    let endpoint = choose_endpoint(&settings, own)?;
+    let tls = match endpoint.starts_with(TLS_SCHEME) {
+        true => find_stores(&settings, &config, server),
+        false => TlsFiles::default(),
+    };
     let log_dir = settings.get("dataLogDir").map(|dir| server.on_host(dir)).transpose()?;
     let has_dynamic_list = settings.contains_key("dynamicConfigFile");
     let known_peers = KnownPeers {
@@ -138,7 +144,7 @@ async fn read_config(
     let mut why = "its start command names no configuration".to_owned();
     for path in config_paths(&server.command) {
         let on_host = server.on_host(&path.display().to_string())?;
-        match server.read_file(host, &on_host, deadline).await {
+        match server.read_properties(host, &on_host, deadline).await {
             Ok(text) => {
                 let class = class_position(&server.command);
                 let given = class.and_then(|class| server.command.argv.get(class + 1)).map(PathBuf::from);
@@ -151,11 +157,7 @@ async fn read_config(
 }
 
 /// The port without TLS if there is one: it needs no certificate.
-fn choose_endpoint(
-    settings: &BTreeMap<String, String>,
-    listed: Option<String>,
-    server: &LaunchedServer,
-) -> Result<(String, TlsFiles), String> {
+fn choose_endpoint(settings: &BTreeMap<String, String>, listed: Option<String>) -> Result<String, String> {
     let local = |port: &String, address: &str| {
         let host = settings.get(address).map_or("0.0.0.0", |host| host.trim_matches(['[', ']']));
         match host.parse::<IpAddr>() {
@@ -165,27 +167,39 @@ fn choose_endpoint(
         }
     };
     if let Some(port) = settings.get("clientPort") {
-        return Ok((local(port, "clientPortAddress"), TlsFiles::default()));
+        return Ok(local(port, "clientPortAddress"));
     }
     if let Some(listed) = listed {
-        return Ok((listed, TlsFiles::default()));
+        return Ok(listed);
     }
     let port = settings.get("secureClientPort").ok_or("its configuration names no port for clients")?;
-    // Java's own formats are of no use to other clients.
-    let pem = |key: &str| {
-        let path = settings.get(key).filter(|path| path.ends_with(".pem"))?;
-        server.on_host(path).ok()
+    Ok(format!("{TLS_SCHEME}{}", local(port, "secureClientPortAddress")))
+}
+
+/// The server's own stores. A password that is written in its `zoo.cfg` is read from there.
+fn find_stores(settings: &BTreeMap<String, String>, config: &Path, server: &LaunchedServer) -> TlsFiles {
+    let properties = read_properties(&server.command);
+    let path = |key: String| {
+        let named = settings.get(&key).or_else(|| properties.get(&format!("zookeeper.{key}")));
+        server.on_host(named?).ok()
     };
-    let own = pem("ssl.keyStore.location");
-    let tls =
-        TlsFiles { ca: pem("ssl.trustStore.location"), cert: own.clone(), key: own, ..TlsFiles::default() };
-    Ok((format!("{TLS_SCHEME}{}", local(port, "secureClientPortAddress")), tls))
+    let password = |store: &str| {
+        let is_written = settings.contains_key(&format!("ssl.{store}.password"));
+        let written = || server.on_host(&config.display().to_string()).ok().filter(|_| is_written);
+        path(format!("ssl.{store}.passwordPath")).or_else(written)
+    };
+    TlsFiles {
+        ca: path("ssl.trustStore.location".into()),
+        cert: path("ssl.keyStore.location".into()),
+        keystore_password: password("keyStore"),
+        truststore_password: password("trustStore"),
+        ..TlsFiles::default()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::host::path_map::PathMap;
 
     fn command(line: &str) -> LaunchCommand {
         LaunchCommand {
@@ -220,15 +234,7 @@ mod tests {
 
     #[test]
     fn the_address_is_one_that_a_client_can_use() {
-        let server = LaunchedServer {
-            backend: BackendKind::Zookeeper,
-            command: LaunchCommand::default(),
-            paths: PathMap::default(),
-            service: None,
-            pid: None,
-            user: None,
-        };
-        let endpoint = |text: &str| choose_endpoint(&parse_settings(text), None, &server).map(|(url, _)| url);
+        let endpoint = |text: &str| choose_endpoint(&parse_settings(text), None);
         for (address, wanted) in [
             ("fd00::5", "[fd00::5]:2181"),
             ("[fd00::5]", "[fd00::5]:2181"),

@@ -44,6 +44,7 @@ const WATCH_DELAY: Duration = Duration::from_millis(500);
 pub(super) struct ConsulLocks {
     consul: Consul,
     endpoints: Vec<String>,
+    scope: crate::target::LockScope,
     failover: Failover,
     /// Whether a request found no leader, and the pause after that is still due.
     had_outage: Cell<bool>,
@@ -83,6 +84,7 @@ impl ConsulLocks {
         Ok(ConsulLocks {
             consul: Consul::open(target.clone())?,
             endpoints,
+            scope: target.lock_scope.clone(),
             failover,
             had_outage: Cell::default(),
         })

@@ -40,11 +40,18 @@ const READER_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(super) struct ZookeeperLocks {
     zookeeper: Zookeeper,
+    /// The chroot, or nothing. It is put before each name, because the epoch of the tokens is that of the whole ensemble.
+    root: String,
 }
 
 impl ZookeeperLocks {
     pub(super) fn open(target: &Target) -> Result<ZookeeperLocks, OpenError> {
-        Ok(ZookeeperLocks { zookeeper: Zookeeper::open(target.clone())? })
+        let root = target.lock_scope.chroot.clone().unwrap_or_default();
+        Ok(ZookeeperLocks { zookeeper: Zookeeper::open(target.clone())?, root })
+    }
+
+    fn lock_path(&self, name: &LockName) -> String {
+        format!("{}/{}", self.root, name.without_slash())
     }
 
     /// A session for one piece of work.
@@ -85,12 +92,8 @@ fn explain_error(error: Error) -> LockError {
     Trouble::new(kind, error.to_string()).into()
 }
 
-fn lock_path(name: &LockName) -> String {
-    format!("/{}", name.without_slash())
-}
-
-fn record_path(name: &LockName) -> String {
-    format!("/{OWN_PREFIX}/last/{}", name.without_slash().replace('/', "|"))
+fn record_path(lock_path: &str) -> String {
+    format!("/{OWN_PREFIX}/last/{}", lock_path.trim_start_matches('/').replace('/', "|"))
 }
 
 #[async_trait(?Send)]
@@ -107,7 +110,7 @@ impl LockService for ZookeeperLocks {
             ttl: renewal.ttl,
             session,
             request,
-            parent: lock_path(&request.name),
+            parent: self.lock_path(&request.name),
             own: RefCell::default(),
         };
         let entry: Box<dyn LockSession + 'a> = Box::new(entry);
@@ -119,7 +122,7 @@ impl LockService for ZookeeperLocks {
     }
 
     async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
-        let parent = lock_path(name);
+        let parent = self.lock_path(name);
         let list = async |client: &Client| {
             client.sync(&parent).await?;
             let children = match client.list_children(&parent).await {
@@ -143,7 +146,8 @@ impl LockService for ZookeeperLocks {
     }
 
     async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
-        let (names, is_complete) = self.with_client(deadline, search_locks).await?;
+        let (names, is_complete) =
+            self.with_client(deadline, async |client| search_locks(client, &self.root).await).await?;
         match is_complete {
             true => Ok(names),
             false => Err(LockError::Refused(format!(
@@ -159,7 +163,7 @@ impl LockService for ZookeeperLocks {
         holder: &QueueEntry,
         deadline: Deadline,
     ) -> Result<(), LockError> {
-        let parent = lock_path(name);
+        let parent = self.lock_path(name);
         let delete = async |client: &Client| {
             let mut nodes = Vec::new();
             for node in client.list_children(&parent).await? {
@@ -178,7 +182,7 @@ impl LockService for ZookeeperLocks {
     }
 
     async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
-        let path = record_path(name);
+        let path = record_path(&self.lock_path(name));
         let read = async |client: &Client| read_newest(client, &path).await;
         let text = self.with_client(deadline, read).await?;
         Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
@@ -406,7 +410,7 @@ impl LockSession for ZookeeperEntry<'_> {
 
     async fn write_record(&self, text: &str, deadline: Deadline) -> Result<(), LockError> {
         let own = self.own_nodes();
-        let path = record_path(&self.request.name);
+        let path = record_path(&self.parent);
         let client = &self.session.client;
         let write = async {
             if client.check_stat(&path).await?.is_none() {

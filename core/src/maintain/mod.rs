@@ -52,6 +52,7 @@ impl Upkeep<'_> {
     }
 
     fn require_quorum(&self) -> Result<(), Refusal> {
+        Refusal::refuse_keeper(self.facts)?;
         let quorum = quorum::assess_quorum(&self.facts.common);
         let state = match quorum.state {
             QuorumState::Lost => "quorum is lost",

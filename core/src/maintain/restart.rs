@@ -131,7 +131,7 @@ fn list_notes(upkeep: &Upkeep<'_>, options: &RestartOptions) -> Vec<String> {
         BackendKind::Etcd => "The leader hands over first.",
         BackendKind::Zookeeper => "When the leader stops, all clients wait for an election.",
         BackendKind::Consul => {
-            "The leader hands over first from Consul 1.16 on; before, writes wait for an election."
+            "The leader hands over first from Consul 1.15 on; before, writes wait for an election."
         }
     };
     notes.push(format!("The next member stops only when the last one has caught up. {leader}"));

@@ -55,6 +55,19 @@ pub enum RefusalRule {
 }
 
 impl Refusal {
+    /// Every plan for ZooKeeper relies on its files and its `reconfig`.
+    pub fn refuse_keeper(facts: &crate::facts::Facts) -> Result<(), Refusal> {
+        if !facts.is_keeper() {
+            return Ok(());
+        }
+        let instead = "Follow https://clickhouse.com/docs/guides/sre/keeper/clickhouse-keeper.";
+        Err(Refusal::new(
+            RefusalRule::Unsupported,
+            "this is ClickHouse Keeper, which quorate only checks",
+            instead,
+        ))
+    }
+
     pub fn new(rule: RefusalRule, why: impl Into<String>, instead: impl Into<String>) -> Refusal {
         Refusal { rule, why: why.into(), instead: instead.into(), unproven: Vec::new(), others: Vec::new() }
     }

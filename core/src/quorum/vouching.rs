@@ -10,7 +10,8 @@ use crate::facts::{
 pub fn mark_vouched_members(facts: &mut Facts) {
     let common = &facts.common;
     let has_served = |member: &&Member| matches!(member.quorum_read.known(), Some(QuorumRead::Served { .. }));
-    let Some(witness) = common.reachable_members().find(has_served) else { return };
+    let relayed = || common.find_member(common.relayed_leader.as_deref()?);
+    let Some(witness) = common.reachable_members().find(has_served).or_else(relayed) else { return };
     let leader = agreed_leader(common);
     let leader = leader.as_deref();
     let ask_peers = |member: &Member| match &facts.native {

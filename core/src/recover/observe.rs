@@ -111,6 +111,7 @@ pub(super) async fn observe_situation(
         can_repeat_tokens: lock_use.can_repeat_tokens,
         stored_lock_epoch: lock_use.epoch,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
+        account: target.auth.as_ref().and_then(crate::target::Auth::to_account),
         has_certificate: target.tls.cert.is_some(),
         etcdctl: here.etcdctl.clone(),
         sites,

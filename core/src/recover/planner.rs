@@ -22,6 +22,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 }
 
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
+    Refusal::refuse_keeper(&situation.facts)?;
     match situation.facts.common.backend {
         BackendKind::Etcd => etcd::plan_recovery(situation),
         BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(situation),

@@ -146,9 +146,13 @@ pub fn leave_to_distribution(
         format!("this etcd belongs to {name}, which has its own way to recover it"),
         format!(
             "First start the lost servers if they still have their disks: that loses nothing. If they are lost for good: \
-             on the server with the newest data, run `systemctl stop {unit}`, then `{name} server --cluster-reset` with \
-             the options of its unit, then `systemctl start {unit}`. After an earlier reset, delete {db}/reset-flag \
-             first. On the other servers, stop {unit}, move {db} away, and start it again.",
+             on the server with the newest data, run `systemctl stop {unit}`. Remove its server URL, with which the \
+             reset is refused: `server:` in /etc/rancher/{name}/config.yaml or config.yaml.d, `--server` in the unit, or \
+             {upper}_URL. Run `{name} server --cluster-reset` with the other options of its unit, then \
+             `systemctl start {unit}`. After an earlier reset, delete {db}/reset-flag first. On the other servers, stop \
+             {unit}, move {db} away, set the server URL to this server, and start it again. Without that URL, a server \
+             starts a cluster of its own.",
+            upper = name.to_uppercase(),
             db = dir.parent().unwrap_or(dir).display()
         ),
     )))

@@ -46,7 +46,9 @@ pub struct Situation {
     pub replacements: Vec<Replacement>,
     /// Whether a user with a password, or a client certificate, is given.
     pub has_login: bool,
-    /// Whether a client certificate is.
+    /// ZooKeeper: the user and the password.
+    pub account: Option<(String, crate::target::Secret)>,
+    /// Whether a client certificate is given.
     pub has_certificate: bool,
     /// How the operator calls `etcdctl` for this cluster: with credentials, and possibly behind another command.
     pub etcdctl: Vec<String>,

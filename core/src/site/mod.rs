@@ -11,6 +11,7 @@ pub(crate) mod steps;
 use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::ZookeeperConfig;
 use crate::facts::{BackendKind, Observed};
+use crate::format::java::jaas::LoginModule;
 use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::Probe;
@@ -131,11 +132,33 @@ pub struct ServerConfig {
     pub dynamic: Option<String>,
     /// System properties of the command line that starts the server, and of the `java.env` beside the file.
     pub properties: BTreeMap<String, String>,
+    /// Whom its JAAS file lets log in; `None` if that file is not known.
+    pub sasl: Option<SaslAccounts>,
     /// Of the directory in which it is.
     pub dir_owner: Ownership,
     /// Whether there is a `.dynamic.next` beside it.
     pub has_next: bool,
     pub owner: Ownership,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SaslAccounts {
+    Kerberos,
+    /// Passwords by user.
+    Digest(BTreeMap<String, Secret>),
+}
+
+impl SaslAccounts {
+    fn from_modules(modules: &[LoginModule], section: &str) -> Option<SaslAccounts> {
+        let own = || modules.iter().filter(|module| module.section == section);
+        if own().any(LoginModule::is_kerberos) {
+            return Some(SaslAccounts::Kerberos);
+        }
+        let options = own().flat_map(|module| &module.options);
+        let users = options
+            .filter_map(|(key, value)| Some((key.strip_prefix("user_")?.to_owned(), Secret::new(value))));
+        own().next().map(|_| SaslAccounts::Digest(users.collect()))
+    }
 }
 
 impl ServerConfig {

@@ -275,7 +275,7 @@ impl<'a> FileCopy<'a> {
             let Ok(text) = self.host.read_file(&path, trust::SETTINGS_LIMIT, self.deadline).await else {
                 continue;
             };
-            let settings = parse_settings(&String::from_utf8_lossy(&text));
+            let settings = parse_settings(&crate::format::java::properties::decode_properties(&text));
             let Some(own) = settings.get("dataDir").map(PathBuf::from) else { continue };
             if own == files.data_dir || self.is_link_to(&own, &files.data_dir).await {
                 return Ok(Some(ServerConfig { path, settings }));

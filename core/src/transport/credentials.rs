@@ -5,7 +5,7 @@ use super::address::Address;
 use super::tls::{TlsFileError, TlsMaterial};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
-use crate::target::{Auth, Target};
+use crate::target::{Auth, Secret, Target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ const WITHHELD: &str = "no credentials are sent to this address, because only a 
 #[derive(Debug)]
 pub struct Credentials {
     login: Option<Auth>,
+    pub(super) proxy_login: Option<Secret>,
     with_certificate: TlsMaterial,
     without_certificate: TlsMaterial,
     recipients: Arc<Recipients>,
@@ -56,17 +57,28 @@ impl Credentials {
             .values()
             .flat_map(|member| [&member.endpoint, &member.metrics, &member.admin])
             .flatten();
-        let named = target.endpoints.iter().chain(declared).filter_map(|text| parse(text));
+        let named: BTreeSet<Address> =
+            target.endpoints.iter().chain(declared).filter_map(|text| parse(text)).collect();
+        let mut dialer = target.dialer.clone();
+        for socket in named.iter().filter(|address| address.is_socket()) {
+            let unreadable = |source| TlsFileError::Unreadable {
+                what: "socket",
+                path: socket.host.clone().into(),
+                source,
+            };
+            dialer = dialer.with_socket(socket).map_err(unreadable)?;
+        }
         let recipients = Recipients {
-            named: named.map(|address| with_lowercase_host(&address)).collect(),
+            named: named.iter().map(with_lowercase_host).collect(),
             own_ca: target.tls.ca.is_some() && !target.tls.insecure_skip_verify,
         };
         Ok(Credentials {
             login: target.auth.take(),
+            proxy_login: target.proxy_login.take(),
             without_certificate: with_certificate.without_certificate(),
             with_certificate,
             recipients: Arc::new(recipients),
-            dialer: target.dialer.clone(),
+            dialer,
         })
     }
 
@@ -133,7 +145,7 @@ pub fn is_withheld(trouble: &Trouble) -> bool {
 mod tests {
     use super::*;
     use crate::facts::BackendKind;
-    use crate::target::{DeclaredMember, Secret, TlsFiles};
+    use crate::target::{DeclaredMember, TlsFiles};
     use std::collections::BTreeMap;
 
     fn address(text: &str) -> Address {
@@ -153,6 +165,8 @@ mod tests {
             snapshots: None,
             members: BTreeMap::from([("n2".into(), declared)]),
             found_here: false,
+            lock_scope: Default::default(),
+            proxy_login: None,
             dialer: Default::default(),
         }
     }

@@ -6,7 +6,6 @@ use super::trouble::classify_error;
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use rustls::ClientConfig;
-use rustls::pki_types::ServerName;
 use std::io;
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -80,8 +79,7 @@ pub async fn connect_tls(
     stream: TcpStream,
     deadline: Deadline,
 ) -> Result<TlsStream<TcpStream>, Trouble> {
-    let name = ServerName::try_from(host.to_owned())
-        .map_err(|_| Trouble::new(TroubleKind::DnsFailure, "the host is not a valid name"))?;
+    let name = super::tls::parse_server_name(host)?;
     match deadline.run(TlsConnector::from(config).connect(name, stream)).await {
         None => Err(Trouble::new(TroubleKind::NoAnswer, "connected, but the TLS handshake got no answer")),
         Some(Err(error)) => Err(classify_error(&error)
@@ -98,7 +96,7 @@ pub async fn request_page(
     deadline: Deadline,
 ) -> Reply {
     let request =
-        format!("GET {path} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", address.authority());
+        format!("GET {path} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", address.http_host());
     let mut reply = Vec::with_capacity(MAX_REPLY_BYTES);
     let ended = deadline.run(read_http_reply(stream, request.as_bytes(), &mut reply)).await;
     if !reply.is_empty() {

@@ -10,6 +10,7 @@ use super::tls::TlsMaterial;
 use super::trouble::{classify_error, format_error_chain};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
+use crate::target::Secret;
 use futures_util::StreamExt;
 use reqwest::Method;
 use std::collections::BTreeMap;
@@ -28,6 +29,8 @@ pub struct HttpClient {
     others: Option<(Arc<Recipients>, reqwest::Client)>,
     /// By address with a route, in lower case: where its requests go, and their client.
     routed: Arc<BTreeMap<Address, (SocketAddr, reqwest::Client)>>,
+    /// `USER:PASSWORD`, and the addresses that receive it.
+    proxy_login: Option<(Secret, Arc<Recipients>)>,
     dialer: Dialer,
     budget: Option<Budget>,
 }
@@ -59,6 +62,7 @@ impl HttpClient {
         Ok(HttpClient {
             client: build_client(material, None)?,
             others: None,
+            proxy_login: None,
             routed: Arc::default(),
             dialer: Dialer::default(),
             budget: None,
@@ -68,6 +72,7 @@ impl HttpClient {
     /// Presents the client certificate only to addresses that may receive credentials.
     pub fn with_credentials(credentials: &Credentials) -> Result<HttpClient, Trouble> {
         let (with, without, recipients) = credentials.http_material();
+        let proxy_login = credentials.proxy_login.clone().map(|login| (login, recipients.clone()));
         let others = match with.client_certificate() {
             Some(_) => Some((recipients, build_client(without, None)?)),
             None => None,
@@ -78,7 +83,7 @@ impl HttpClient {
             routed.insert(address, (through, client));
         }
         let dialer = credentials.dialer.clone();
-        Ok(HttpClient { others, routed: Arc::new(routed), dialer, ..HttpClient::new(with)? })
+        Ok(HttpClient { others, proxy_login, routed: Arc::new(routed), dialer, ..HttpClient::new(with)? })
     }
 
     /// An observation keeps what it reads from many addresses, so all its answers share one limit. The limit is never refilled:
@@ -89,14 +94,34 @@ impl HttpClient {
     }
 
     fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+        let request = self.route_request(method, url);
+        let is_for = |recipients: &Recipients| {
+            Address::parse(url, false, 80).is_ok_and(|address| recipients.contains(&address))
+        };
+        let login = self.proxy_login.as_ref().filter(|(_, recipients)| is_for(recipients));
+        match login.and_then(|(login, _)| login.expose().split_once(':')) {
+            Some((user, password)) => request.basic_auth(user, Some(password)),
+            None => request,
+        }
+    }
+
+    fn route_request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
         let address = Address::parse(url, false, 80).ok();
         let address = address.map(|address| Address { host: address.host.to_ascii_lowercase(), ..address });
+        // In a URL, nothing marks the end of a socket's path.
+        let is_at = |socket: &&Address| {
+            socket.is_socket() && url.to_ascii_lowercase().starts_with(&(socket.url() + "/"))
+        };
+        let socket = self.routed.keys().find(is_at);
         if let Some((address, (through, client))) =
-            address.as_ref().and_then(|address| self.routed.get_key_value(address))
+            socket.or(address.as_ref()).and_then(|address| self.routed.get_key_value(address))
         {
-            let path = url.splitn(4, '/').nth(3).unwrap_or_default();
+            let path = match socket {
+                Some(socket) => &url[socket.url().len() + 1..],
+                None => url.splitn(4, '/').nth(3).unwrap_or_default(),
+            };
             let url = format!("{}/{path}", address.at_socket(*through).url());
-            return client.request(method, url).header(reqwest::header::HOST, address.authority());
+            return client.request(method, url).header(reqwest::header::HOST, address.http_host());
         }
         match &self.others {
             Some((recipients, other)) if address.is_none_or(|address| !recipients.contains(&address)) => {
@@ -411,6 +436,8 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            lock_scope: Default::default(),
+            proxy_login: None,
             dialer: Default::default(),
         };
         let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");

@@ -1,15 +1,16 @@
 //! TLS configurations and the certificate verifier. A capture keeps the chain that a server presented even if it is refused, so that
 //! a check can report its problems.
 
-use super::pem::{check_pair, parse_certificates, parse_key, parse_roots, read_pem};
 use super::probe_random::probe_provider;
+pub use super::tls_files::TlsFileError;
+use super::tls_files::{TlsReader, read_tls_file};
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::TlsFiles;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{ResolvesClientCert, WebPkiServerVerifier};
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::sign::CertifiedKey;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
     SupportedProtocolVersion,
@@ -27,49 +28,11 @@ pub(super) fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }
 
-/// A TLS file that cannot be used, and what to do.
-#[derive(Debug, thiserror::Error)]
-pub enum TlsFileError {
-    #[error("cannot read the {what} {}: {source}", path.display())]
-    Unreadable {
-        /// `CA file`, `client certificate`, `client key`.
-        what: &'static str,
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
-    /// Readable but without the expected PEM block.
-    #[error("the {what} {} holds no {expected}", path.display())]
-    NotPem {
-        /// `CA file`, `client certificate`, `client key`.
-        what: &'static str,
-        path: PathBuf,
-        /// `certificate in PEM form`, `unencrypted private key in PEM form`.
-        expected: &'static str,
-    },
-    /// A private key that needs a passphrase.
-    #[error("the client key {} is encrypted", path.display())]
-    Encrypted { path: PathBuf },
-    /// A certificate without its key, or the reverse.
-    #[error("a client certificate and its key go together: {given} is given, {missing} is not")]
-    HalfAPair {
-        /// The one that is there.
-        given: &'static str,
-        /// The one that is not.
-        missing: &'static str,
-    },
-    /// The key does not belong to the certificate.
-    #[error("the client key {} does not belong to the certificate {}: {reason}", key.display(), cert.display())]
-    Mismatch { key: PathBuf, cert: PathBuf, reason: String },
-}
-
 /// TLS material, read once.
 pub struct TlsMaterial {
     roots: Option<Arc<RootCertStore>>,
     trust: Arc<TrustedRoots>,
-    chain: Vec<CertificateDer<'static>>,
-    key: Option<PrivateKeyDer<'static>>,
-    pem: Option<(Vec<u8>, Vec<u8>)>,
+    identity: Option<Arc<CertifiedKey>>,
     server_name: Option<String>,
     skip_verify: bool,
     /// File of the client certificate.
@@ -91,37 +54,20 @@ impl std::fmt::Debug for TlsMaterial {
 impl TlsMaterial {
     /// Reads the files of a target. Without a CA file the system's CAs are used, read only when first needed.
     pub fn load(files: &TlsFiles) -> Result<TlsMaterial, TlsFileError> {
-        TlsMaterial::load_through(files, read_pem)
+        TlsMaterial::load_through(files, read_tls_file)
     }
 
-    /// For PEM that is not in files: `read` gets what errors call it, and its name in `files`.
+    /// For certificates that are not in files: `read` gets what errors call it, and its name in `files`.
     pub fn load_through(
         files: &TlsFiles,
         read: impl Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError>,
     ) -> Result<TlsMaterial, TlsFileError> {
-        let roots = match &files.ca {
-            Some(ca) => Some(Arc::new(parse_roots(ca, &read("CA file", ca)?)?)),
-            None => None,
-        };
-        let (chain, key, pem) = match (&files.cert, &files.key) {
-            (None, None) => (Vec::new(), None, None),
-            (Some(_), None) => return Err(TlsFileError::HalfAPair { given: "cert", missing: "key" }),
-            (None, Some(_)) => return Err(TlsFileError::HalfAPair { given: "key", missing: "cert" }),
-            (Some(cert), Some(key)) => {
-                let cert_pem = read("client certificate", cert)?;
-                let chain = parse_certificates("client certificate", cert, &cert_pem)?;
-                let key_pem = read("client key", key)?;
-                let private = parse_key(key, &key_pem)?;
-                check_pair(cert, key, &chain, &private)?;
-                (chain, Some(private), Some((cert_pem, key_pem)))
-            }
-        };
+        let reader = TlsReader { files, read: &read };
+        let roots = files.ca.as_ref().map(|ca| reader.read_roots(ca).map(Arc::new)).transpose()?;
         Ok(TlsMaterial {
             trust: Arc::new(TrustedRoots { roots: roots.clone(), verifier: OnceLock::new() }),
             roots,
-            chain,
-            key,
-            pem,
+            identity: reader.read_identity()?.map(Arc::new),
             server_name: files.server_name.clone(),
             skip_verify: files.insecure_skip_verify,
             cert_path: files.cert.clone(),
@@ -133,9 +79,7 @@ impl TlsMaterial {
         TlsMaterial {
             roots: self.roots.clone(),
             trust: self.trust.clone(),
-            chain: Vec::new(),
-            key: None,
-            pem: None,
+            identity: None,
             server_name: self.server_name.clone(),
             skip_verify: self.skip_verify,
             cert_path: None,
@@ -147,9 +91,7 @@ impl TlsMaterial {
         TlsMaterial {
             trust: Arc::new(TrustedRoots { roots: None, verifier: OnceLock::new() }),
             roots: None,
-            chain: Vec::new(),
-            key: None,
-            pem: None,
+            identity: None,
             server_name: None,
             skip_verify: true,
             cert_path: None,
@@ -158,17 +100,12 @@ impl TlsMaterial {
 
     /// Our own leaf certificate in DER.
     pub fn client_certificate(&self) -> Option<&[u8]> {
-        self.chain.first().map(|c| c.as_ref())
+        self.identity.as_ref()?.cert.first().map(|c| c.as_ref())
     }
 
     /// The name to verify instead of the dialled one.
     pub fn server_name(&self) -> Option<&str> {
         self.server_name.as_deref()
-    }
-
-    /// Client certificate and key as PEM, for clients that take only that.
-    pub fn identity_pem(&self) -> Option<&(Vec<u8>, Vec<u8>)> {
-        self.pem.as_ref()
     }
 
     /// A verifier that accepts what the target's CA signed (or anything, with `insecure_skip_verify`).
@@ -188,19 +125,24 @@ impl TlsMaterial {
 
     /// A client configuration with our certificate, for the given application protocols.
     pub fn client_config(&self, alpn: &[&str]) -> Arc<ClientConfig> {
-        build_client_config(self.verifier(), self.identity(), alpn)
+        build_client_config(self.verifier(), self.identity.clone(), alpn)
     }
 
     /// For HTTP, whose library takes the name from the URL. `host` is verified in its place, unless the target names another.
     pub(super) fn http_config(&self, host: Option<&str>) -> Result<Arc<ClientConfig>, Trouble> {
-        let name = self.server_name().or(host).map(|name| ServerName::try_from(name.to_owned())).transpose();
-        let name = name.map_err(|_| Trouble::new(TroubleKind::DnsFailure, "the host is not a valid name"))?;
-        Ok(build_client_config(self.verifier_of(name), self.identity(), &["http/1.1"]))
+        let name = self.server_name().or(host).map(parse_server_name).transpose()?;
+        Ok(build_client_config(self.verifier_of(name), self.identity.clone(), &["http/1.1"]))
     }
+}
 
-    fn identity(&self) -> Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)> {
-        self.key.as_ref().map(|key| (self.chain.clone(), key.clone_key()))
-    }
+/// The name to request and to verify. etcd names a socket `HOST:PORT`, and its client verifies that host.
+pub fn parse_server_name(host: &str) -> Result<ServerName<'static>, Trouble> {
+    let name = match host.rsplit_once('/') {
+        Some((_, socket)) => socket.split_once(':').map_or("localhost", |(host, _)| host),
+        None => host,
+    };
+    ServerName::try_from(name.to_owned())
+        .map_err(|_| Trouble::new(TroubleKind::DnsFailure, "the host is not a valid name"))
 }
 
 /// Built only when the first certificate is verified: reading the system's CAs, more than a hundred, takes longer than a whole
@@ -270,17 +212,12 @@ impl ResolvesClientCert for CertificateRequest {
 
 fn build_client_config(
     verifier: Arc<Verifier>,
-    identity: Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>,
+    identity: Option<Arc<CertifiedKey>>,
     alpn: &[&str],
 ) -> Arc<ClientConfig> {
-    // The provider's own protocol versions are always consistent, and the pair was checked when it was loaded: both
-    // fallbacks below only keep this function total.
-    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier.clone());
+    let builder = ClientConfig::builder().dangerous().with_custom_certificate_verifier(verifier);
     let mut config = match identity {
-        Some((chain, key)) => builder
-            .clone()
-            .with_client_auth_cert(chain, key)
-            .unwrap_or_else(|_| builder.with_no_client_auth()),
+        Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity))),
         None => builder.with_no_client_auth(),
     };
     config.alpn_protocols = alpn.iter().map(|p| p.as_bytes().to_vec()).collect();
@@ -346,6 +283,11 @@ impl Verifier {
     }
 }
 
+fn is_version_one(leaf: &CertificateDer<'_>) -> bool {
+    x509_parser::parse_x509_certificate(leaf)
+        .is_ok_and(|(_, x509)| x509.version() == x509_parser::x509::X509Version::V1)
+}
+
 fn is_self_signed(leaf: &CertificateDer<'_>) -> bool {
     x509_parser::parse_x509_certificate(leaf).is_ok_and(|(_, x509)| x509.subject() == x509.issuer())
 }
@@ -386,6 +328,9 @@ impl ServerCertVerifier for Verifier {
                 )?;
                 Ok(ServerCertVerified::assertion())
             }
+            Err(Error::InvalidCertificate(_)) if is_version_one(leaf) => Err(Error::General(
+                "the server's certificate is X.509 version 1, which cannot name a host: issue it with subjectAltName".into(),
+            )),
             // For an untrusted self-signed certificate, CA:TRUE is not the problem.
             Err(Error::InvalidCertificate(CertificateError::Other(_))) if is_self_signed(leaf) => {
                 Err(CertificateError::UnknownIssuer.into())

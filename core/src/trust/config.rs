@@ -21,13 +21,17 @@ pub enum ConfigError {
 /// Reads a config file that only root and this user can change. `sudo_uid`: the user who called `sudo`, if any; root
 /// trusts that user's files too.
 pub fn read_config(path: &Path, sudo_uid: Option<u32>) -> Result<String, ConfigError> {
+    let decode = |bytes: &[u8]| {
+        let why = "it is not UTF-8 text: save it with that encoding";
+        crate::text::decode_text(bytes).ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, why))
+    };
     if files::is_open_pipe(path) {
-        return Ok(files::parse_utf8(files::read_given(path, SETTINGS_LIMIT)?)?);
+        return Ok(decode(&files::read_given(path, SETTINGS_LIMIT)?)?);
     }
     match resolve_and_check(path, sudo_uid)? {
         (_, Some(writer)) => Err(ConfigError::Foreign(writer)),
         // The real path contains nothing that another user could replace.
-        (real, None) => Ok(files::read_text(&real)?),
+        (real, None) => Ok(decode(&files::read_limited(&real, SETTINGS_LIMIT)?)?),
     }
 }
 

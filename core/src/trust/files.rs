@@ -55,6 +55,11 @@ pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
     parse_utf8(read_limited(path.as_ref(), SETTINGS_LIMIT)?)
 }
 
+/// Reads a file of Java's properties, in which each byte is one character.
+pub fn read_properties(path: impl AsRef<Path>) -> io::Result<String> {
+    Ok(read_limited(path.as_ref(), SETTINGS_LIMIT)?.into_iter().map(char::from).collect())
+}
+
 /// Reads a file that quorate wrote itself.
 pub fn read_record(path: &Path) -> io::Result<Vec<u8>> {
     read_limited(path, RECORD_LIMIT)

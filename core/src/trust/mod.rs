@@ -15,7 +15,7 @@ pub use destination::Destination;
 pub use environment::{async_command, command};
 pub use files::{
     RECORD_LIMIT, SETTINGS_LIMIT, open_directory, open_regular, parse_utf8, read_given, read_limited,
-    read_record, read_text, read_to_limit,
+    read_properties, read_record, read_text, read_to_limit,
 };
 pub use ownership::{ForeignWriter, PathEntry, TrustedUsers};
 pub use secrets::redact_arguments;

@@ -301,7 +301,7 @@ fn restart_leader_remedy(backend: BackendKind) -> &'static str {
         }
         BackendKind::Zookeeper => "Restart it last: the other servers then elect a new leader.",
         BackendKind::Consul => {
-            "Restart it last. From Consul 1.16 on, move the leadership to another server first: `consul operator \
+            "Restart it last. From Consul 1.15 on, move the leadership to another server first: `consul operator \
              raft transfer-leader`."
         }
     }

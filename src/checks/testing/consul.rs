@@ -22,7 +22,7 @@ pub(crate) fn consul_cluster(n: usize) -> TestFacts {
     let common = &mut sample.0.common;
     common.backend = BackendKind::Consul;
     for member in &mut common.members {
-        member.version = Observed::Known("2.0.3".into());
+        member.version = Observed::Known("2.1.1".into());
         member.client_urls.clear();
         member.peer_urls = vec![rpc_address(&member.id)];
         let mut leaf = certificate(&format!("10.0.0.{}", member.id));
@@ -103,7 +103,7 @@ fn gossip_server(id: &str, n: usize) -> GossipServer {
         status: "alive".into(),
         address: rpc_address(id),
         gossip_address: format!("10.0.0.{n}:8301"),
-        version: "2.0.3".into(),
+        version: "2.1.1".into(),
         expect: Some(n as u64),
         bootstrap: false,
         raft_protocol: Some(3),

@@ -67,11 +67,13 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
             machines: Default::default(),
             votes: VoteRule::Majority,
             forming: None,
+            relayed_leader: None,
             drills: None,
             unlisted: Vec::new(),
             members,
         },
         native: NativeFacts::Zookeeper(ZookeeperFacts {
+            is_keeper: false,
             members: ids.iter().map(|id| zookeeper_member(id, &config)).collect(),
             addresses_given: n,
             root_open: Observed::Known(false),
@@ -166,6 +168,7 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
         endpoint: format!("10.0.0.{id}:2281"),
         not_serving: false,
         srvr: Observed::Known(ZookeeperSrvr {
+            is_keeper: false,
             version: "3.9.5".into(),
             mode: if leads { "leader" } else { "follower" }.into(),
             read_only: false,

@@ -11,8 +11,8 @@ pub(super) const CHECK: Check = Check {
     family: Family::Versions,
     question: "Do all members run the same version?",
     why: "Different versions are meant only for the hours of an upgrade. Until it is finished, the cluster \
-          lacks the fixes and features of the newer version. A difference of two minor versions is not \
-          supported.",
+          lacks the fixes and features of the newer version. etcd supports a difference of one minor version; \
+          Consul of two, or from one LTS release to the next.",
     runbook: None,
     thresholds: &[],
     sources: &[
@@ -120,12 +120,30 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
     tally.into_outcome()
 }
 
+/// Consul counts release lines, and 2.0 is the one after 1.22. Enterprise may also go from one LTS line to the next.
+/// <https://developer.hashicorp.com/consul/docs/upgrade>
+fn consul_skew_severity(oldest: Release, newest: Release) -> Option<Severity> {
+    let count_lines = |release: Release| match release.major {
+        0 | 1 => Some(release.minor),
+        2 => Some(release.minor + 23),
+        _ => None,
+    };
+    let is_lts_step = matches!((oldest.line(), newest.line()), ((1, 15), (1, 18)) | ((1, 18), (1, 21)));
+    let is_near =
+        count_lines(oldest).zip(count_lines(newest)).is_some_and(|(old, new)| new.abs_diff(old) <= 2);
+    if oldest != newest && oldest.major > 0 && (is_near || is_lts_step) {
+        Some(Severity::Warning)
+    } else {
+        skew_severity(oldest, newest)
+    }
+}
+
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let (releases, mut tally) = group_consul_servers(facts, Severity::Critical);
     let (Some(oldest), Some(newest)) = (releases.keys().next(), releases.keys().last()) else {
         return tally.into_outcome();
     };
-    if let Some(severity) = skew_severity(*oldest, *newest) {
+    if let Some(severity) = consul_skew_severity(*oldest, *newest) {
         let problem = Problem::new(severity, "the members run different versions: {versions}");
         tally.add_problem(problem.with_value("versions", describe_releases(&releases)));
     }
@@ -218,7 +236,14 @@ mod tests {
     fn different_consul_versions_are_reported() {
         assert_problems(&CHECK, &with_consul_versions(["1.22.1"; 3]), &[]);
         assert_problems(&CHECK, &with_consul_versions(["1.22.1", "1.22.0", "1.22.1"]), &[Severity::Warning]);
-        assert_problems(&CHECK, &with_consul_versions(["1.22.1", "1.20.0", "1.22.1"]), &[Severity::Critical]);
+        for (old, new) in
+            [("1.20.0", "1.22.1"), ("1.15.4", "1.18.2"), ("1.21.5", "2.0.1"), ("1.22.7", "2.1.0")]
+        {
+            assert_problems(&CHECK, &with_consul_versions([old, new, new]), &[Severity::Warning]);
+        }
+        for (old, new) in [("1.19.0", "1.22.1"), ("1.15.4", "1.21.2"), ("1.20.5", "2.0.1")] {
+            assert_problems(&CHECK, &with_consul_versions([old, new, new]), &[Severity::Critical]);
+        }
         let mut old = consul_cluster(3);
         old.raft_stats_mut("n2").protocol = 2;
         assert_problems(&CHECK, &old, &[Severity::Critical]);

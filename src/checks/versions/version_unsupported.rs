@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn consul_is_judged_by_edition() {
-        assert_problems(&CHECK, &with_consul("2.0.1", false), &[]);
+        assert_problems(&CHECK, &with_consul("2.1.0", false), &[]);
         for ended in ["1.14.11", "1.21.6", "1.22.5"] {
             assert_problems(&CHECK, &with_consul(ended, false), &[Severity::Warning]);
         }
@@ -177,7 +177,7 @@ mod tests {
     #[test]
     fn findings_keep_their_released_keys() {
         for (sample, key, value) in [
-            (with_consul("1.14.11", false), "newest", "2.0"),
+            (with_consul("1.14.11", false), "newest", "2.1"),
             (with_consul("1.21.11+ent", true), "day", "2027-04-30"),
             (with_consul("1.22.5+ent", true), "day", "2026-10-31"),
             (with_version("3.4.45"), "ended", "2026-06-01"),

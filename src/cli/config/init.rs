@@ -179,14 +179,16 @@ fn client_url(member: &Member, target: &Target) -> Option<String> {
 }
 
 fn draw_credentials(target: &Target) -> String {
-    let tls = &target.tls;
-    let files = [("ca", &tls.ca), ("cert", &tls.cert), ("key", &tls.key)];
-    let files =
-        files.iter().filter_map(|(key, file)| Some(format!("{key} = {}", quote_path(file.as_ref()?))));
+    let files = target.tls.list_files().map(|(key, _, file)| format!("{key} = {}", quote_path(file)));
     let files: Vec<String> = files.collect();
     let mut text = String::new();
     if !files.is_empty() {
         let _ = writeln!(text, "tls = {{ {} }}", files.join(", "));
+    }
+    for (key, value) in
+        [("namespace", &target.lock_scope.namespace), ("partition", &target.lock_scope.partition)]
+    {
+        text.extend(value.iter().map(|value| format!("{key} = {}\n", quote_string(value))));
     }
     let _ = match &target.auth {
         None => Ok(()),
@@ -197,6 +199,7 @@ fn draw_credentials(target: &Target) -> String {
                 quote_string(&redact_user(user))
             )
         }
+        Some(Auth::Sasl { file, .. }) => writeln!(text, "auth = {{ jaas_file = {} }}", quote_path(file)),
         Some(Auth::Token { file: Some(file), .. }) => {
             writeln!(text, "auth = {{ token_file = {} }}", quote_path(file))
         }
@@ -284,6 +287,8 @@ mod tests {
             snapshots: None,
             members: BTreeMap::new(),
             found_here: false,
+            lock_scope: Default::default(),
+            proxy_login: None,
             dialer: Default::default(),
         };
         let text = draw_config("c", &target, &facts, &BTreeMap::new(), &BTreeMap::new(), "2026-01-01");

@@ -145,9 +145,9 @@ fn find_settings(context: &Context) -> Result<Vec<SettingReport>, Failure> {
         };
         add("endpoints", Some(target.endpoints.join(", ")));
         let path = |path: &Option<std::path::PathBuf>| path.as_ref().map(|path| path.display().to_string());
-        add("tls.ca", path(&target.tls.ca));
-        add("tls.cert", path(&target.tls.cert));
-        add("tls.key", path(&target.tls.key));
+        for (key, _, file) in target.tls.list_files() {
+            add(&format!("tls.{key}"), Some(file.display().to_string()));
+        }
         for (name, member) in &target.members {
             add(&format!("members.{name}.data_dir"), path(&member.data_dir));
             add(&format!("members.{name}.wal_dir"), path(&member.wal_dir));

@@ -153,7 +153,7 @@ pub(in crate::cli) struct UpdateArgs {
 
 /// Make another voter the leader
 ///
-/// etcd, and Consul from 1.16 on.
+/// etcd, and Consul from 1.15 on.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("targets", member_operand),

@@ -153,6 +153,8 @@ fn run_changes(
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        lock_scope: Default::default(),
+        proxy_login: None,
         dialer: Default::default(),
     };
     let question = ConsentRequest { what: "", word: "x", yes: true };

@@ -263,6 +263,8 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            lock_scope: Default::default(),
+            proxy_login: None,
             dialer: Default::default(),
         };
         let explain =

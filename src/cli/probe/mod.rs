@@ -13,7 +13,7 @@ use clap::Subcommand;
 #[derive(Debug, Subcommand)]
 pub(super) enum ProbeCommand {
     Disk(disk::DiskArgs),
-    Commit(commit::CommitArgs),
+    Commit(Box<commit::CommitArgs>),
     Tls(tls::TlsArgs),
 }
 

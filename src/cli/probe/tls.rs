@@ -39,6 +39,9 @@ pub(in crate::cli) struct TlsArgs {
     /// CA certificates [default: the system's]
     #[arg(long, value_name = "FILE")]
     cacert: Option<PathBuf>,
+    /// File that contains the password of --cacert, if that is a PKCS#12 store
+    #[arg(long, value_name = "FILE")]
+    truststore_password_file: Option<PathBuf>,
     /// Name to expect instead of the host
     #[arg(long, value_name = "NAME")]
     server_name: Option<String>,
@@ -62,6 +65,7 @@ pub(super) fn run(args: &TlsArgs, context: &Context) -> Result<u8, Failure> {
     }
     let material = TlsMaterial::load(&TlsFiles {
         ca: args.cacert.clone(),
+        truststore_password: args.truststore_password_file.clone(),
         server_name: args.server_name.clone(),
         ..TlsFiles::default()
     })?;

@@ -8,6 +8,8 @@ use crate::private;
 use crate::render::script::{EtcdctlAccess, Script, render_order, render_scripts};
 use crate::render::{self, Page, Style, escape};
 use crate::suggest::suggest_command;
+use crate::transport::tls::TlsMaterial;
+use crate::transport::tls_files::read_plain_pem;
 use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
@@ -53,7 +55,13 @@ pub(super) fn write_scripts(made: &PlannedRecovery, dir: &Path, context: &Contex
 }
 
 fn make_scripts(made: &PlannedRecovery) -> Result<Vec<Script>, Failure> {
-    render_scripts(&made.plan, &EtcdctlAccess::from_target(&made.target)).map_err(|why| {
+    let tls = &made.target.tls;
+    // etcdctl would fail only after the old members have been stopped.
+    let is_plain =
+        tls.cert.is_some() == tls.key.is_some() && TlsMaterial::load_through(tls, read_plain_pem).is_ok();
+    let scripts = render_scripts(&made.plan, &EtcdctlAccess::from_target(&made.target));
+    let why = "etcdctl needs the CA, the certificate and the key as three plain PEM files";
+    scripts.and_then(|scripts| if is_plain { Ok(scripts) } else { Err(why.into()) }).map_err(|why| {
         let seed = made.plan.members.iter().find(|member| member.becomes == MemberOutcome::Seed);
         let on = seed.map_or_else(String::new, |seed| format!(" on the host of {}", seed.name));
         Failure::refused(format!("this plan cannot be written as scripts: {why}"))

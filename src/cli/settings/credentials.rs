@@ -8,52 +8,60 @@ use crate::config::ClusterConfig;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::input::{self, InputPurpose};
-use crate::target::{Auth, Secret, Target, TlsFiles};
+use crate::target::{Auth, LockScope, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// What a backend's own client takes from the environment.
-struct VariableNames {
-    ca: &'static str,
-    cert: &'static str,
-    key: &'static str,
-    server_name: Option<&'static str>,
-}
-
-fn variable_names(backend: BackendKind) -> Option<VariableNames> {
-    match backend {
-        BackendKind::Etcd => Some(VariableNames {
-            ca: "ETCDCTL_CACERT",
-            cert: "ETCDCTL_CERT",
-            key: "ETCDCTL_KEY",
-            server_name: None,
-        }),
-        BackendKind::Consul => Some(VariableNames {
-            ca: "CONSUL_CACERT",
-            cert: "CONSUL_CLIENT_CERT",
-            key: "CONSUL_CLIENT_KEY",
-            server_name: Some("CONSUL_TLS_SERVER_NAME"),
-        }),
-        BackendKind::Zookeeper => None,
-    }
-}
-
-/// TLS files of a target that no config file declares.
+/// TLS files of a target that no config file declares. The variables are those of the system's own client.
 pub(super) fn ad_hoc_tls(backend: BackendKind, args: &TargetArgs, context: &Context) -> TlsFiles {
-    let variables = variable_names(backend);
-    let file = |flag: &Option<PathBuf>, name: Option<&str>| {
-        flag.clone().or_else(|| name.and_then(|name| context.var(name)).map(PathBuf::from))
+    let file = |name: &str| context.var(name).map(PathBuf::from);
+    let from_environment = match backend {
+        BackendKind::Etcd => TlsFiles {
+            ca: file("ETCDCTL_CACERT"),
+            cert: file("ETCDCTL_CERT"),
+            key: file("ETCDCTL_KEY"),
+            ..TlsFiles::default()
+        },
+        BackendKind::Consul => TlsFiles {
+            ca: file("CONSUL_CACERT").or_else(|| file("CONSUL_CAPATH")),
+            cert: file("CONSUL_CLIENT_CERT"),
+            key: file("CONSUL_CLIENT_KEY"),
+            server_name: context.var("CONSUL_TLS_SERVER_NAME").map(str::to_owned),
+            insecure_skip_verify: is_env_flag(context, "CONSUL_HTTP_SSL_VERIFY", false),
+            ..TlsFiles::default()
+        },
+        BackendKind::Zookeeper => TlsFiles::default(),
     };
-    let named =
-        variables.as_ref().and_then(|v| v.server_name).and_then(|name| context.var(name)).map(str::to_owned);
-    TlsFiles {
-        ca: file(&args.cacert, variables.as_ref().map(|v| v.ca)),
-        cert: file(&args.cert, variables.as_ref().map(|v| v.cert)),
-        key: file(&args.key, variables.as_ref().map(|v| v.key)),
-        server_name: args.server_name.clone().or(named),
-        insecure_skip_verify: args.insecure_skip_tls_verify
-            || (backend == BackendKind::Consul && is_env_flag(context, "CONSUL_HTTP_SSL_VERIFY", false)),
-    }
+    args.list_tls_files().or(&from_environment)
+}
+
+pub(super) fn ad_hoc_proxy_login(backend: BackendKind, context: &Context) -> Option<Secret> {
+    let login = context.var("CONSUL_HTTP_AUTH").filter(|_| backend == BackendKind::Consul)?;
+    Some(Secret::new(if login.contains(':') { login.to_owned() } else { format!("{login}:") }))
+}
+
+pub(super) fn ad_hoc_scope(backend: BackendKind, context: &Context) -> LockScope {
+    let consul = |name: &str| context.var(name).filter(|_| backend == BackendKind::Consul).map(str::to_owned);
+    LockScope { chroot: None, namespace: consul("CONSUL_NAMESPACE"), partition: consul("CONSUL_PARTITION") }
+}
+
+/// `None` if no JAAS file is given.
+fn jaas_auth(backend: BackendKind, file: Option<&PathBuf>) -> Option<Result<Option<Auth>, Failure>> {
+    let file = file?;
+    Some(match backend {
+        BackendKind::Zookeeper => super::jaas::read_login(file),
+        other => Err(Failure::usage(format!("a JAAS file is for ZooKeeper, not for {}", other.name()))),
+    })
+}
+
+/// In the order of Consul's client: the file, unless it is empty, then the token.
+fn consul_token_from_environment(context: &Context) -> Result<Option<Auth>, Failure> {
+    let token =
+        context.var("CONSUL_HTTP_TOKEN").map(|text| Auth::Token { token: Secret::new(text), file: None });
+    let Some(file) = context.var("CONSUL_HTTP_TOKEN_FILE").map(Path::new) else { return Ok(token) };
+    let is_empty =
+        input::read_input(file, InputPurpose::Token).is_ok_and(|bytes| bytes.trim_ascii().is_empty());
+    if is_empty && token.is_some() { Ok(token) } else { token_auth(file).map(Some) }
 }
 
 /// Secrets of a target that no config file declares.
@@ -62,15 +70,15 @@ pub(super) fn ad_hoc_auth(
     args: &TargetArgs,
     context: &Context,
 ) -> Result<Option<Auth>, Failure> {
+    if let Some(auth) = jaas_auth(backend, args.jaas_file.as_ref()) {
+        return auth;
+    }
     match backend {
         BackendKind::Consul => {
             refuse_password(args)?;
-            let given = args.token_file.clone();
-            match (given, context.var("CONSUL_HTTP_TOKEN"), context.var("CONSUL_HTTP_TOKEN_FILE")) {
-                (Some(file), _, _) => token_auth(&file).map(Some),
-                (None, Some(text), _) => Ok(Some(Auth::Token { token: Secret::new(text), file: None })),
-                (None, None, Some(file)) => token_auth(Path::new(&file)).map(Some),
-                (None, None, None) => Ok(None),
+            match &args.token_file {
+                Some(file) => token_auth(file).map(Some),
+                None => consul_token_from_environment(context),
             }
         }
         BackendKind::Etcd | BackendKind::Zookeeper => {
@@ -95,6 +103,18 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
         Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
         None => failure,
     };
+    if let Some(auth) = jaas_auth(cluster.backend, args.jaas_file.as_ref()) {
+        return auth;
+    }
+    if let Some(auth) = jaas_auth(cluster.backend, cluster.jaas_file.as_ref().filter(|_| args.user.is_none()))
+    {
+        let both = || Err(Failure::usage("a JAAS file and a user are given").hint("keep one of them"));
+        return cluster
+            .user
+            .as_ref()
+            .map_or(auth, |_| both())
+            .map_err(|failure| blame(Some("auth.jaas_file"), failure));
+    }
     let takes_token = match cluster.backend {
         BackendKind::Consul => true,
         BackendKind::Etcd | BackendKind::Zookeeper => false,
@@ -128,20 +148,11 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
 }
 
 /// Where Consul's own client would connect; `None` when the environment does not say.
-pub(super) fn consul_endpoints(context: &Context) -> Result<Option<Vec<String>>, Failure> {
-    let Some(text) = context.var("CONSUL_HTTP_ADDR").map(str::trim).filter(|text| !text.is_empty()) else {
-        return Ok(None);
-    };
-    if text.starts_with("unix://") {
-        return Err(Failure::usage(
-            "CONSUL_HTTP_ADDR names a socket of this machine, which quorate does not support",
-        )
-        .hint("name the servers: `quorate check consul://HOST:8500,HOST:8500`"));
-    }
+pub(super) fn consul_endpoint(context: &Context) -> Option<String> {
+    let text = context.var("CONSUL_HTTP_ADDR").map(str::trim).filter(|text| !text.is_empty())?;
     let address = text.strip_prefix("tcp://").unwrap_or(text);
     let scheme = if consul_uses_tls(context) { "https" } else { "http" };
-    let url = if address.contains("://") { address.to_owned() } else { format!("{scheme}://{address}") };
-    Ok(Some(vec![url]))
+    Some(if address.contains("://") { address.to_owned() } else { format!("{scheme}://{address}") })
 }
 
 /// Whether the environment makes Consul's own client use TLS.
@@ -230,8 +241,8 @@ fn read_secret(path: &Path, purpose: InputPurpose) -> Result<Secret, Failure> {
     };
     let bytes = input::read_input(path, purpose)
         .map_err(|error| Failure::usage(format!("cannot read {source}: {error}")))?;
-    let text = String::from_utf8(bytes)
-        .map_err(|_| Failure::usage(format!("cannot read {source}: it is not valid UTF-8")))?;
+    let text = crate::text::decode_text(&bytes)
+        .ok_or_else(|| Failure::usage(format!("cannot read {source}: it is not valid UTF-8")))?;
     if text.trim().is_empty() {
         return Err(Failure::usage(format!("{source} is empty")).hint(format!("write the {purpose} into it")));
     }

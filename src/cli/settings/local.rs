@@ -67,20 +67,18 @@ fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context
     let endpoints: Vec<String> = servers.iter().map(|server| server.endpoint.clone()).collect();
     let given = credentials::ad_hoc_tls(backend, args, context);
     let has_pair = given.cert.is_some() || given.key.is_some();
-    let own = |given: &Option<std::path::PathBuf>, found: &Option<std::path::PathBuf>| {
-        if has_pair { given.clone() } else { found.clone() }
+    let found = if has_pair {
+        TlsFiles { cert: None, key: None, keystore_password: None, ..found.clone() }
+    } else {
+        found.clone()
     };
     Ok(Target {
         name: ad_hoc_name(&endpoints),
         backend,
         endpoints,
-        tls: TlsFiles {
-            ca: given.ca.or_else(|| found.ca.clone()),
-            cert: own(&given.cert, &found.cert),
-            key: own(&given.key, &found.key),
-            server_name: given.server_name,
-            insecure_skip_verify: given.insecure_skip_verify,
-        },
+        tls: given.or(&found),
+        proxy_login: credentials::ad_hoc_proxy_login(backend, context),
+        lock_scope: credentials::ad_hoc_scope(backend, context),
         auth: credentials::ad_hoc_auth(backend, args, context)?,
         kubernetes_prefix: None,
         snapshots: None,

@@ -45,7 +45,7 @@ impl EtcdctlAccess {
     pub fn from_target(target: &Target) -> EtcdctlAccess {
         let user = match &target.auth {
             Some(Auth::Password { user, .. }) => Some(user.clone()),
-            Some(Auth::Token { .. }) | None => None,
+            Some(Auth::Token { .. } | Auth::Sasl { .. }) | None => None,
         };
         let tls = &target.tls;
         EtcdctlAccess { ca: tls.ca.clone(), cert: tls.cert.clone(), key: tls.key.clone(), user }

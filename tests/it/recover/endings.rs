@@ -107,6 +107,8 @@ fn no_ending_of_a_connection_is_an_answer_of_etcd() {
                 snapshots: None,
                 members: Default::default(),
                 found_here: false,
+                lock_scope: Default::default(),
+                proxy_login: None,
                 dialer: Default::default(),
             };
             let etcd = Etcd::open(target).expect("opens");

@@ -134,7 +134,7 @@ pub(super) fn filled(backend: &str, version: &str) -> (Cluster, Store) {
     (cluster, store)
 }
 
-pub(super) fn lose_two(cluster: &Cluster) {
+pub(crate) fn lose_two(cluster: &Cluster) {
     cluster.lab("kill", &["n2", "n3"]);
     take_disks(cluster, &[1, 2]);
     cluster.wait_for_quorum_state("lost");

@@ -65,7 +65,7 @@ impl<'a> ServerApi<'a> {
     ) -> ServerApi<'a> {
         let token = match credentials.login_for(address) {
             Some(Auth::Token { token, .. }) => Some(token),
-            Some(Auth::Password { .. }) | None => None,
+            Some(Auth::Password { .. } | Auth::Sasl { .. }) | None => None,
         };
         ServerApi { http, address, token }
     }

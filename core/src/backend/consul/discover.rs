@@ -7,7 +7,7 @@ use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::response::MemberStatus;
 use super::responses::Responses;
 use super::shared_queries::SharedQueries;
-use super::{Consul, forming, listeners, local, merge, parse_address, query, rpc_port};
+use super::{Consul, client_agent, forming, listeners, local, merge, parse_address, query, rpc_port};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
@@ -88,7 +88,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                     untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
                     untried_rpc.extend(listed.iter().filter_map(|(_, text)| Address::parse(text, false, 8300).ok()));
                     let joins = forming::list_join_addresses(&status);
-                    let guess = |join: &Address| Address { host: join.host.clone(), ..status.address.clone() };
+                    let guess = |join: &Address| status.guess_http_address(join.host.clone());
                     untried.extend(joins.iter().map(|join| (guess(join), EndpointOrigin::Discovered)));
                     untried_rpc.extend(joins);
                     let member = status.clone();
@@ -102,6 +102,11 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                         let listeners = listeners::probe_listeners(&consul.connection.credentials.dialer, &status, options.deep, deadline).await;
                         (status.address.url(), listeners)
                     });
+                } else {
+                    let guessed = client_agent::guess_server_addresses(&status).into_iter();
+                    untried.extend(guessed.map(|address| (address, EndpointOrigin::Discovered)));
+                    let listed = status.configuration.iter().flatten();
+                    untried_rpc.extend(listed.filter_map(|server| Address::parse(&server.address, false, 8300).ok()));
                 }
                 if statuses.is_empty() {
                     add_fallbacks(&responses, &mut untried, &mut untried_rpc);
@@ -158,7 +163,7 @@ fn guess_http_addresses(
     // A server on loopback shares its host with this one, and cannot have the same port.
     hosts
         .filter(|address| !address.is_loopback() && address.host != status.address.host)
-        .map(|address| Address { port: status.address.port, ..address })
+        .map(|address| status.guess_http_address(address.host))
         .chain(declared)
         .collect()
 }
@@ -177,6 +182,9 @@ fn list_servers<'a>(status: &'a MemberStatus, last: Option<&'a LastRun>) -> Vec<
 fn lacks_quorum(statuses: &[Rc<MemberStatus>]) -> bool {
     if !statuses.is_empty() && statuses.iter().all(|status| status.has_never_joined()) {
         return true;
+    }
+    if statuses.iter().any(|status| status.relayed.is_some()) {
+        return false;
     }
     let MainCluster::One { configuration, .. } = choose_main_cluster(statuses) else { return false };
     let voters: Vec<&RaftServer> = configuration.iter().filter(|server| server.voter).collect();

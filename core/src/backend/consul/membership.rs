@@ -16,7 +16,7 @@ use crate::transport::http::HttpResponse;
 use async_trait::async_trait;
 
 /// Since this version a leader can hand over to a server of choice.
-const LEADER_TRANSFER: [u32; 2] = [1, 16];
+const LEADER_TRANSFER: [u32; 2] = [1, 15];
 
 const NO_UPDATE: &str = "a Consul server announces its own address";
 
@@ -97,7 +97,7 @@ impl Membership for Consul {
         let version = leader.version.known()?;
         let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
         (numbers.as_slice() < LEADER_TRANSFER.as_slice()).then(|| ChangeObstacle {
-            why: format!("Consul {version} cannot hand leadership to a server of choice (1.16 and later can)"),
+            why: format!("Consul {version} cannot hand leadership to a server of choice (1.15 and later can)"),
             instead: format!(
                 "Restart {}, the leader: another server takes over. First: `quorate check --before-restart {}`.",
                 leader.label(),

@@ -39,6 +39,10 @@ pub(super) fn merge_facts(
         views: membership_views(statuses, &list),
         forming: forming::describe_forming_cluster(&responses, last.as_ref()),
         cluster_ids,
+        relayed_leader: statuses
+            .iter()
+            .find_map(|status| Some(status.relayed.as_ref()?.leader.clone()))
+            .filter(|id| list.contains_key(id)),
         ..consul.connection.common_facts(membership)
     };
     let native = to_consul_facts(consul, options, &responses);
@@ -188,7 +192,10 @@ fn to_endpoint(status: &MemberStatus) -> Endpoint {
     Endpoint {
         url: status.address.url(),
         origin: status.origin,
-        reach: Reachability::from_result(&status.agent, status.ms),
+        reach: match status.relayed {
+            Some(_) => Reachability::Answered { ms: status.ms },
+            None => Reachability::from_result(&status.agent, status.ms),
+        },
         member_id: status.node_id().map(str::to_owned),
         cluster_id: status.cluster_id(),
         shared_by: status.shared_by.clone(),
@@ -412,10 +419,12 @@ fn to_consul_facts(consul: &Consul, options: &ObserveOptions, responses: &Respon
     let roots = servers.map(|status| {
         Observed::from_result(status.roots.as_ref().map(|roots| roots.mesh_roots(options.now)))
     });
+    let relayed =
+        responses.statuses.iter().filter_map(|status| Some(status.relayed.as_ref()?.health.clone()));
     ConsulFacts {
         members: responses.statuses.iter().map(|status| to_consul_member(status, responses)).collect(),
         autopilot: first_known(details().map(|details| details.autopilot.clone())),
-        health: first_known(details().filter_map(|details| details.health.clone())),
+        health: first_known(details().filter_map(|details| details.health.clone()).chain(relayed)),
         keyring: gossip_keys::merge_keyring(responses),
         roots: first_known(roots),
         zones: first_known(details().filter_map(|details| details.zones.clone())),

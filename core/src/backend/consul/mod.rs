@@ -3,6 +3,7 @@
 mod agent;
 mod anonymous;
 mod commit;
+mod client_agent;
 mod connect;
 mod discover;
 mod forming;

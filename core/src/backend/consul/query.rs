@@ -7,7 +7,7 @@ use super::parse::{self, CaRoots};
 use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::find_servers_behind;
 use super::shared_queries::SharedQueries;
-use super::{Consul, gossip_keys, metrics, zones};
+use super::{Consul, client_agent, gossip_keys, metrics, zones};
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::*;
@@ -30,7 +30,7 @@ const LEADER_HOLD_MS: f64 = 7000.0;
 
 /// A read that needs a quorum. No node has this name, so the answer is small; and it is never refused, because Consul leaves out
 /// what a token may not see.
-const QUORUM_READ: &str = "catalog/node/quorate-check?consistent";
+pub(super) const QUORUM_READ: &str = "catalog/node/quorate-check?consistent";
 
 /// The server's identity, and what it knows of the others.
 pub(super) async fn query_status(
@@ -56,7 +56,17 @@ pub(super) async fn query_status(
     };
     let clock = clock::measure_clock_offset(&answer, options.now, sent, received);
     let is_consul = is_consul_response(&answer);
-    let agent = connect::require_success(answer).and_then(|answer| parse_server_agent(&answer.body));
+    let agent = connect::require_success(answer)
+        .and_then(|answer| parse::parse_json::<Agent>(&answer.body, "/v1/agent/self"));
+    if let Some(client) = agent.as_ref().ok().filter(|agent| !agent.config.server) {
+        let trouble = Trouble::new(TroubleKind::WrongService, "a client agent answers there");
+        let status = MemberStatus::failed(address.clone(), origin, ms, trouble);
+        return client_agent::ask_through_client(api, client, status, options.now, deadline).await;
+    }
+    if !is_consul && agent.is_err() && is_vault(api, deadline).await {
+        let trouble = Trouble::new(TroubleKind::WrongService, "Vault answers there, not Consul");
+        return MemberStatus::failed(address, origin, ms, trouble);
+    }
     let withheld =
         credentials.withheld_reason(&address).filter(|_| agent.as_ref().is_err_and(is_token_refusal));
     let agent = match agent {
@@ -97,18 +107,27 @@ pub(super) async fn query_status(
         roots,
         withheld,
         shared_by,
+        relayed: None,
         address,
         origin,
     }
 }
 
-fn parse_server_agent(body: &[u8]) -> Result<Agent, Trouble> {
-    let agent: Agent = parse::parse_json(body, "/v1/agent/self")?;
-    if agent.config.server {
-        return Ok(agent);
-    }
-    let detail = format!("a client agent ({}) answers there: name the servers", agent.config.node_name);
-    Err(Trouble::new(TroubleKind::WrongService, detail))
+/// Vault refuses Consul's paths as it refuses a token. This page is open, also on a sealed server.
+async fn is_vault(api: ServerApi<'_>, deadline: Deadline) -> bool {
+    let page = api.without_token().get_json::<serde_json::Value>("sys/seal-status", deadline).await;
+    page.is_ok_and(|page| page["sealed"].is_boolean())
+}
+
+pub(super) async fn query_health(
+    api: ServerApi<'_>,
+    now: Timestamp,
+    deadline: Deadline,
+) -> Result<AutopilotHealth, Trouble> {
+    let answer = api.get("operator/autopilot/health", deadline).await?;
+    // 429 means "not all healthy", with the whole answer.
+    let answer = if answer.status == 429 { answer } else { connect::require_success(answer)? };
+    parse::parse_autopilot_health(&answer.body, now)
 }
 
 async fn query_raft(
@@ -296,12 +315,8 @@ async fn query_quorum(
         details.agent_again = api.get_json("agent/self", deadline).await.ok();
     }
     if served && !shared.leader_asked.replace(true) {
-        let page = api.get("operator/autopilot/health", deadline).await.and_then(|answer| {
-            // 429 means "not all healthy", with the whole answer.
-            if answer.status == 429 { Ok(answer) } else { connect::require_success(answer) }
-        });
-        record_denial(&mut details.denied, "operator/autopilot/health", page.as_ref().err());
-        let health = page.and_then(|answer| parse::parse_autopilot_health(&answer.body, now));
+        let health = query_health(api, now, deadline).await;
+        record_denial(&mut details.denied, "operator/autopilot/health", health.as_ref().err());
         details.health = Some(Observed::from_result(health));
         if status.agent.as_ref().is_ok_and(|agent| agent.settings().enterprise) {
             let page = api.get_ok("operator/autopilot/state", deadline).await;

@@ -24,6 +24,8 @@ pub(super) struct MemberStatus {
     pub(super) withheld: Option<Trouble>,
     /// Node ids of the servers that answer there, if there are several.
     pub(super) shared_by: Vec<String>,
+    /// Set if a client agent answers there whose servers have a quorum.
+    pub(super) relayed: Option<super::client_agent::Relayed>,
 }
 
 impl MemberStatus {
@@ -46,6 +48,16 @@ impl MemberStatus {
             roots: Err(trouble),
             withheld: None,
             shared_by: Vec::new(),
+            relayed: None,
+        }
+    }
+
+    /// Where an agent on another host serves HTTP, if it is set up like this one.
+    pub(super) fn guess_http_address(&self, host: String) -> Address {
+        Address {
+            host,
+            tls: self.address.tls,
+            port: if self.address.is_socket() { 8500 } else { self.address.port },
         }
     }
 

@@ -5,11 +5,18 @@ use crate::facts::{Trouble, TroubleKind};
 use crate::target::Auth;
 use crate::transport::address::Address;
 use crate::transport::exchange::await_connection;
-use crate::transport::tls::TlsMaterial;
+use crate::transport::tls::{TlsMaterial, parse_server_name};
 use crate::transport::trouble::{classify_error, format_error_chain};
 use crate::transport::{Credentials, Deadline};
-use etcd_client::{Channel, Client, ConnectOptions, Error, Identity, TlsOptions};
+use etcd_client::{Channel, Client, ConnectOptions, Error};
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioIo;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_rustls::TlsConnector;
 use tonic::Code;
+use tonic::transport::{Endpoint, Uri};
+use tower::ServiceExt;
 
 pub(super) const LOGIN_UNANSWERED: &str =
     "the login got no answer: a password login needs a quorum; a client certificate with CN=root does not";
@@ -60,33 +67,49 @@ async fn build_client(
     options: Option<ConnectOptions>,
     deadline: Deadline,
 ) -> Result<Client, Trouble> {
-    let invalid = |error| Trouble::new(TroubleKind::DnsFailure, format_error_chain(&error));
-    let own = tonic::transport::Endpoint::from_shared(address.url()).map_err(invalid)?;
-    let endpoint = match dialer.find_route(address) {
-        Some(through) => {
-            await_connection(dialer.check_route(through), deadline).await?;
-            let routed = tonic::transport::Endpoint::from_shared(address.at_socket(through).url());
-            routed.map_err(invalid)?.origin(own.uri().clone())
-        }
-        None => own,
-    };
-    let endpoint = endpoint
-        // Shorter than the deadline, to distinguish a host that drops packets from one that accepts and does not answer.
-        .connect_timeout(deadline.remaining().mul_f32(0.9))
-        .tcp_nodelay(true);
-    let endpoint = if address.tls {
-        let mut tls = TlsOptions::new().domain_name(material.server_name().unwrap_or(&address.host));
-        if let Some((cert, key)) = material.identity_pem() {
-            tls = tls.identity(Identity::from_pem(cert, key));
-        }
-        endpoint
-            .tls_config_with_verifier(tls, material.verifier())
-            .map_err(|error| Trouble::new(TroubleKind::TlsFailure, format_error_chain(&error)))?
-    } else {
-        endpoint
-    };
-    let channel = Channel::Tonic(endpoint.connect_lazy());
+    let through = dialer.find_route(address);
+    if let Some(through) = through {
+        await_connection(dialer.check_route(through), deadline).await?;
+    }
+    let name = address
+        .tls
+        .then(|| parse_server_name(material.server_name().unwrap_or(&address.host)))
+        .transpose()?;
+    let tls = name.map(|name| (TlsConnector::from(material.client_config(&["h2"])), name));
+    let mut tcp = HttpConnector::new();
+    tcp.set_nodelay(true);
+    // Shorter than the deadline, to distinguish a host that drops packets from one that accepts and does not answer.
+    tcp.set_connect_timeout(Some(deadline.remaining().mul_f32(0.9)));
+    let invalid = |why| Trouble::new(TroubleKind::DnsFailure, why);
+    let dialled = through.map_or_else(|| address.clone(), |through| address.at_socket(through));
+    dialer
+        .check_dialable(&dialled)
+        .map_err(|error| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))?;
+    // To tonic, the connection has no TLS: its own refuses client certificates of X.509 version 1.
+    let endpoint = Endpoint::from_shared(Address { tls: false, ..dialled }.url());
+    let endpoint = endpoint.map_err(|error| invalid(format_error_chain(&error)))?;
+    let origin = format!("{}://{}", if address.tls { "https" } else { "http" }, address.http_host());
+    let endpoint = endpoint.origin(origin.parse::<Uri>().map_err(|error| invalid(error.to_string()))?);
+    let connector = tower::service_fn(move |uri| open_stream(tcp.clone(), tls.clone(), uri));
+    let channel = Channel::Tonic(endpoint.connect_with_connector_lazy(connector));
     Client::from_channel(channel, options).await.map_err(|error| classify_client_error(&error))
+}
+
+trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
+
+async fn open_stream(
+    tcp: HttpConnector,
+    tls: Option<(TlsConnector, ServerName<'static>)>,
+    uri: Uri,
+) -> Result<TokioIo<Box<dyn ByteStream>>, Box<dyn std::error::Error + Send + Sync>> {
+    let stream = tcp.oneshot(uri).await?.into_inner();
+    let Some((tls, name)) = tls else { return Ok(TokioIo::new(Box::new(stream))) };
+    let stream = tls.connect(name, stream).await?;
+    match stream.get_ref().1.alpn_protocol() {
+        Some(b"h2") => Ok(TokioIo::new(Box::new(stream))),
+        _ => Err("HTTP/2 was not negotiated".into()),
+    }
 }
 
 pub async fn await_response<T>(

@@ -53,7 +53,11 @@ pub(super) fn advertised_sockets(
     // A learner serves no member list: the others know its sockets.
     let mut lists = statuses.iter().filter_map(|status| status.members.as_ref().ok()).chain(peer_list);
     if let Some(listed) = lists.find_map(|list| list.get(&answer.member_id)) {
-        sockets.extend(parse_sockets(ListenerKind::Client, &listed.client_urls, 2379));
+        // A Unix socket that a member advertises is not opened.
+        sockets.extend(
+            parse_sockets(ListenerKind::Client, &listed.client_urls, 2379)
+                .filter(|socket| !socket.address.is_socket()),
+        );
         // Plaintext peer ports are probed by `peer_port_sockets`.
         let peer_sockets = parse_sockets(ListenerKind::Peer, &listed.peer_urls, 2380);
         sockets.extend(peer_sockets.filter(|socket| socket.address.tls));

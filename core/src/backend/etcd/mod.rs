@@ -80,6 +80,8 @@ fn open_sample() -> Etcd {
         snapshots: None,
         members: std::collections::BTreeMap::new(),
         found_here: false,
+        lock_scope: Default::default(),
+        proxy_login: None,
         dialer: Default::default(),
     };
     Etcd::open(target).expect("an address")

@@ -2,7 +2,7 @@
 //! touching a znode. The server's own member list is read in it.
 
 use super::relay::Relay;
-use super::{Zookeeper, parse};
+use super::{Zookeeper, login, parse};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
 use crate::facts::{Observed, QuorumRead, Trouble, TroubleKind, ZookeeperConfig};
 use crate::target::Auth;
@@ -111,14 +111,20 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// `timeout`: how long the server keeps the session after our last message.
+    /// Logs in only if the server requires it. `timeout`: how long the server keeps the session after our last message.
     pub(super) async fn open(
         zookeeper: &Zookeeper,
         address: &Address,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
-        Session::open_as(zookeeper, address, None, timeout, deadline).await
+        let has_login = zookeeper.connection.credentials.login_for(address).is_some();
+        match Session::open_as(zookeeper, address, None, timeout, deadline).await {
+            Err(trouble) if has_login && trouble.kind == TroubleKind::Unauthenticated => {
+                Session::open_logged_in(zookeeper, address, timeout, deadline).await
+            }
+            opened => opened,
+        }
     }
 
     /// With the target's user and password, if this address may receive them.
@@ -128,24 +134,21 @@ impl Session {
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
-        let login = match zookeeper.connection.credentials.login_for(address) {
-            Some(Auth::Password { user, password, .. }) => Some(format!("{user}:{}", password.expose())),
-            Some(Auth::Token { .. }) | None => None,
-        };
+        let login = zookeeper.connection.credentials.login_for(address);
         Session::open_as(zookeeper, address, login, timeout, deadline).await
     }
 
     async fn open_as(
         zookeeper: &Zookeeper,
         address: &Address,
-        login: Option<String>,
+        login: Option<&Auth>,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
         let credentials = &zookeeper.connection.credentials;
         let is_refused = |session: &Result<_, Trouble>| session.as_ref().is_err_and(is_closed_without_answer);
         let session = retry_if_refused(deadline, is_refused, || {
-            Session::try_open(credentials, address, login.as_deref(), timeout, deadline)
+            Session::try_open(credentials, address, login, timeout, deadline)
         });
         session.await.map_err(|trouble| credentials.explain_refusal(trouble, address))
     }
@@ -153,20 +156,20 @@ impl Session {
     async fn try_open(
         credentials: &Credentials,
         address: &Address,
-        login: Option<&str>,
+        login: Option<&Auth>,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
         let relay = Relay::open(credentials, address, deadline).await?;
         let server = relay.url();
-        let mut connector = Client::connector().with_session_timeout(timeout).with_fail_eagerly();
-        if let Some(login) = login {
-            connector = connector.with_auth("digest", login.as_bytes());
-        }
-        match deadline.run(async { connector.connect(&server).await }).await {
+        let connector = || Client::connector().with_session_timeout(timeout).with_fail_eagerly();
+        match deadline.run(login::connect(connector, &server, login, "/")).await {
             None => Err(Trouble::new(TroubleKind::NoAnswer, "a session was not opened in time")),
             Some(Ok(client)) => Ok(Session { client, relay }),
-            Some(Err(error)) => Err(relay.refusal().unwrap_or_else(|| classify_connect_error(&error))),
+            Some(Err(error)) => {
+                let known = login::explain_refusal(&error, login).or_else(|| relay.refusal());
+                Err(known.unwrap_or_else(|| classify_connect_error(&error)))
+            }
         }
     }
 

@@ -43,7 +43,7 @@ impl Zookeeper {
     /// Whether the server answers that it does not serve. That costs it less than to refuse a session.
     pub async fn reports_no_service(&self, endpoint: &str, deadline: Deadline) -> bool {
         let Ok(address) = self.member_address(endpoint) else { return false };
-        matches!(query::query_srvr(self, &address, deadline).await, Ok(ServingState::NotServing))
+        matches!(query::query_srvr(self, &address, deadline).await, Ok(ServingState::NotServing { .. }))
     }
 }
 

@@ -1,13 +1,11 @@
 //! A session that outlives its server: the client moves it to another one.
 
-use super::Zookeeper;
-use super::connect::classify_session_error;
 use super::relay::{CLOSE_TIMEOUT, Relay};
+use super::{Zookeeper, login};
 use crate::facts::{Trouble, TroubleKind};
-use crate::target::Auth;
 use crate::transport::Deadline;
 use std::time::Duration;
-use zookeeper_client::{Client, Error};
+use zookeeper_client::Client;
 
 /// Part of the session's timeout after which a silent server is left for the next.
 const SILENCE_PARTS: u32 = 5;
@@ -32,19 +30,18 @@ impl EnsembleSession {
             relays.push(Relay::open_on_demand(credentials, address).await?);
         }
         let servers: Vec<String> = relays.iter().map(Relay::url).collect();
-        let mut connector = Client::connector()
-            .with_session_timeout(timeout)
-            .with_connection_timeout(timeout / SILENCE_PARTS)
-            .with_fail_eagerly();
-        if let Some(Auth::Password { user, password, .. }) =
-            addresses.first().and_then(|address| credentials.login_for(address))
-        {
-            connector = connector.with_auth("digest", format!("{user}:{}", password.expose()).as_bytes());
-        }
-        match deadline.run(connector.connect(&servers.join(","))).await {
+        let connector = || {
+            let connector = Client::connector().with_session_timeout(timeout);
+            connector.with_connection_timeout(timeout / SILENCE_PARTS).with_fail_eagerly()
+        };
+        let login = addresses.first().and_then(|address| credentials.login_for(address));
+        let root = zookeeper.connection.target.lock_scope.chroot.as_deref().unwrap_or("/");
+        match deadline.run(login::connect(connector, &servers.join(","), login, root)).await {
             Some(Ok(client)) => Ok(EnsembleSession { client, relays }),
-            Some(Err(Error::AuthFailed)) => Err(classify_session_error(&Error::AuthFailed)),
-            _ => Err(explain_failure(&relays)),
+            Some(Err(error)) => {
+                Err(login::explain_refusal(&error, login).unwrap_or_else(|| explain_failure(&relays)))
+            }
+            None => Err(explain_failure(&relays)),
         }
     }
 

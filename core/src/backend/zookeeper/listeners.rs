@@ -150,7 +150,7 @@ pub(super) async fn answers_plaintext(zookeeper: &Zookeeper, address: &Address, 
     match client_port::try_word(zookeeper, address, "srvr", &TlsMaterial::anonymous(), deadline).await {
         Ok(text) => match parse::classify_word_answer(&text) {
             WordAnswer::Answered(text) => parse::parse_srvr(&text).is_some(),
-            WordAnswer::NotListed | WordAnswer::NotServing => true,
+            WordAnswer::NotListed | WordAnswer::NotServing { .. } => true,
         },
         Err(_) => false,
     }

@@ -13,12 +13,12 @@ use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec, Process};
 use crate::listener::certificate;
 use crate::target::DeclaredMember;
+use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
+use crate::transport::tls_files::{KEY_STORE_PASSWORD, TlsFileError, TlsReader};
 use crate::{offline, trust};
 use jiff::Timestamp;
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
 use std::collections::BTreeMap;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
@@ -169,7 +169,7 @@ impl ServerProcess {
         let class = words.iter().position(|word| SERVER_CLASSES.contains(word))?;
         let path = Path::new(words.get(class + 1)?);
         let path = if path.is_absolute() { path.to_owned() } else { process.cwd.as_ref()?.join(path) };
-        let text = trust::read_text(&path).ok()?;
+        let text = trust::read_properties(&path).ok()?;
         let options = words[..class].iter().filter_map(|word| word.strip_prefix("-D")?.split_once('='));
         Some(ServerProcess {
             pid: process.id.pid,
@@ -204,7 +204,7 @@ impl ServerProcess {
         // The server reads this property of its command line, whatever the file has.
         let passed_on = settings.iter().filter(|(key, _)| *key != "multiAddress.enabled");
         properties.extend(passed_on.map(|(key, value)| parse::to_property(key, value)));
-        let dynamic = settings.get("dynamicConfigFile").and_then(|path| trust::read_text(path).ok());
+        let dynamic = settings.get("dynamicConfigFile").and_then(|path| trust::read_properties(path).ok());
         LocalFacts {
             list: dynamic
                 .as_deref()
@@ -216,7 +216,7 @@ impl ServerProcess {
                 exposed: self.exposed_files(&settings),
                 swapped_bytes: read_swapped_bytes(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
-                stores: read_key_stores(&settings, now),
+                stores: read_key_stores(&settings, &self.text, now),
                 files: None,
             }),
             file: Observed::Known(settings),
@@ -275,14 +275,25 @@ fn find_newest_snapshot(dir: &Path, now: Timestamp) -> Option<ZookeeperSnapshot>
     files.filter_map(to_snapshot).max_by_key(|snapshot| snapshot.zxid)
 }
 
-/// The certificates that are in the files now. JKS and PKCS12 stores are not opened.
-fn read_key_stores(settings: &Settings, now: Timestamp) -> BTreeMap<String, ZookeeperKeyStore> {
+/// The certificates that are in the files now. `text` is that of the `zoo.cfg`, with its passwords.
+fn read_key_stores(settings: &Settings, text: &str, now: Timestamp) -> BTreeMap<String, ZookeeperKeyStore> {
     let store = |prefix: &str| {
         let path = settings.get(&format!("{prefix}.keyStore.location"))?;
-        let leaf = CertificateDer::from_pem_slice(
-            &trust::read_limited(Path::new(path), trust::SETTINGS_LIMIT).ok()?,
-        )
-        .ok()?;
+        let password_file = settings.get(&format!("{prefix}.keyStore.passwordPath"));
+        let key = format!("{prefix}.keyStore.password");
+        let written =
+            parse::list_settings(text).filter(|(name, _)| *name == key).last().unwrap_or_default().1;
+        let read = |what, path: &Path| match what {
+            KEY_STORE_PASSWORD if password_file.is_none() => Ok(written.clone().into_bytes()),
+            _ => trust::read_limited(path, trust::SETTINGS_LIMIT)
+                .map_err(|source| TlsFileError::Unreadable { what, path: path.into(), source }),
+        };
+        let files = TlsFiles {
+            cert: Some(path.into()),
+            keystore_password: Some(password_file.map(PathBuf::from).unwrap_or_default()),
+            ..TlsFiles::default()
+        };
+        let leaf = TlsReader { files: &files, read: &read }.read_leaf()?;
         let leaf = certificate::parse_certificate(&leaf).ok()?;
         let outside_validity = !leaf.is_valid_at(now);
         Some((

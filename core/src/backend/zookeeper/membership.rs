@@ -129,6 +129,10 @@ impl Membership for Zookeeper {
     }
 
     fn find_obstacle(&self, facts: &Facts, change: ProposedChange<'_>) -> Option<ChangeObstacle> {
+        if facts.is_keeper() {
+            let why = "this is ClickHouse Keeper, which quorate only checks".to_owned();
+            return Some(ChangeObstacle { why, instead: "Use `clickhouse keeper-client`.".to_owned() });
+        }
         let leader = facts.common.members.iter().find(|member| member.role == Role::Leader);
         let leader = leader.map_or_else(|| "the leader".to_owned(), |member| member.label());
         if let ProposedChange::MoveLeader = change {

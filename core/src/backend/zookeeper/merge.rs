@@ -56,6 +56,13 @@ pub(super) fn merge_facts(
     };
     let native = ZookeeperFacts {
         members: natives,
+        is_keeper: servers.iter().any(|server| {
+            matches!(
+                server.state,
+                Ok(ServingState::NotServing { is_keeper: true }
+                    | ServingState::Serving(ZookeeperSrvr { is_keeper: true, .. }))
+            )
+        }),
         // A server that was given by two names is one.
         addresses_given: zookeeper.connection.addresses.len().saturating_sub(members.aliases.len()),
         root_open: first_known(|session| &session.root_open),
@@ -73,7 +80,7 @@ struct Leader {
 fn find_leaders(servers: &[ServerResponse], members: &Members) -> Vec<Leader> {
     let leaders = members.responses.iter().filter_map(|(key, index)| {
         let srvr = servers[*index].latest_srvr().filter(|srvr| is_leading(srvr))?;
-        Some(Leader { key: key.clone(), epoch: srvr.zxid >> 32 })
+        Some(Leader { key: key.clone(), epoch: srvr.epoch() })
     });
     leaders.collect()
 }
@@ -155,7 +162,7 @@ impl MemberMerger<'_> {
                 None => no_answer(),
             },
             leader: server.map_or_else(no_answer, |server| self.merge_leader(key, server, &quorum_read)),
-            term: srvr.map_or_else(no_answer, |srvr| Observed::Known(srvr.zxid >> 32)),
+            term: srvr.map_or_else(no_answer, |srvr| Observed::Known(srvr.epoch())),
             quorum_read,
             log_sync: match index {
                 Some(index) if server.is_some() => {
@@ -196,7 +203,7 @@ impl MemberMerger<'_> {
             let own = own_member_list(server).known().copied();
             let mut own = own.into_iter().flat_map(|list| list.servers.values());
             let quorum = listed.get(&leader.key).and_then(|member| member.peer_urls.first());
-            leader.epoch == srvr.zxid >> 32 && own.any(|entry| Some(&entry.quorum) == quorum)
+            leader.epoch == srvr.epoch() && own.any(|entry| Some(&entry.quorum) == quorum)
         };
         match self.leaders.iter().find(is_in_own_list) {
             Some(leader) => Observed::Known(Some(leader.key.clone())),
@@ -268,7 +275,7 @@ impl MemberMerger<'_> {
                 return Some(key);
             }
         }
-        let epoch = srvr.zxid >> 32;
+        let epoch = srvr.epoch();
         let same = self.leaders.iter().find(|leader| leader.epoch == epoch);
         let newer = self.leaders.iter().filter(|leader| leader.epoch > epoch);
         same.or_else(|| newer.max_by_key(|leader| leader.epoch)).map(|leader| leader.key.clone())
@@ -354,7 +361,7 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
     };
     let why = match &server.state {
         Ok(ServingState::Serving(_)) => String::new(),
-        Ok(ServingState::NotServing) => "it is not currently serving requests".into(),
+        Ok(ServingState::NotServing { .. }) => "it is not currently serving requests".into(),
         Ok(ServingState::Mute) => server.explain_missing_srvr().into(),
         Err(trouble) => trouble.to_string(),
     };
@@ -364,7 +371,7 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
         id: key,
         name,
         endpoint: authority,
-        not_serving: matches!(server.state, Ok(ServingState::NotServing)),
+        not_serving: matches!(server.state, Ok(ServingState::NotServing { .. })),
         srvr: Observed::from_option(server.latest_srvr().cloned(), &why),
         zxid: Observed::from_option(server.latest_srvr().map(|srvr| srvr.zxid), &why),
         zxid_before: Observed::from_option(server.first_srvr().map(|srvr| srvr.zxid), &why),

@@ -22,6 +22,7 @@ pub(crate) mod parse;
 mod query;
 mod relay;
 mod response;
+mod login;
 mod shared_address;
 mod snapshots;
 mod wildcard_line;

@@ -1,7 +1,9 @@
 //! ZooKeeper's spelling to facts. Pure; whatever a server sends is read or refused, never trusted.
 
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperServer, ZookeeperSrvr};
-pub(crate) use crate::format::zookeeper::settings::{is_secret, parse_settings, redact_setting};
+pub(crate) use crate::format::zookeeper::settings::{
+    is_secret, list_settings, parse_reported_settings, parse_settings, redact_setting,
+};
 use crate::transport::limits::check_member_list;
 use std::collections::BTreeMap;
 
@@ -16,14 +18,18 @@ pub(super) enum WordAnswer {
     /// The word is not in the server's whitelist.
     NotListed,
     /// The server runs, and has no quorum or is synchronising.
-    NotServing,
+    NotServing {
+        is_keeper: bool,
+    },
 }
 
 pub(super) fn classify_word_answer(text: &str) -> WordAnswer {
     if text.contains("is not executed because it is not in the whitelist") {
         WordAnswer::NotListed
     } else if text.starts_with("This ZooKeeper instance is not currently serving requests") {
-        WordAnswer::NotServing
+        WordAnswer::NotServing { is_keeper: false }
+    } else if text.starts_with("This instance is not currently serving requests") {
+        WordAnswer::NotServing { is_keeper: true }
     } else {
         WordAnswer::Answered(text.to_owned())
     }
@@ -38,8 +44,15 @@ pub(super) fn parse_srvr(text: &str) -> Option<ZookeeperSrvr> {
         let value = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));
         value.map(str::trim)
     };
-    let version = field("Zookeeper version")?.split(['-', ',', ' ']).next()?.to_owned();
-    let zxid = u64::from_str_radix(field("Zxid")?.strip_prefix("0x")?, 16).ok()?;
+    let keeper = field("ClickHouse Keeper version").map(|version| version.trim_start_matches('v'));
+    let version = keeper.or_else(|| field("Zookeeper version"))?.split(['-', ',', ' ']).next()?;
+    // Keeper's fourth number is that of the build.
+    let version = version.split('.').take(3).collect::<Vec<_>>().join(".");
+    let zxid = match field("Zxid")?.strip_prefix("0x") {
+        Some(hex) => u64::from_str_radix(hex, 16).ok()?,
+        // Older releases of Keeper.
+        None => keeper.and(field("Zxid"))?.parse().ok()?,
+    };
     let number = |name: &str| field(name)?.parse::<u64>().ok();
     // The line after the mode: without it the mode itself may be half a word.
     let nodes = number("Node count")?;
@@ -50,6 +63,7 @@ pub(super) fn parse_srvr(text: &str) -> Option<ZookeeperSrvr> {
     let latency_max_ms = latency.next().flatten();
     Some(ZookeeperSrvr {
         version,
+        is_keeper: keeper.is_some(),
         mode: field("Mode")?.to_owned(),
         read_only: read_only || field("Mode") == Some("read-only"),
         zxid,
@@ -220,10 +234,8 @@ const COUNTERS_NAMED_COUNT: &[&str] = &[
 /// Reads the member list: `/zookeeper/config`, or the lines of a `zoo.cfg`. `None` when it names no server.
 pub(crate) fn parse_member_list(text: &str) -> Option<ZookeeperConfig> {
     let mut config = ZookeeperConfig::default();
-    for line in text.lines() {
-        let Some((key, value)) = line.split_once('=').map(|(key, value)| (key.trim(), value.trim())) else {
-            continue;
-        };
+    for (key, value) in list_settings(text) {
+        let value = value.as_str();
         if key == "version" {
             config.version = u64::from_str_radix(value, 16).ok();
         } else if let Some(id) = key.strip_prefix("group.") {

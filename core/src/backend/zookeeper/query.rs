@@ -54,7 +54,7 @@ pub(super) async fn query_server(
     let read_at = clock::wall_time(options.now, deadline.elapsed_ms());
     let response = ServerResponse {
         metrics: choose_metrics(words.mntr.map(|text| parse::parse_mntr(text)), &admin, read_at),
-        conf: words.conf.map(|text| parse::parse_settings(text)),
+        conf: words.conf.map(|text| parse::parse_reported_settings(text)),
         any_word: words.any,
         session,
         admin,
@@ -110,7 +110,7 @@ impl OtherWords {
         let query_word = |word: &'static str, is_known: bool| async move {
             match state {
                 _ if is_known => Observed::unknown("the AdminServer reports it"),
-                Ok(ServingState::NotServing) => Observed::unknown("the server is not serving"),
+                Ok(ServingState::NotServing { .. }) => Observed::unknown("the server is not serving"),
                 _ => to_word_text(word, ask_word(word).await),
             }
         };
@@ -122,7 +122,7 @@ impl OtherWords {
             None => match ask_word("gtmk").await.map(|text| parse::classify_word_answer(&text)) {
                 Ok(WordAnswer::Answered(_)) => Observed::Known(true),
                 Ok(WordAnswer::NotListed) => Observed::Known(false),
-                Ok(WordAnswer::NotServing) => Observed::unknown("the server is not serving"),
+                Ok(WordAnswer::NotServing { .. }) => Observed::unknown("the server is not serving"),
                 Err(trouble) => Observed::unknown(trouble.to_string()),
             },
         };
@@ -189,7 +189,7 @@ fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Observed<String
     match outcome.map(|text| parse::classify_word_answer(&text)) {
         Ok(WordAnswer::Answered(text)) => Observed::Known(text),
         Ok(WordAnswer::NotListed) => Observed::unknown(explain_not_listed(name)),
-        Ok(WordAnswer::NotServing) => Observed::unknown("the server is not serving"),
+        Ok(WordAnswer::NotServing { .. }) => Observed::unknown("the server is not serving"),
         Err(trouble) => Observed::unknown(trouble.to_string()),
     }
 }
@@ -243,7 +243,7 @@ pub(super) async fn query_srvr(
     };
     let text = text.map_err(|trouble| credentials.explain_refusal(trouble, address))?;
     match parse::classify_word_answer(&text) {
-        WordAnswer::NotServing => Ok(ServingState::NotServing),
+        WordAnswer::NotServing { is_keeper } => Ok(ServingState::NotServing { is_keeper }),
         WordAnswer::NotListed => Ok(ServingState::Mute),
         WordAnswer::Answered(text) => match parse::parse_srvr(&text) {
             Some(srvr) => Ok(ServingState::Serving(srvr)),

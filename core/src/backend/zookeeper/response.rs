@@ -15,7 +15,9 @@ use std::collections::BTreeMap;
 pub(super) enum ServingState {
     Serving(ZookeeperSrvr),
     /// The server runs, but has no quorum or is synchronising.
-    NotServing,
+    NotServing {
+        is_keeper: bool,
+    },
     /// The server's whitelist lacks even `srvr`, or it is not known which server has answered it.
     Mute,
 }

@@ -26,7 +26,7 @@ impl Snapshots for Zookeeper {
         let url = format!("{}/commands/snapshot?streaming=true", admin.url());
         // Without a user, the server knows us by our address.
         let login = match self.connection.credentials.login_for(&admin) {
-            Some(Auth::Password { user, password, .. }) => {
+            Some(Auth::Password { user, password, .. } | Auth::Sasl { user, password, .. }) => {
                 Secret::new(format!("digest {user}:{}", password.expose()))
             }
             Some(Auth::Token { .. }) | None => Secret::new("ip address"),

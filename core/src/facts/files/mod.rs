@@ -112,6 +112,10 @@ impl FileFacts {
 const NO_CLUSTER_REASON: &str = "this check used a file, not a running cluster";
 
 impl Facts {
+    pub fn is_keeper(&self) -> bool {
+        matches!(&self.native, NativeFacts::Zookeeper(zookeeper) if zookeeper.is_keeper)
+    }
+
     /// Facts for files instead of a cluster: only the name is known.
     pub fn from_files(files: &FileFacts, now: Timestamp) -> Facts {
         let native = match files.backend() {
@@ -147,6 +151,7 @@ impl Facts {
                 machines: Default::default(),
                 votes: super::VoteRule::Majority,
                 forming: None,
+                relayed_leader: None,
                 drills: None,
                 unlisted: Vec::new(),
             },

@@ -1,14 +1,23 @@
 //! Settings of a server as text: `zoo.cfg`, its dynamic file, and the answer to `conf`.
 
+use crate::format::java::properties::parse_properties;
 use std::collections::BTreeMap;
 
-/// Reads lines `KEY=VALUE`: the answer to `conf`, or a `zoo.cfg`. The last line for a key applies.
+/// Reads a `zoo.cfg` or its dynamic file. The last line for a key applies.
 pub(crate) fn parse_settings(text: &str) -> BTreeMap<String, String> {
-    let lines = text.lines().map(str::trim).filter(|line| !line.starts_with(['#', '!']));
-    lines
-        .filter_map(|line| line.split_once('='))
-        .map(|(key, value)| redact_setting(key.trim(), value.trim()))
-        .collect()
+    list_settings(text).map(|(key, value)| redact_setting(&key, &value)).collect()
+}
+
+/// With secrets. The server trims what Java has read.
+pub(crate) fn list_settings(text: &str) -> impl Iterator<Item = (String, String)> {
+    let trim = |text: String| text.trim_matches(|c| c <= ' ').to_owned();
+    parse_properties(text).map(move |(key, value)| (trim(key), trim(value)))
+}
+
+/// Reads the answer to `conf`: lines `KEY=VALUE`, in which nothing is escaped.
+pub(crate) fn parse_reported_settings(text: &str) -> BTreeMap<String, String> {
+    let pairs = text.lines().filter_map(|line| line.split_once('='));
+    pairs.map(|(key, value)| redact_setting(key.trim(), value.trim())).collect()
 }
 
 /// Replaces a secret by [`REDACTED`].

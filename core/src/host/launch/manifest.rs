@@ -15,6 +15,8 @@ pub struct PodContainer {
     /// Only files of the host: the others are in the container.
     pub paths: PathMap,
     pub liveness_probe: Option<Probe>,
+    /// `runAsUser`; without it, the image decides.
+    pub user: Option<u32>,
 }
 
 /// A probe of a container. One that only opens a TCP connection has neither field.
@@ -65,6 +67,13 @@ struct PodSpec {
     containers: Vec<Container>,
     #[serde(default)]
     volumes: Vec<Volume>,
+    security_context: Option<SecurityContext>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct SecurityContext {
+    run_as_user: Option<u32>,
 }
 
 #[derive(Deserialize)]
@@ -81,6 +90,7 @@ struct Container {
     volume_mounts: Vec<VolumeMount>,
     working_dir: Option<PathBuf>,
     liveness_probe: Option<Probe>,
+    security_context: Option<SecurityContext>,
 }
 
 #[derive(Deserialize)]
@@ -115,11 +125,11 @@ pub fn parse_manifest(text: &str) -> Result<Vec<PodContainer>, String> {
     let documents: Vec<Manifest> =
         serde_saphyr::from_multiple(text).map_err(|error| describe_yaml_error(&error))?;
     let spec = documents.into_iter().next().map(|manifest| manifest.spec).unwrap_or_default();
-    Ok(spec.containers.iter().map(|container| container.describe(&spec.volumes)).collect())
+    Ok(spec.containers.iter().map(|container| container.describe(&spec)).collect())
 }
 
 impl Container {
-    fn describe(&self, volumes: &[Volume]) -> PodContainer {
+    fn describe(&self, pod: &PodSpec) -> PodContainer {
         let variables = self.env.iter();
         PodContainer {
             command: LaunchCommand {
@@ -128,9 +138,12 @@ impl Container {
                 cwd: self.working_dir.clone().unwrap_or_else(|| "/".into()),
             },
             liveness_probe: self.liveness_probe.clone(),
+            user: [self.security_context, pod.security_context]
+                .into_iter()
+                .find_map(|context| context?.run_as_user),
             image: self.image.clone().unwrap_or_default(),
             paths: PathMap::new(
-                self.volume_mounts.iter().filter_map(|mount| mount.locate(volumes)).collect(),
+                self.volume_mounts.iter().filter_map(|mount| mount.locate(&pod.volumes)).collect(),
             ),
         }
     }

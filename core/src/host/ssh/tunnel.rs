@@ -3,7 +3,7 @@
 use super::{SshHost, SshOptions};
 use crate::address::Address;
 use crate::deadline::Deadline;
-use crate::dialer::{Dialer, Route};
+use crate::dialer::{Dialer, Route, start_runtime};
 use crate::host::{HOST_TIMEOUT, Host};
 use crate::trust;
 use async_trait::async_trait;
@@ -12,10 +12,9 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::OwnedFd;
 use std::process::Stdio;
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::task::AbortHandle;
 
@@ -43,18 +42,6 @@ pub fn add_tunnels(mut dialer: Dialer, destination: &str, addresses: &[Address])
         dialer = dialer.with_route(&address.host, address.port, Tunnel { socket, end, task });
     }
     Ok(dialer)
-}
-
-/// Tunnels outlive the runtimes of a command, so they share one of their own.
-fn start_runtime() -> io::Result<Handle> {
-    static RUNTIME: OnceLock<Handle> = OnceLock::new();
-    if let Some(handle) = RUNTIME.get() {
-        return Ok(handle.clone());
-    }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let handle = runtime.handle().clone();
-    std::thread::Builder::new().spawn(move || runtime.block_on(std::future::pending::<()>()))?;
-    Ok(RUNTIME.get_or_init(|| handle).clone())
 }
 
 #[derive(Debug)]

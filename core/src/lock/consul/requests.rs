@@ -7,11 +7,26 @@ use crate::backend::consul::{
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::gateway::{RetryAfter, describe_gateway_answer, describe_rate_limit};
 use crate::lock::repeat::repeat;
+use crate::target::LockScope;
 use crate::transport::Deadline;
 use crate::transport::http::HttpResponse;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
+
+/// As `consul lock` does. A recovery raises the epoch of the tokens in the default namespace, so it is read there.
+fn add_scope(path: &str, scope: &LockScope) -> String {
+    let mut path = path.to_owned();
+    let is_epoch = path.starts_with(&format!("kv/{}/epoch", crate::lock::OWN_PREFIX));
+    for (key, value) in [("ns", &scope.namespace), ("partition", &scope.partition)] {
+        if let Some(value) = value {
+            let value = if is_epoch { "default" } else { value };
+            let value = percent_encoding::utf8_percent_encode(value, percent_encoding::NON_ALPHANUMERIC);
+            path = format!("{path}{}{key}={value}", if path.contains('?') { '&' } else { '?' });
+        }
+    }
+    path
+}
 
 impl ConsulLocks {
     /// A PUT if there is a body.
@@ -46,6 +61,7 @@ impl ConsulLocks {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let server = ServerConnection::open(&self.consul, &self.endpoints[at])?;
+        let path = &add_scope(path, &self.scope);
         match body {
             Some(body) => server.api().put(path, body, deadline).await,
             None => server.api().get(path, deadline).await,

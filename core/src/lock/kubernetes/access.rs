@@ -5,8 +5,8 @@ use crate::format::base64::decode_base64;
 use crate::input::{InputPurpose, read_input};
 use crate::target::{Secret, TlsFiles};
 use crate::transport::http::HttpClient;
-use crate::transport::pem::read_pem;
 use crate::transport::tls::TlsMaterial;
+use crate::transport::tls_files::read_tls_file;
 use crate::trust;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -120,8 +120,9 @@ fn load_tls(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsMaterial, Str
         key: file("client-key-data", &user.client_key_data, &user.client_key)?,
         server_name: cluster.tls_server_name.clone(),
         insecure_skip_verify: cluster.insecure_skip_tls_verify,
+        ..TlsFiles::default()
     };
-    let read = |what, path: &Path| inline.get(path).cloned().map_or_else(|| read_pem(what, path), Ok);
+    let read = |what, path: &Path| inline.get(path).cloned().map_or_else(|| read_tls_file(what, path), Ok);
     TlsMaterial::load_through(&files, read).map_err(|error| error.to_string())
 }
 

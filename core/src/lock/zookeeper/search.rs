@@ -7,9 +7,9 @@ use zookeeper_client::{Client, Error};
 pub(super) const MAX_SEARCHED: usize = 20_000;
 
 /// Returns whether all znodes were searched, too.
-pub(super) async fn search_locks(client: &Client) -> Result<(Vec<String>, bool), Error> {
+pub(super) async fn search_locks(client: &Client, root: &str) -> Result<(Vec<String>, bool), Error> {
     let mut names = Vec::new();
-    let mut waiting = vec![String::new()];
+    let mut waiting = vec![root.to_owned()];
     let mut searched = 0;
     while let Some(path) = waiting.pop() {
         searched += 1;
@@ -21,7 +21,7 @@ pub(super) async fn search_locks(client: &Client) -> Result<(Vec<String>, bool),
             children => children?,
         };
         if children.iter().any(|node| read_sequence(node).is_some()) {
-            names.push(path.clone());
+            names.push(path[root.len()..].to_owned());
         }
         let others = children.iter().filter(|node| read_sequence(node).is_none());
         waiting.extend(others.map(|node| format!("{path}/{node}")).filter(|path| path != "/zookeeper"));

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 /// Reads the other files. `config` is the path of the `zoo.cfg` with this text.
 pub(crate) fn read_start_files(config: &Path, text: &str) -> ZookeeperStartFiles {
     let file = parse_settings(text);
-    let dynamic = file.get("dynamicConfigFile").and_then(|path| trust::read_text(path).ok());
+    let dynamic = file.get("dynamicConfigFile").and_then(|path| trust::read_properties(path).ok());
     let myid = file.get("dataDir").and_then(|dir| trust::read_text(Path::new(dir).join("myid")).ok());
     let next = PathBuf::from(format!("{}.dynamic.next", config.display()));
     ZookeeperStartFiles {
@@ -50,7 +50,12 @@ impl ServerConfig {
 
 /// The text of a `zoo.cfg`; `None` for every other file.
 pub(crate) fn read_config_text(path: &Path) -> Option<String> {
-    let text = trust::read_text(path).ok()?;
-    let is_config = parse_settings(&text).get("dataDir").is_some_and(|dir| !dir.is_empty());
+    const TELLING_KEYS: [&str; 4] = ["tickTime", "clientPort", "initLimit", "secureClientPort"];
+    let text = trust::read_properties(path).ok().filter(|text| !text.contains('\0'))?;
+    let settings = parse_settings(&text);
+    // To Java, `dataDir: /x` in a YAML file is a property too.
+    let is_zookeeper = TELLING_KEYS.iter().any(|key| settings.contains_key(*key))
+        || text.lines().any(|line| line.split_once('=').is_some_and(|(key, _)| key.trim() == "dataDir"));
+    let is_config = is_zookeeper && settings.get("dataDir").is_some_and(|dir| !dir.is_empty());
     is_config.then_some(text)
 }

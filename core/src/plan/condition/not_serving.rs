@@ -87,6 +87,7 @@ mod tests {
                 drills: None,
                 votes: Default::default(),
                 forming: None,
+                relayed_leader: None,
             };
             NotServing { endpoint: "n1:2181".into() }.judge(&common)
         };

@@ -89,6 +89,7 @@ mod tests {
             properties: Default::default(),
             dir_owner: owner,
             has_next: false,
+            sasl: None,
             owner,
         };
         situation.sites.get_mut("n1").expect("a site").server_config = Observed::Known(config);

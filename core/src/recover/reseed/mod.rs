@@ -18,6 +18,7 @@ mod tests;
 mod zookeeper;
 mod zookeeper_alone;
 mod zookeeper_guards;
+mod zookeeper_login;
 
 use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
 use super::situation::Situation;
@@ -53,6 +54,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         }
         chosen.alone = Some(survivor);
     }
+    zookeeper_login::check_login(situation)?;
     chosen.restarted = chosen.choose_restart(&data)?;
     let id = &chosen.cluster_id;
     let steps = steps::build_steps(&chosen, &data);

@@ -187,6 +187,7 @@ fn configure_server<'a>(situation: &'a mut Situation, name: &str, settings: &str
         properties: Default::default(),
         dir_owner: owner,
         has_next: false,
+        sasl: None,
         owner,
     });
     let Observed::Known(config) = &mut site.server_config else { unreachable!("it was set") };

@@ -5,6 +5,7 @@ use super::ReseedChoice;
 use super::alone::StoppedSurvivor;
 use super::steps::ReseedSteps;
 use super::zookeeper::CopiedData;
+use crate::format::java::properties::{PropertyLine, split_lines};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
 use crate::plan::{Phase, WriteFile};
@@ -17,12 +18,14 @@ impl ServerConfig {
     fn make_lone_config(&self, id: &str) -> Option<String> {
         let of_list =
             ["server.", "group", "weight", "dynamicConfigFile", "standaloneEnabled", "reconfigEnabled"];
-        let is_kept = |line: &&str| !of_list.iter().any(|key| line.trim_start().starts_with(key));
-        let own =
-            |line: &&str| line.split_once('=').is_some_and(|(key, _)| key.trim() == format!("server.{id}"));
-        let list = self.dynamic.as_deref().unwrap_or(&self.text);
-        let own = list.lines().map(str::trim).find(own)?;
-        let kept: String = self.text.lines().filter(is_kept).map(|line| format!("{line}\n")).collect();
+        let key = |line: &PropertyLine<'_>| line.property.as_ref().map(|(key, _)| key.trim().to_owned());
+        let is_kept = |line: &PropertyLine<'_>| {
+            key(line).is_none_or(|key| !of_list.iter().any(|start| key.starts_with(start)))
+        };
+        let list = split_lines(self.dynamic.as_deref().unwrap_or(&self.text));
+        let own = list.filter(|line| key(line) == Some(format!("server.{id}"))).last()?.to_portable_text();
+        let kept: String =
+            split_lines(&self.text).filter(is_kept).map(|line| line.to_portable_text() + "\n").collect();
         Some(format!("{kept}standaloneEnabled=false\nreconfigEnabled=true\n{own}\n"))
     }
 }
@@ -129,6 +132,7 @@ mod tests {
             properties: Default::default(),
             dir_owner: Ownership { uid: 0, gid: 0, mode: 0o755 },
             has_next: false,
+            sasl: None,
             owner: Ownership { uid: 0, gid: 0, mode: 0o644 },
         };
         config.make_lone_config("2")

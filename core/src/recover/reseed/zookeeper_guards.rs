@@ -24,7 +24,7 @@ pub(super) fn check_like_survivor(member: &Member, site: &Site, survivor: &Site)
 
 impl ServerConfig {
     /// A setting that zoo.cfg has and the server does not know becomes a property with the prefix `zookeeper.`.
-    fn find_property(&self, key: &str) -> Option<String> {
+    pub(super) fn find_property(&self, key: &str) -> Option<String> {
         let in_file = key.strip_prefix("zookeeper.").and_then(|key| parse_settings(&self.text).remove(key));
         in_file.or_else(|| self.properties.get(key).cloned()).map(|value| value.to_ascii_lowercase())
     }

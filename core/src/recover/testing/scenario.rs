@@ -195,6 +195,7 @@ fn add_zookeeper_files(situation: &mut Situation, members: &[ModelMember]) {
         properties: Default::default(),
         dir_owner: owner,
         has_next: false,
+        sasl: None,
         owner,
     });
 }

@@ -2,11 +2,14 @@
 
 use super::{HOST_TIMEOUT, boot, read_service_state, server};
 use crate::facts::{BackendKind, Observed};
+use crate::format::java::jaas::parse_jaas;
+use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
 use crate::inventory::{self, InstalledServer};
 use crate::service::Launch;
+use crate::site::SaslAccounts;
 
 use crate::plan::Ownership;
 use crate::plan::driver::free_space_near;
@@ -102,7 +105,7 @@ async fn read_server_config(
 ) -> Result<ServerConfig, String> {
     let read = async |path: &Path| -> Result<String, String> {
         let bytes = host.read_file(path, CONFIG_LIMIT, deadline).await.map_err(|error| error.to_string())?;
-        String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8 text", path.display()))
+        Ok(decode_properties(&bytes))
     };
     let stat = async |path: &Path| host.stat(path, deadline).await.map_err(|error| error.to_string());
     let on_host = |path: &Path| {
@@ -126,7 +129,14 @@ async fn read_server_config(
     all.extend(server.java_properties.clone());
     let dir_stat = stat(dir).await?.ok_or_else(|| format!("{} does not exist", dir.display()))?;
     let mounted = pod.and_then(|pod| pod.paths.to_host(given.parent()?));
+    let section = all.get("zookeeper.sasl.serverconfig").map_or("Server", String::as_str);
+    let jaas = match all.get("java.security.auth.login.config").map(|file| on_host(Path::new(file))) {
+        Some(Ok(file)) => host.read_file(&file, CONFIG_LIMIT, deadline).await.ok(),
+        _ => None,
+    };
+    let modules = jaas.and_then(|bytes| parse_jaas(&String::from_utf8_lossy(&bytes)));
     Ok(ServerConfig {
+        sasl: modules.and_then(|modules| SaslAccounts::from_modules(&modules, section)),
         is_replaceable: path == given || mounted.as_deref() == Some(dir),
         path: path.to_owned(),
         text,

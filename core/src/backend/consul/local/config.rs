@@ -192,7 +192,7 @@ fn list_config_files(path: &Path) -> Vec<PathBuf> {
 
 /// Why a server cannot use this certificate with this key.
 fn find_pair_problem(files: &TlsFiles, cert: &str, key: &str) -> Observed<Option<String>> {
-    match TlsMaterial::load(files) {
+    match TlsMaterial::load_through(files, crate::transport::tls_files::read_plain_pem) {
         Ok(_) => Observed::Known(None),
         Err(TlsFileError::Mismatch { .. }) => {
             Observed::Known(Some(format!("the key {key} does not belong to the certificate {cert}")))
@@ -205,7 +205,7 @@ fn find_pair_problem(files: &TlsFiles, cert: &str, key: &str) -> Observed<Option
         Err(TlsFileError::Unreadable { path, source, .. }) => {
             Observed::Known(Some(format!("{} cannot be read: {source}", path.display())))
         }
-        Err(TlsFileError::NotPem { path, expected, .. }) => {
+        Err(TlsFileError::WrongContent { path, expected, .. }) => {
             Observed::Known(Some(format!("{} holds no {expected}", path.display())))
         }
         Err(TlsFileError::Encrypted { path }) => Observed::Known(Some(format!(

@@ -26,6 +26,8 @@ fn zookeeper(addresses: &[&str]) -> Zookeeper {
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        lock_scope: Default::default(),
+        proxy_login: None,
         dialer: Default::default(),
     };
     Zookeeper::open(target).expect("addresses")
@@ -323,8 +325,12 @@ fn a_wildcard_that_another_server_connects_to_stays() {
 
 #[test]
 fn the_files_of_a_server_outrank_a_remembered_list() {
-    let mut waiting =
-        ServerResponse::new(address("127.0.0.1:2181"), Given, Ok(ServingState::NotServing), 1.0);
+    let mut waiting = ServerResponse::new(
+        address("127.0.0.1:2181"),
+        Given,
+        Ok(ServingState::NotServing { is_keeper: false }),
+        1.0,
+    );
     waiting.local.list = parse_member_list(ONE_HOST);
     let alone = BTreeMap::from([("1".to_owned(), new_voter("n1".into(), "127.0.0.1:2181".into()))]);
     let last = LastRun { members: alone, ..LastRun::default() };

@@ -3,15 +3,18 @@
 //! An address stays the member's identity: certificates are verified for it, and it decides who receives credentials. A route
 //! only says where its connections go, such as to the local end of a tunnel.
 
+mod unix_socket;
+
 use crate::address::Address;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 use tokio::net::{TcpSocket, TcpStream};
+use tokio::runtime::Handle;
 
 /// Servers log a probe as they log a peer that they refuse. Its source port tells them apart: it ends with 77, from 32777 to
 /// 60977. That is in Linux's ephemeral range, which firewalls permit, and odd, while Linux gives even ports to other clients.
@@ -51,11 +54,41 @@ impl Route for SocketAddr {
     }
 }
 
+/// Routes outlive the runtimes of a command, so they share one of their own.
+pub(crate) fn start_runtime() -> io::Result<Handle> {
+    static RUNTIME: OnceLock<Handle> = OnceLock::new();
+    if let Some(handle) = RUNTIME.get() {
+        return Ok(handle.clone());
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let handle = runtime.handle().clone();
+    std::thread::Builder::new().spawn(move || runtime.block_on(std::future::pending::<()>()))?;
+    Ok(RUNTIME.get_or_init(|| handle).clone())
+}
+
 impl Dialer {
     #[must_use]
     pub fn with_route(mut self, host: &str, port: u16, route: impl Route + 'static) -> Dialer {
         Arc::make_mut(&mut self.routes).insert((host.to_ascii_lowercase(), port), Arc::new(route));
         self
+    }
+
+    /// Only for a Unix socket that the user names: one that a member reports is on that member's machine.
+    pub fn with_socket(self, address: &Address) -> io::Result<Dialer> {
+        Ok(self.with_route(
+            &address.host,
+            address.port,
+            unix_socket::SocketRoute::open(address.host.as_ref())?,
+        ))
+    }
+
+    pub fn check_dialable(&self, address: &Address) -> io::Result<()> {
+        match address.is_socket() && self.find_route(address).is_none() {
+            true => {
+                Err(io::Error::other("it is a Unix socket: name it as an endpoint on the member's machine"))
+            }
+            false => Ok(()),
+        }
     }
 
     /// For libraries that open their own sockets. `None` if the address is dialled directly.
@@ -90,6 +123,7 @@ impl Dialer {
 
     #[expect(clippy::disallowed_methods, reason = "this is the one place")]
     pub async fn connect(&self, address: &Address) -> io::Result<TcpStream> {
+        self.check_dialable(address)?;
         match self.find_route(address) {
             Some(through) => {
                 self.check_route(through).await?;
@@ -103,7 +137,7 @@ impl Dialer {
     pub async fn is_own_machine(&self, address: &Address) -> Option<bool> {
         // The local end of a tunnel says nothing about the machine behind it.
         if self.find_route(address).is_some() {
-            return None;
+            return address.is_socket().then_some(true);
         }
         let target = *self.resolve(&address.host, address.port).await.ok()?.first()?;
         let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
@@ -115,7 +149,7 @@ impl Dialer {
 
     /// For a connection that the server may refuse, and log.
     pub async fn connect_probe(&self, address: &Address) -> io::Result<TcpStream> {
-        if self.find_route(address).is_some() {
+        if self.find_route(address).is_some() || address.is_socket() {
             return self.connect(address).await;
         }
         let mut result = Err(io::ErrorKind::AddrNotAvailable.into());

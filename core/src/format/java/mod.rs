@@ -1,0 +1,5 @@
+//! Files of Java programs.
+
+pub mod jaas;
+pub mod key_store;
+pub mod properties;

@@ -1,0 +1,54 @@
+//! A recovery of ZooKeeper ends with a session. No login can be tried without a quorum, so the servers' settings must tell.
+
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::recover::situation::Situation;
+use crate::site::{SaslAccounts, ServerConfig};
+
+pub(super) fn check_login(situation: &Situation) -> Result<(), Refusal> {
+    for (name, site) in &situation.sites {
+        let Some(config) = site.server_config.known() else { continue };
+        let Some(why) = find_login_problem(config, situation) else { continue };
+        let instead = match config.sasl {
+            Some(SaslAccounts::Kerberos) => {
+                "Recover by hand: `quorate runbook show zookeeper-stuck-quorum`. Or keep clients away, take the requirement \
+                 out of each zoo.cfg, recover, and put it back with a rolling restart."
+            }
+            _ => {
+                "Give a login that the servers know: `--user` with `--password-file`, `--jaas-file`, or `auth` in the config file."
+            }
+        };
+        return Err(Refusal::new(RefusalRule::NoLogin, format!("{name} {why}"), instead));
+    }
+    Ok(())
+}
+
+/// One scheme of `enforce.auth.schemes` is enough.
+fn find_login_problem(config: &ServerConfig, situation: &Situation) -> Option<&'static str> {
+    let is_on = |key: &str| config.find_property(key).is_some_and(|value| value == "true");
+    let schemes =
+        match (is_on("zookeeper.sessionRequireClientSASLAuth"), is_on("zookeeper.enforce.auth.enabled")) {
+            (true, _) => "sasl".to_owned(),
+            (false, true) => config.find_property("zookeeper.enforce.auth.schemes")?,
+            (false, false) => return None,
+        };
+    let find_problem = |scheme: &str| match (scheme.trim(), &config.sasl, &situation.account) {
+        ("sasl", Some(SaslAccounts::Kerberos), _) => {
+            Some("requires SASL with Kerberos, which quorate does not support")
+        }
+        ("sasl", _, None) => Some("requires a SASL login, and none was given"),
+        ("sasl", Some(SaslAccounts::Digest(users)), Some((user, password))) => {
+            // Java replaces `${NAME}` by a system property.
+            let is_known =
+                users.get(user).is_some_and(|known| known == password || known.expose().contains("${"));
+            (!is_known).then_some(
+                "requires a SASL login, and its JAAS file does not have this user with this password",
+            )
+        }
+        ("digest", _, None) => Some("requires a login, and none was given"),
+        ("x509", _, _) if !situation.has_certificate => {
+            Some("requires a client certificate, and none was given")
+        }
+        _ => None,
+    };
+    schemes.split(',').map(find_problem).collect::<Option<Vec<_>>>()?.pop()
+}

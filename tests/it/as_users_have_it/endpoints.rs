@@ -1,0 +1,65 @@
+//! Lists of endpoints as people type them, and Unix sockets.
+
+use super::certificates::MAKE_CERTIFICATES;
+use super::{Server, run, shell};
+use crate::cluster::{Cluster, Home, free_address, server_dir, wait};
+
+#[test]
+fn a_list_of_endpoints_is_read_in_every_usual_spelling() {
+    let cluster = Cluster::etcd("3.6.16", 1);
+    let one = cluster.endpoints()[0].trim_start_matches("http://").to_owned();
+    let other = one.replace("127.0.0.1", "localhost");
+    let home = Home::new();
+    for words in [
+        vec![format!("etcd://{one},")],
+        vec![format!("ETCD://{one}, {other}")],
+        vec![format!("etcd://{one},"), other.clone()],
+        vec![format!("etcd://{one},etcd://{other}")],
+        vec![format!("etcd://http://{one}/,HTTP://{other}")],
+        vec![format!("--endpoints=http://{one}, http://{other},")],
+        vec![format!("--endpoints=etcd://{one} {other}")],
+        vec!["--backend=etcd".to_owned(), one.clone()],
+    ] {
+        home.run(&[&["status".to_owned()], &words[..]].concat()).exits(0);
+    }
+    run(&home, "status --timeout=20s", &[("ETCDCTL_ENDPOINTS", &format!("HTTP://{one},"))]).exits(0);
+    run(&home, &format!("status etcd://{one},zk://{other}"), &[]).exits(64).shows(&["etcd", "zookeeper"]);
+    run(&home, &format!("status {one}"), &[]).exits(64).shows(&["which backend", "zk or consul"]);
+    run(&home, "status zk://a.invalid/x,b.invalid/y", &[]).exits(64).shows(&["two chroots"]);
+}
+
+#[test]
+fn a_default_port_names_the_system() {
+    let home = Home::new();
+    for (target, backend) in [
+        ("a.invalid:2181/kafka", "zookeeper"),
+        ("http://a.invalid:8500", "consul"),
+        ("a.invalid:2379", "etcd"),
+    ] {
+        let report = run(&home, &format!("check {target} -o json"), &[]).exits(3).json();
+        assert_eq!(report["clusters"][0]["backend"], backend);
+    }
+}
+
+fn etcd_is_reached_at_a_socket(scheme: &str, tls: &str) {
+    let home = Home::new();
+    shell(&home, MAKE_CERTIFICATES);
+    let url = format!("{scheme}://{}", home.path("Etcd.sock").display());
+    let dir = server_dir("etcd", "3.6.16");
+    let files = if tls.is_empty() { "" } else { "--cert-file=server.pem --key-file=server.key" };
+    let line = format!(
+        "--listen-client-urls={url} --advertise-client-urls={scheme}://localhost:1 --listen-peer-urls=http://{} {files}",
+        free_address()
+    );
+    let server = Server::start(&home, dir.join("etcd"), &line);
+    let quorate = |line: &str| run(&home, &line.replace(" TLS", tls), &[("ETCDCTL_ENDPOINTS", &url)]);
+    wait("it serves", || quorate("status --timeout=20s TLS").code == 0);
+    let report = quorate("check --timeout=20s --only=quorum-lost,db-quota -o json TLS").exits(0).json();
+    assert_eq!(report["clusters"][0]["quorum"]["state"], "healthy", "{report:#}");
+    quorate(&format!("lock exec etcd+{url} job TLS -- true")).exits(0);
+    quorate("snapshot save saved.db TLS").exits(0);
+    drop(server);
+    quorate("check --timeout=20s TLS").exits(2).shows(&["QUORUM LOST", "Etcd.sock"]);
+}
+
+cases!(etcd_is_reached_at_a_socket { plain("unix", ""), with_tls("unixs", " --cacert=ca.pem") });

@@ -1,0 +1,58 @@
+//! Servers, files and addresses that do not look like those of the lab.
+
+mod certificates;
+mod consul_agents;
+mod endpoints;
+mod keeper;
+mod properties;
+mod units;
+mod zookeeper_login;
+
+use crate::cluster::{CommandResult, Home};
+use std::process::{Child, Command, Stdio};
+
+/// Runs a shell script in the home.
+#[track_caller]
+fn shell(home: &Home, script: &str) -> String {
+    let output =
+        Command::new("sh").args(["-ec", script]).current_dir(home.path("")).output().expect("sh runs");
+    assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+/// quorate with the words of a line, and variables.
+fn run(home: &Home, line: &str, variables: &[(&str, &str)]) -> CommandResult {
+    let output = home.quorate().args(line.split(' ')).envs(variables.iter().copied()).output();
+    CommandResult::new(format!("{variables:?} {line}"), &output.expect("quorate starts"))
+}
+
+/// A server that no lab starts. It ends with this.
+struct Server(Child);
+
+impl Server {
+    fn start(home: &Home, program: impl AsRef<std::ffi::OsStr>, line: &str) -> Server {
+        let mut command = Command::new(program);
+        command.args(line.split_whitespace()).current_dir(home.path(""));
+        Server(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("it starts"))
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+impl CommandResult {
+    /// Its output or its messages have these words, wherever lines end.
+    #[track_caller]
+    fn shows(self, words: &[&str]) -> CommandResult {
+        let all = format!("{} {}", self.stdout, self.stderr);
+        let joined = all.split_whitespace().collect::<Vec<_>>().join(" ");
+        for word in words {
+            assert!(joined.contains(word), "`{word}` is missing in:\n{all}");
+        }
+        self
+    }
+}
