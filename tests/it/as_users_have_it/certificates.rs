@@ -123,8 +123,15 @@ fn the_stores_that_a_zookeeper_server_names_are_opened() {
     let target =
         format!("zk://{address} --cacert=trust.jks --cert=server.p12 --keystore-password-file=zoo.cfg");
     wait("it serves", || run(&home, &format!("status {target} --timeout=20s"), &[]).code == 0);
-    run(&home, &format!("check {target} --timeout=20s --fail-on=never --save-facts=facts.json"), &[])
-        .exits(0);
+    let member = format!("{{ endpoint = \"{address}\", host = {{ local = true }} }}");
+    home.file(
+        "quorate.toml",
+        &format!(
+            "[clusters.z]\nbackend = \"zookeeper\"\nendpoints = [\"{address}\"]\nmembers.one = {member}\n"
+        ),
+    );
+    let named = target.replace(&format!("zk://{address}"), "z");
+    run(&home, &format!("check {named} --timeout=20s --fail-on=never --save-facts=facts.json"), &[]).exits(0);
     let facts = std::fs::read_to_string(home.path("facts.json")).expect("facts");
     assert!(!facts.contains("-secret"), "{facts}");
     let facts: serde_json::Value = serde_json::from_str(&facts).expect("JSON");

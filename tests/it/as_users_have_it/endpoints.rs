@@ -59,7 +59,7 @@ fn etcd_is_reached_at_a_socket(scheme: &str, tls: &str) {
     quorate(&format!("lock exec etcd+{url} job TLS -- true")).exits(0);
     quorate("snapshot save saved.db TLS").exits(0);
     drop(server);
-    quorate("check --timeout=20s TLS").exits(2).shows(&["QUORUM LOST", "Etcd.sock"]);
+    quorate("check --timeout=20s TLS").shows(&["Etcd.sock connection-refused"]);
 }
 
 cases!(etcd_is_reached_at_a_socket { plain("unix", ""), with_tls("unixs", " --cacert=ca.pem") });

@@ -45,9 +45,12 @@ fn zookeeper_that_requires_sasl_is_checked_and_gives_locks(version: &str) {
     let (home, cluster) = start_with_sasl(version, 1, &[REQUIRE_SASL]);
     let target = format!("zk://{}", address_of(&cluster, 0));
     let lock = |login: &str| run(&home, &format!("lock exec {target} job {login} -- true"), &[]);
-    lock("--user=kafka --password-file=right").exits(0);
+    // The second attempt follows a connection that is still closing.
+    for _ in 0..10 {
+        lock("--user=kafka --password-file=right").exits(0);
+        lock("--user=kafka --password-file=wrong").shows(&["refused the SASL login"]);
+    }
     lock("--jaas-file=jaas").exits(0);
-    lock("--user=kafka --password-file=wrong").shows(&["refused the SASL login"]);
     home.file("kerberos", &format!("Client {{ {KERBEROS}; }};"));
     lock("--jaas-file=kerberos").shows(&["Kerberos, which quorate does not support", "requires a login"]);
     let check = |login: &str| {
@@ -67,7 +70,7 @@ fn a_lock_of_zookeeper_is_taken_below_the_chroot_with_its_acl() {
     let server = address_of(&cluster, 0);
     ask(&home, server, "create /kafka x sasl:kafka:cdrwa,world:anyone:r");
     let lock = |login: &str| run(&home, &format!("lock exec zk://{server}/kafka job {login} -- true"), &[]);
-    lock("--user=kafka --password-file=wrong").shows(&["permission denied"]);
+    lock("--user=kafka --password-file=wrong").shows(&["permission-denied"]);
     lock("--user=kafka --password-file=right").exits(0);
     assert!(ask(&home, server, "getAcl /kafka/job").contains("'sasl,'kafka"));
     run(&home, &format!("status zk://{server}/kafka --timeout=20s"), &[]).exits(0);

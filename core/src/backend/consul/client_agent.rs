@@ -27,12 +27,14 @@ pub(super) async fn ask_through_client(
     // Without a leader these requests wait, and the servers themselves must still be asked.
     let deadline = deadline.limited_to(deadline.remaining() / 2);
     let datacenter = agent.settings().datacenter;
-    let (gossip, leader, configuration, read) = tokio::join!(
+    let (gossip, leader, configuration, read, roots) = tokio::join!(
         api.get_ok("agent/members", deadline),
         api.get_json::<String>("status/leader", deadline),
         api.get_ok("operator/raft/configuration?stale", deadline),
         api.get_ok(query::QUORUM_READ, deadline),
+        api.get_json("connect/ca/roots?stale", deadline),
     );
+    status.roots = roots;
     status.gossip = gossip.and_then(|answer| parse::parse_gossip_servers(&answer.body, Some(&datacenter)));
     status.configuration = configuration.and_then(|answer| parse::parse_raft_configuration(&answer.body));
     let mut servers = status.configuration.iter().flatten();

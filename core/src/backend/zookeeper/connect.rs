@@ -1,6 +1,7 @@
 //! A session with one server. A majority must commit the opening of a session, so it shows whether there is a quorum without
 //! touching a znode. The server's own member list is read in it.
 
+use super::login::Login;
 use super::relay::Relay;
 use super::{Zookeeper, login, parse};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
@@ -110,6 +111,12 @@ pub(super) struct Session {
     relay: Relay,
 }
 
+impl AsRef<Client> for Session {
+    fn as_ref(&self) -> &Client {
+        &self.client
+    }
+}
+
 impl Session {
     /// Logs in only if the server requires it. `timeout`: how long the server keeps the session after our last message.
     pub(super) async fn open(
@@ -147,8 +154,11 @@ impl Session {
     ) -> Result<Session, Trouble> {
         let credentials = &zookeeper.connection.credentials;
         let is_refused = |session: &Result<_, Trouble>| session.as_ref().is_err_and(is_closed_without_answer);
-        let session = retry_if_refused(deadline, is_refused, || {
-            Session::try_open(credentials, address, login, timeout, deadline)
+        let session = login::open_session(login, "/", deadline, async |login| {
+            retry_if_refused(deadline, is_refused, || {
+                Session::try_open(credentials, address, login, timeout, deadline)
+            })
+            .await
         });
         session.await.map_err(|trouble| credentials.explain_refusal(trouble, address))
     }
@@ -156,18 +166,18 @@ impl Session {
     async fn try_open(
         credentials: &Credentials,
         address: &Address,
-        login: Option<&Auth>,
+        login: Login<'_>,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
         let relay = Relay::open(credentials, address, deadline).await?;
         let server = relay.url();
-        let connector = || Client::connector().with_session_timeout(timeout).with_fail_eagerly();
-        match deadline.run(login::connect(connector, &server, login, "/")).await {
+        let connector = login.add_to(Client::connector().with_session_timeout(timeout).with_fail_eagerly());
+        match deadline.run(async { connector.connect(&server).await }).await {
             None => Err(Trouble::new(TroubleKind::NoAnswer, "a session was not opened in time")),
             Some(Ok(client)) => Ok(Session { client, relay }),
             Some(Err(error)) => {
-                let known = login::explain_refusal(&error, login).or_else(|| relay.refusal());
+                let known = login.explain_refusal(&error).or_else(|| relay.refusal());
                 Err(known.unwrap_or_else(|| classify_connect_error(&error)))
             }
         }

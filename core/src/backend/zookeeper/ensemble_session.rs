@@ -2,6 +2,7 @@
 
 use super::relay::{CLOSE_TIMEOUT, Relay};
 use super::{Zookeeper, login};
+use crate::backend::connection::Connection;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -16,6 +17,12 @@ pub(crate) struct EnsembleSession {
     relays: Vec<Relay>,
 }
 
+impl AsRef<Client> for EnsembleSession {
+    fn as_ref(&self) -> &Client {
+        &self.client
+    }
+}
+
 impl EnsembleSession {
     /// With the target's user and password, if it has any.
     pub(crate) async fn open(
@@ -23,26 +30,28 @@ impl EnsembleSession {
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<EnsembleSession, Trouble> {
-        let addresses = &zookeeper.connection.addresses;
-        let credentials = &zookeeper.connection.credentials;
-        let mut relays = Vec::with_capacity(addresses.len());
-        for address in addresses {
-            relays.push(Relay::open_on_demand(credentials, address).await?);
-        }
-        let servers: Vec<String> = relays.iter().map(Relay::url).collect();
-        let connector = || {
-            let connector = Client::connector().with_session_timeout(timeout);
-            connector.with_connection_timeout(timeout / SILENCE_PARTS).with_fail_eagerly()
-        };
-        let login = addresses.first().and_then(|address| credentials.login_for(address));
-        let root = zookeeper.connection.target.lock_scope.chroot.as_deref().unwrap_or("/");
-        match deadline.run(login::connect(connector, &servers.join(","), login, root)).await {
-            Some(Ok(client)) => Ok(EnsembleSession { client, relays }),
-            Some(Err(error)) => {
-                Err(login::explain_refusal(&error, login).unwrap_or_else(|| explain_failure(&relays)))
+        let Connection { addresses, credentials, target } = &zookeeper.connection;
+        let auth = addresses.first().and_then(|address| credentials.login_for(address));
+        let root = target.lock_scope.chroot.as_deref().unwrap_or("/");
+        login::open_session(auth, root, deadline, async |login| {
+            let mut relays = Vec::with_capacity(addresses.len());
+            for address in addresses {
+                relays.push(Relay::open_on_demand(credentials, address).await?);
             }
-            None => Err(explain_failure(&relays)),
-        }
+            let servers: Vec<String> = relays.iter().map(Relay::url).collect();
+            let connector = Client::connector()
+                .with_session_timeout(timeout)
+                .with_connection_timeout(timeout / SILENCE_PARTS);
+            match deadline.run(login.add_to(connector.with_fail_eagerly()).connect(&servers.join(","))).await
+            {
+                Some(Ok(client)) => Ok(EnsembleSession { client, relays }),
+                Some(Err(error)) => {
+                    Err(login.explain_refusal(&error).unwrap_or_else(|| explain_failure(&relays)))
+                }
+                None => Err(explain_failure(&relays)),
+            }
+        })
+        .await
     }
 
     /// Ends it, and waits until a server has closed the connection: then its ephemeral znodes are gone.

@@ -59,6 +59,9 @@ pub fn rank_candidates(facts: &Facts) -> Result<Vec<SnapshotCandidate>, ChooseEr
     }
     let mut found: Vec<SnapshotCandidate> = responding_candidates(facts);
     if found.is_empty() {
+        found.extend(find_relayed_leader(facts));
+    }
+    if found.is_empty() {
         let failed = facts.common.endpoints.iter().filter_map(|endpoint| {
             endpoint.reach.trouble().map(|trouble| format!("{}: {trouble}", endpoint.url))
         });
@@ -98,6 +101,23 @@ fn responding_candidates(facts: &Facts) -> Vec<SnapshotCandidate> {
             (zxid, zxid >> 32)
         }),
     }
+}
+
+/// A client agent of Consul passes the request on to the leader.
+fn find_relayed_leader(facts: &Facts) -> Option<SnapshotCandidate> {
+    let leader = facts.common.find_member(facts.common.relayed_leader.as_deref()?)?;
+    let relay = facts.common.endpoints.iter().find(|endpoint| endpoint.reach.is_answered())?;
+    Some(SnapshotCandidate {
+        label: leader.label(),
+        id: leader.id.clone(),
+        endpoint: relay.url.clone(),
+        role: Role::Leader,
+        applied: 0,
+        revision: 0,
+        term: 0,
+        version: String::new(),
+        cluster_id: facts.common.cluster_ids.first().cloned().unwrap_or_default(),
+    })
 }
 
 fn etcd_candidates(facts: &Facts, etcd: &EtcdFacts) -> Vec<SnapshotCandidate> {
