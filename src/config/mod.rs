@@ -21,7 +21,7 @@ use crate::target::{DeclaredMember, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
 pub use gate::{ClusterGate, parse_bytes};
 use raw::{RawCluster, RawConfig, RawMember, RawService, RawWaiver};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
@@ -117,7 +117,7 @@ fn foreign_writer_failure(path: &Path, writer: &ForeignWriter) -> Failure {
 
 /// Checks the text of a config file at `path`. The date has no part in it: a file that is valid stays valid.
 pub fn parse_config(text: &str, path: &Path) -> Result<Config, Failure> {
-    let at = ConfigSource { text, path };
+    let at = ConfigSource { text, path, line_ends: text.match_indices('\n').map(|(at, _)| at).collect() };
     CONFIG_FORMAT
         .check_header(&toml::from_str(text).unwrap_or_default())
         .map_err(|newer| Failure::usage(format!("{}: {newer}", path.display())))?;
@@ -139,11 +139,13 @@ pub fn parse_config(text: &str, path: &Path) -> Result<Config, Failure> {
 struct ConfigSource<'a> {
     text: &'a str,
     path: &'a Path,
+    /// Offsets in `text`, ascending.
+    line_ends: Vec<usize>,
 }
 
 impl ConfigSource<'_> {
     fn line_number(&self, span: &Range<usize>) -> usize {
-        self.text[..span.start.min(self.text.len())].matches('\n').count() + 1
+        self.line_ends.partition_point(|end| *end < span.start) + 1
     }
 
     fn format_location(&self, span: Range<usize>) -> String {
@@ -193,10 +195,11 @@ impl ConfigSource<'_> {
             }
         };
         let mut endpoints: Vec<String> = Vec::new();
+        let mut listed = BTreeSet::new();
         for endpoint in raw.endpoints {
             let span = endpoint.span();
             let endpoint = endpoint.into_inner();
-            if endpoints.contains(&endpoint) {
+            if !listed.insert(endpoint.clone()) {
                 let message =
                     format!("clusters.{name}.endpoints: `{}` is listed twice", redact_credentials(&endpoint));
                 return Err(self.failure_at(span, message).hint("list each endpoint once"));

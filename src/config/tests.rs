@@ -82,3 +82,15 @@ fn sizes() {
     assert_eq!(parse_bytes("1.5 GB"), Some(1_500_000_000));
     assert_eq!(parse_bytes("x"), None);
 }
+
+/// With a search from the start of the file for each line number, or of the list for each endpoint, this takes minutes.
+#[test]
+fn errors_at_the_end_of_a_large_file_have_their_line() {
+    let cluster = |number| VALID_CLUSTER.replace("prod", &format!("c{number}"));
+    let clusters: String = (0..20_000).map(cluster).collect();
+    let endpoints: String = (0..50_000).map(|number| format!("\"http://h{number}:2379\",\n")).collect();
+    let text = format!(
+        "{clusters}[clusters.z]\nbackend = \"etcd\"\nendpoints = [\n{endpoints}\"http://h7:2379\"]\n"
+    );
+    assert_refused(&text, "q.toml:110004: clusters.z.endpoints: `http://h7:2379` is listed twice", "once");
+}
