@@ -7,7 +7,7 @@ use crate::lab::LabError;
 use crate::offline::{RankError, Unrecognised};
 use crate::probe::disk::DiskError;
 use crate::quote;
-use crate::snapshot::SaveError;
+use crate::snapshot::{OpenError as BackupError, SaveError};
 use crate::transport::tls::TlsFileError;
 use std::io;
 
@@ -189,6 +189,24 @@ impl From<Unrecognised> for Failure {
                         "give a data directory, a directory of etcd's log files, a snapshot, or a database file",
                     ),
                 }
+            }
+        }
+    }
+}
+
+impl From<BackupError> for Failure {
+    fn from(error: BackupError) -> Self {
+        let message = error.to_string();
+        match error {
+            BackupError::Unrecognised(error) => error.into(),
+            BackupError::Damaged { .. } => Failure::failed(message).hint("use another copy of it"),
+            BackupError::Refused { .. } => {
+                Failure::usage(message).hint("if you trust it, unpack it yourself, and give the backup in it")
+            }
+            BackupError::Scratch { .. } => {
+                Failure { kind: FailureKind::Undecided, message, hints: Vec::new() }.hint(
+                    "set TMPDIR to a directory that you can write and that has room for the unpacked backup",
+                )
             }
         }
     }

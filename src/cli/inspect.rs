@@ -9,22 +9,24 @@ use crate::failure::{Failure, FailureKind};
 use crate::inventory::data_dir::find_foreign_dir;
 use crate::offline::{
     self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, ReadOptions, SurvivorsReport,
-    describe_entry, rank_copies, read_etcd_files, read_files, writes_prefix,
+    describe_entry, rank_copies, writes_prefix,
 };
 use crate::quote::command_line;
 use crate::render::{self, FilesDetail, Page, escape};
+use crate::snapshot::OpenedBackup;
 use clap::Args;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// Read data directories, logs and snapshots offline
 ///
-/// Writes nothing and takes no lock, so a server may be running on the files.
+/// Changes nothing and takes no lock, so a server may be running on the files.
 ///
 /// etcd: data directories, logs, snapshots and databases. --log prints the write-ahead log; --survivors ranks
 /// several copies for a recovery. ZooKeeper: data directories, snapshots and transaction logs, with what a server
 /// loads when it starts and what it loses; give its zoo.cfg to check that file too. Consul: snapshots and data
-/// directories; secrets are counted, never shown.
+/// directories; secrets are counted, never shown. Files inside gzip, zstd, zip or tar are unpacked in $TMPDIR, and
+/// removed again.
 ///
 /// Given the text log of a server, or - for standard input, it names why the last run failed. It reads the last 16 MiB.
 #[derive(Debug, Args)]
@@ -158,15 +160,16 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     {
         return Ok(code);
     }
-    let backend = offline::detect_backend(path);
-    if backend == Some(BackendKind::Consul) && args.log {
-        return Err(reject_for_consul("--log"));
+    if !args.log {
+        return inspect_files(args, path, context);
     }
-    match backend {
-        Some(BackendKind::Zookeeper) if args.log => zookeeper::play_back_log(args, path, context),
-        _ if args.log => play_back_log(args, path, context),
-        _ => inspect_files(args, path, context),
-    }
+    let backup = OpenedBackup::open(path)?;
+    let played = match offline::detect_backend(backup.path()) {
+        Some(BackendKind::Consul) => Err(reject_for_consul("--log")),
+        Some(BackendKind::Zookeeper) => zookeeper::play_back_log(args, backup.path(), context),
+        Some(BackendKind::Etcd) | None => play_back_log(args, backup.path(), context),
+    };
+    played.map_err(|failure| backup.relabel_failure(failure))
 }
 
 fn inspect_files(args: &InspectArgs, path: &Path, context: &Context) -> Result<u8, Failure> {
@@ -194,10 +197,11 @@ pub(super) fn read_all_files(
     log_dir: Option<&Path>,
     now: jiff::Timestamp,
 ) -> Result<FileFacts, Failure> {
-    if log_dir.is_some() && offline::detect_backend(path) == Some(BackendKind::Consul) {
+    let backup = OpenedBackup::open(path)?;
+    if log_dir.is_some() && offline::detect_backend(backup.path()) == Some(BackendKind::Consul) {
         return Err(reject_for_consul("--wal-dir"));
     }
-    Ok(read_files(path, ReadOptions { log_dir, now })?)
+    Ok(backup.relabel(backup.read_files(ReadOptions { log_dir, now })?))
 }
 
 pub(super) fn verdict_exit_code(verdict: FilesVerdict) -> u8 {
@@ -296,7 +300,11 @@ fn play_back_log(args: &InspectArgs, path: &Path, context: &Context) -> Result<u
 }
 
 fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> {
-    let copies = args.paths.iter().map(|path| read_etcd_files(path, None)).collect::<Result<Vec<_>, _>>()?;
+    let copies = args
+        .paths
+        .iter()
+        .map(|path| OpenedBackup::open(path)?.read_as_etcd())
+        .collect::<Result<Vec<_>, _>>()?;
     let ranking = rank_copies(&copies, args.voters.map(usize::from))?;
     let unread = copies.iter().any(|copy| !copy.gaps.is_empty());
     let best_damaged = ranking.order.first().is_none_or(|best| best.damaged);

@@ -203,6 +203,15 @@ impl CommandResult {
         self
     }
 
+    /// Fails unless stdout has all of this.
+    #[track_caller]
+    pub(crate) fn prints(self, words: &[&str]) -> CommandResult {
+        for word in words {
+            assert!(self.stdout.contains(word), "`{word}` is missing in the output of {}", self.describe());
+        }
+        self
+    }
+
     /// Its output as JSON.
     #[track_caller]
     pub(crate) fn json(&self) -> Value {

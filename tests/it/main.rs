@@ -5,6 +5,7 @@
 #[macro_use]
 mod cases;
 
+mod backup_directories;
 mod backup_origin;
 mod catalogue;
 mod causes;
@@ -50,6 +51,7 @@ mod member_replaced;
 mod missing_servers;
 mod needs;
 mod packaging;
+mod packed_backups;
 mod newer_formats;
 mod probe;
 mod readers;

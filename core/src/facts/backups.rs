@@ -12,7 +12,7 @@ pub struct Backups {
     pub snapshots: u64,
     /// The newest of this cluster. A file without a manifest counts as that.
     pub newest: Option<Backup>,
-    /// The newest whose manifest does not show whether it is of this cluster.
+    /// The newest whose manifest does not show whether it is of this cluster, or whose content could not be recognised.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub doubtful: Option<OtherBackup>,
     /// The newest that is of another cluster.
@@ -20,12 +20,15 @@ pub struct Backups {
     pub foreign: Option<OtherBackup>,
     /// Files with a snapshot name that are not valid snapshots: empty, truncated or in another format; the first few.
     pub broken: Vec<String>,
+    /// Other entries of the directory, each as `NAME (what it is)`; the first few, then their number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub passed_over: Vec<String>,
 }
 
 /// One snapshot.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Backup {
-    /// Its name in the directory.
+    /// Its path below the directory.
     pub file: String,
     /// When it was taken: by its manifest, else when the file was last written.
     pub taken_at: Timestamp,
@@ -41,7 +44,7 @@ pub struct Backup {
 /// A snapshot that does not count for the cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct OtherBackup {
-    /// Its name in the directory.
+    /// Its path below the directory.
     pub file: String,
     pub taken_at: Timestamp,
     /// Description of the cluster in its manifest.

@@ -7,5 +7,6 @@ pub mod prometheus;
 pub mod source;
 pub mod bbolt;
 pub mod etcd;
+pub mod signature;
 pub mod yaml;
 pub mod zookeeper;

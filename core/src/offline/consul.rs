@@ -19,8 +19,8 @@ use jiff::Timestamp;
 use std::io::{self, Read};
 use std::path::Path;
 
-const FOREIGN_GZIP: &str = "a gzip file, but not a Consul snapshot (`tar tzf` lists meta.json and state.bin in one); for an etcd \
-                    snapshot that was compressed, unpack it with gunzip first";
+const FOREIGN_GZIP: &str =
+    "a gzip file, but not a Consul snapshot (`tar tzf` lists meta.json and state.bin in one)";
 
 /// With the default of tar, zeros follow after the end of the archive, and a server refuses it.
 const PACK_COMMAND: &str = "a server restores only an archive: run `tar -b 1 -czf FILE.snap meta.json state.bin SHA256SUMS` in \

@@ -4,6 +4,7 @@ use crate::facts::BackendKind;
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::etcd::{has_digest, wal};
+use crate::format::signature::{Packing, Signature};
 use crate::format::source::{Source, printable_key};
 use crate::format::zookeeper::FileName;
 use crate::offline::zookeeper;
@@ -38,8 +39,8 @@ pub enum Unrecognised {
     },
 }
 
-/// The system that wrote the files at a path, by their names and first bytes; `None` if it is unknown. A gzip file is a
-/// Consul snapshot unless it has the name of a ZooKeeper snapshot.
+/// The system that wrote the files at a path, by their names and first bytes; `None` for etcd, or if it is unknown.
+/// Nothing is unpacked: a gzip file of unknown content is left to the reader of Consul's snapshots.
 pub fn detect_backend(path: &Path) -> Option<BackendKind> {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     if path.is_dir() {
@@ -52,40 +53,44 @@ pub fn detect_backend(path: &Path) -> Option<BackendKind> {
             None
         };
     }
-    let mut head = [0u8; HEADER_BYTES];
     let source = FileSource::open(path).ok()?;
-    let read = source.read_at(0, &mut head).ok()?;
-    match &head[..read] {
-        [b'Z', b'K', b'S' | b'L', b'N' | b'G', ..] => Some(BackendKind::Zookeeper),
+    let head = read_head(&source).ok()?;
+    match Signature::detect(&head) {
+        Signature::ZookeeperSnapshot(_) | Signature::ZookeeperLog => Some(BackendKind::Zookeeper),
+        // Before the names: `snapshot.db` is also the name of a ZooKeeper snapshot, at zxid 0xdb.
+        Signature::Bbolt => (name == "raft.db" || is_raft_log_store(&source)).then_some(BackendKind::Consul),
+        Signature::ConsulSnapshot | Signature::ConsulTar => Some(BackendKind::Consul),
         _ if matches!(FileName::parse(name), Some(FileName::Snapshot(..))) => Some(BackendKind::Zookeeper),
-        [0x1f, 0x8b, ..] => Some(BackendKind::Consul),
-        head if head.get(257..262) == Some(b"ustar") && head.starts_with(b"meta.json\0") => {
-            Some(BackendKind::Consul)
-        }
-        head if looks_like_text(head) && zookeeper::read_config_text(path).is_some() => {
+        Signature::Packed(Packing::Gzip) | Signature::DamagedGzip => Some(BackendKind::Consul),
+        _ if looks_like_text(&head) && zookeeper::read_config_text(path).is_some() => {
             Some(BackendKind::Zookeeper)
         }
         _ if name == "state.bin" || name == "raft.db" => Some(BackendKind::Consul),
-        head if has_bbolt_magic(head) && is_raft_log_store(&source) => Some(BackendKind::Consul),
         _ => None,
     }
+}
+
+/// Recognises a file by its first bytes.
+pub fn read_signature(path: &Path) -> io::Result<Signature> {
+    Ok(Signature::detect(&read_head(&FileSource::open(path)?)?))
+}
+
+fn read_head(source: &FileSource) -> io::Result<Vec<u8>> {
+    let mut head = vec![0; Signature::HEAD_BYTES];
+    let read = source.read_at(0, &mut head)?;
+    head.truncate(read);
+    Ok(head)
 }
 
 fn is_zookeeper_dir(path: &Path, names: &[String]) -> bool {
     let has = |name: &str| names.iter().any(|there| there == name);
     let own = |name: &String| match FileName::parse(name) {
-        Some(FileName::Snapshot(..)) => true,
+        Some(FileName::Snapshot(..)) => !matches!(read_signature(&path.join(name)), Ok(Signature::Bbolt)),
         // many programs have a log.1
-        Some(FileName::Log(_)) => starts_with_magic(&path.join(name), b"ZKLG"),
+        Some(FileName::Log(_)) => matches!(read_signature(&path.join(name)), Ok(Signature::ZookeeperLog)),
         None => name == "acceptedEpoch",
     };
     has("version-2") || names.iter().any(own)
-}
-
-fn starts_with_magic(path: &Path, magic: &[u8; 4]) -> bool {
-    let mut head = [0; 4];
-    let read = FileSource::open(path).and_then(|source| source.read_at(0, &mut head));
-    read.is_ok_and(|read| head[..read] == magic[..])
 }
 
 fn is_consul_data_dir(path: &Path, names: &[String]) -> bool {
@@ -187,14 +192,13 @@ pub(super) fn list_names(path: &Path) -> Result<Vec<String>, Unrecognised> {
     Ok(names)
 }
 
-/// Bytes that are read to recognise a file.
-const HEADER_BYTES: usize = 512;
+/// Bytes that tell text from other files.
+const TEXT_HEAD_BYTES: usize = 512;
 
 fn recognise_file(path: &Path) -> Result<EtcdPath, Unrecognised> {
     let source = FileSource::open(path).map_err(|error| unreadable_path(path, error))?;
-    let mut head = [0u8; HEADER_BYTES];
-    let read = source.read_at(0, &mut head).map_err(|error| unreadable_path(path, error))?;
-    let head = &head[..read];
+    let head = &read_head(&source).map_err(|error| unreadable_path(path, error))?;
+    let signature = Signature::detect(head);
     if head.is_empty() {
         return Err(unexpected_content(path, "an empty file", None));
     }
@@ -203,7 +207,7 @@ fn recognise_file(path: &Path) -> Result<EtcdPath, Unrecognised> {
         let instead = "its directory, because a log is read as a whole";
         return Err(unexpected_content(path, "one file of an etcd write-ahead log", Some(instead)));
     }
-    if let Some(what) = identify_foreign_file(head, name) {
+    if let Some(what) = identify_foreign_file(signature, name) {
         return Err(unexpected_content(path, what, None));
     }
     let kind = || {
@@ -219,8 +223,8 @@ fn recognise_file(path: &Path) -> Result<EtcdPath, Unrecognised> {
             None => Ok(kind()),
         },
         // Damaged, but still recognisable.
-        Err(_) if has_bbolt_magic(head) || has_database_name(name) => Ok(kind()),
-        Err(_) if head.iter().all(|byte| *byte == 0) => {
+        Err(_) if signature == Signature::Bbolt || has_database_name(name) => Ok(kind()),
+        Err(_) if head.iter().take(TEXT_HEAD_BYTES).all(|byte| *byte == 0) => {
             Err(unexpected_content(path, "a file that begins with zeros", None))
         }
         Err(_) if looks_like_text(head) => Err(unexpected_content(path, "a text file", None)),
@@ -236,25 +240,17 @@ pub(super) fn is_raft_log_store(source: &FileSource) -> bool {
 }
 
 /// Recognises files of other programs by their magic number.
-fn identify_foreign_file(head: &[u8], name: &str) -> Option<String> {
-    let text = match head {
-        [b'Z', b'K', b'S', b'N', ..] => "a ZooKeeper snapshot",
-        [b'Z', b'K', b'L', b'G', ..] => "a ZooKeeper transaction log",
-        [0x1f, 0x8b, ..] => {
-            "a gzip file, as a Consul snapshot is; unpack a compressed etcd snapshot with gunzip first"
+fn identify_foreign_file(signature: Signature, name: &str) -> Option<String> {
+    match signature {
+        Signature::Unknown if name.ends_with(".snap") => {
+            Some("a .snap file of raft; give its data directory".to_owned())
         }
-        [0x28, 0xb5, 0x2f, 0xfd, ..] => "a zstd file: unpack it first",
-        [b'P', b'K', 3, 4, ..] => "a zip archive: unpack it first",
-        _ if head.get(257..262) == Some(b"ustar") => match head.starts_with(b"meta.json\0") {
-            true => "an unpacked Consul snapshot (a tar archive with meta.json)",
-            false => "a tar archive: unpack it first",
-        },
-        _ if name.ends_with(".snap") && !has_bbolt_magic(head) => {
-            "a .snap file of raft; give its data directory"
+        Signature::Bbolt | Signature::Empty | Signature::Unknown => None,
+        Signature::Unsupported(_) => {
+            Some(format!("{signature}, which quorate does not read: unpack it first"))
         }
-        _ => return None,
-    };
-    Some(text.to_owned())
+        _ => Some(signature.to_string()),
+    }
 }
 
 /// Recognises a bbolt file of another program by its buckets. `None` for a database of etcd, or with unreadable buckets.
@@ -282,17 +278,12 @@ fn identify_foreign_buckets(database: &Database<'_>) -> Option<String> {
     })
 }
 
-/// Whether the first meta page has the magic number of bbolt.
-fn has_bbolt_magic(head: &[u8]) -> bool {
-    head.get(16..20) == Some(&[0xed, 0xda, 0x0c, 0xed])
-}
-
 fn has_database_name(name: &str) -> bool {
     name == "db" || name.ends_with(".db")
 }
 
 fn looks_like_text(head: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(head);
+    let text = String::from_utf8_lossy(&head[..head.len().min(TEXT_HEAD_BYTES)]);
     let odd = text.chars().filter(|c| c.is_control() && !c.is_whitespace() || *c == '\u{fffd}').count();
     odd <= 1
 }
@@ -314,7 +305,7 @@ mod tests {
             ("a", b"", "an empty file"),
             ("b", b"ZKSN\0\0\0\x02", "a ZooKeeper snapshot"),
             ("c", b"ZKLG\0\0\0\x02", "a ZooKeeper transaction log"),
-            ("d", b"\x1f\x8b\x08\0", "as a Consul snapshot is"),
+            ("d", b"\x1f\x8b\x08\0", "a damaged gzip file"),
             ("e", &consul, "an unpacked Consul snapshot"),
             ("f", b"name: value\nother: value\n", "a text file"),
             ("g", &[0; 4096], "begins with zeros"),

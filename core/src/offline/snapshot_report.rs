@@ -3,6 +3,7 @@
 use crate::facts::{
     EtcdAlarm, EtcdDatabase, EtcdFiles, EtcdPrefix, EtcdRaftMembers, EtcdStoredMember, FilesVerdict,
     ManifestAgreement, MembershipDrift, ResourceStorage, StoredDamage, StoredDigest, StoredPages,
+    UNPACKED_NOTE,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,6 +16,10 @@ pub struct SnapshotReport {
     pub schema: &'static str,
     /// Path as it was given.
     pub file: String,
+    /// For a snapshot inside gzip, zstd, zip or tar: what was unpacked and what was passed over. All else describes the
+    /// unpacked file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unpacked: Option<String>,
     /// Length of the file in bytes.
     pub size_bytes: u64,
     /// SHA-256 of the whole file, hex; empty if the database cannot be read.
@@ -153,6 +158,11 @@ impl SnapshotReport {
         SnapshotReport {
             schema,
             file: files.path.clone(),
+            unpacked: files
+                .notes
+                .iter()
+                .find(|note| note.kind == UNPACKED_NOTE)
+                .map(|note| note.says.clone()),
             size_bytes: files.size_bytes.max(database.map_or(0, |database| database.file_bytes)),
             sha256: database.and_then(|database| database.sha256.clone()).unwrap_or_default(),
             verdict: files.verdict(),

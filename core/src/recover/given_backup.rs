@@ -2,12 +2,15 @@
 
 use super::backup_origin::BackupOrigin;
 use super::etcd;
+use super::packed_backup::PackedBackup;
 use super::planning::Surroundings;
 use super::situation::{GivenBackup, Situation};
-use crate::facts::{BackendKind, FileFacts, FilesVerdict};
-use crate::failure::Failure;
+use crate::facts::{BackendKind, FileFacts, FilesVerdict, ZookeeperFilesKind};
+use crate::failure::{Failure, FailureKind};
+use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
 use crate::quote;
+use crate::snapshot::{OpenError, OpenedBackup};
 use std::path::Path;
 
 #[derive(Default)]
@@ -24,26 +27,43 @@ impl ReadBackup {
         may_be_foreign: bool,
         here: &Surroundings<'_>,
     ) -> Result<ReadBackup, Failure> {
+        let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
+        let full = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
+        let opened = OpenedBackup::open(&full).map_err(refuse_unopened)?;
+        let packed = PackedBackup::describe(&full, &opened).map_err(refused)?;
+        let content = opened.path();
+        // The manifest is beside the directory that contains `version-2`.
+        let saved = content.parent().filter(|_| content.ends_with("version-2")).unwrap_or(content);
+        if let Some(newer) = offline::find_newer_manifest(saved) {
+            return Err(refused(newer.to_string()));
+        }
+        // A manifest that cannot be read says nothing; the snapshot itself is what counts.
+        let manifest = offline::read_manifest(saved).ok().flatten();
         let mut backup = ReadBackup::default();
-        let (path, files) = match backend {
+        let files = match backend {
             BackendKind::Etcd => {
-                let given = backup.etcd.insert(read_backup(path, here)?);
-                (&given.path, &FileFacts::Etcd(Box::new(given.copy.clone())))
+                let copy = opened.read_as_etcd().map_err(|error| refused(error.to_string()))?;
+                let cluster_id = manifest.as_ref().map(|manifest| manifest.cluster_id.clone());
+                let given = backup.etcd.insert(etcd::GivenSnapshot { path: full, copy, cluster_id, packed });
+                &FileFacts::Etcd(Box::new(given.copy.clone()))
             }
             BackendKind::Zookeeper | BackendKind::Consul => {
-                let given = backup.files.insert(read_files_backup(path, backend, here)?);
-                (&given.path, &given.files)
+                let files = read_files_backup(path, &opened, backend, here)?;
+                &backup.files.insert(GivenBackup { path: full, files, packed }).files
             }
         };
-        // The manifest is beside the directory that contains `version-2`.
-        let saved = path.parent().filter(|_| path.ends_with("version-2")).unwrap_or(path);
-        let (cluster, time) = match offline::read_manifest(saved).ok().flatten() {
+        let (cluster, time) = match manifest {
             Some(manifest) => (ClusterOrigin::from_manifest(&manifest), Some(manifest.taken_at)),
             None => (ClusterOrigin::from_files(files), find_last_time(files)),
         };
         backup.origin =
             Some(BackupOrigin { cluster, taken_at: time.and_then(|text| text.parse().ok()), may_be_foreign });
         Ok(backup)
+    }
+
+    pub(super) fn is_packed(&self) -> bool {
+        self.etcd.as_ref().is_some_and(|given| given.packed.is_some())
+            || self.files.as_ref().is_some_and(|given| given.packed.is_some())
     }
 
     pub(super) fn add_to(&self, situation: Situation) -> Situation {
@@ -65,26 +85,20 @@ fn find_last_time(files: &FileFacts) -> Option<String> {
     }
 }
 
-/// The snapshot that is given, read down to every record, with what the manifest beside it says.
-fn read_backup(path: &Path, here: &Surroundings<'_>) -> Result<etcd::GivenSnapshot, Failure> {
-    let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let path = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
-    let copy = offline::read_etcd_files(&path, None).map_err(|error| refused(error.to_string()))?;
-    // A manifest that cannot be read says nothing; the snapshot itself is what counts.
-    let manifest = offline::read_manifest(&path).ok().flatten();
-    Ok(etcd::GivenSnapshot { path, copy, cluster_id: manifest.map(|manifest| manifest.cluster_id) })
+fn refuse_unopened(error: OpenError) -> Failure {
+    Failure { kind: FailureKind::Refused, ..error.into() }
 }
 
 /// A backup of ZooKeeper or Consul, read completely.
 fn read_files_backup(
     path: &Path,
+    opened: &OpenedBackup,
     backend: BackendKind,
     here: &Surroundings<'_>,
-) -> Result<GivenBackup, Failure> {
+) -> Result<FileFacts, Failure> {
     let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
-    let full = here.cwd.join(path).canonicalize().map_err(|error| refused(error.to_string()))?;
     let options = offline::ReadOptions { log_dir: None, now: (here.clock)() };
-    let files = offline::read_files(&full, options).map_err(|error| refused(error.to_string()))?;
+    let files = opened.relabel(opened.read_files(options).map_err(|error| refused(error.to_string()))?);
     let is_its = matches!(
         (&files, backend),
         (FileFacts::Zookeeper(_), BackendKind::Zookeeper) | (FileFacts::Consul(_), BackendKind::Consul)
@@ -94,14 +108,23 @@ fn read_files_backup(
     }
     let is_repairable = matches!(&files, FileFacts::Zookeeper(files) if files.is_repairable());
     if files.verdict() != FilesVerdict::Sound && !is_repairable {
-        let details = quote::command_line("quorate inspect", &[&full.display().to_string()]);
+        let details = quote::command_line("quorate inspect", &[files.path()]);
         return Err(refused("it is damaged or incomplete".to_owned()).hint(format!("see `{details}`")));
     }
+    let content = opened.path();
     let is_unpacked =
-        full.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| full.ends_with(name));
+        content.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| content.ends_with(name));
     if backend == BackendKind::Consul && is_unpacked {
         return Err(refused("this is not a snapshot archive".to_owned())
             .hint("give a file from `quorate snapshot save` or `consul snapshot save`"));
     }
-    Ok(GivenBackup { path: full, files })
+    // The copy keeps the name, and a server loads no other.
+    let name = content.file_name().and_then(|name| name.to_str()).and_then(FileName::parse);
+    if matches!(&files, FileFacts::Zookeeper(files) if files.kind == ZookeeperFilesKind::Snapshot)
+        && name.is_none()
+    {
+        return Err(refused("this ZooKeeper snapshot has no zxid in its name".to_owned())
+            .hint("give it the name that the server gave it: snapshot.ZXID"));
+    }
+    Ok(files)
 }

@@ -8,6 +8,7 @@ mod duration;
 pub mod etcd;
 
 mod given_backup;
+mod packed_backup;
 pub mod identity;
 mod jump;
 mod marks;

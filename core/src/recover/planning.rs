@@ -80,6 +80,10 @@ pub async fn plan_recovery(
         Some(path) => ReadBackup::read(path, target.backend, operator.allow_foreign_snapshot, here)?,
         None => ReadBackup::default(),
     };
+    if operator.for_scripts && backup.is_packed() {
+        let failure = Failure::refused("a script cannot take a backup out of gzip, zstd, zip or tar");
+        return Err(failure.hint("unpack it first, or use `quorate recover run`").into());
+    }
     let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
     let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
 

@@ -2,9 +2,10 @@
 
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
+use super::packed_backup::PackedBackup;
 use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
-use crate::plan::{DataLoss, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
+use crate::plan::{AnyOperation, DataLoss, PLAN_SCHEMA, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -79,6 +80,7 @@ pub struct Situation {
 pub struct GivenBackup {
     pub path: PathBuf,
     pub files: FileFacts,
+    pub packed: Option<PackedBackup>,
 }
 
 impl Situation {
@@ -117,8 +119,9 @@ impl Situation {
         steps: Vec<Step>,
     ) -> Plan {
         let hosts = self.sites.values().map(|site| (site.host.clone(), site.spec.clone()));
+        let unpacks = steps.iter().any(|step| matches!(step.action, AnyOperation::ExtractBackup(_)));
         Plan {
-            schema: RECOVERY_SCHEMA.to_owned(),
+            schema: if unpacks { PLAN_SCHEMA } else { RECOVERY_SCHEMA }.to_owned(),
             purpose: Purpose::Recovery,
             run_id: self.run_id.clone(),
             backend: self.facts.common.backend.name().to_owned(),

@@ -1,19 +1,20 @@
-//! Age of the newest snapshot in a directory, whatever program wrote it. Reads the first bytes of each file and no more: that a file
+//! Age of the newest snapshot in a directory, whatever program wrote it. Reads only enough of each file to recognise it: that a file
 //! can be restored is what `snapshot verify` and a drill tell.
 
 use super::fall::describe_fall;
+use super::identify::Content;
+use super::packed::{find_saved_name, strip_packing_suffixes};
+use super::scan::{FoundEntry, scan_directory};
 use super::store::count_bytes;
 use crate::facts::{BackendKind, Backup, Backups, Observed, OtherBackup};
-use crate::format::zookeeper::FileName;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest, read_manifest, read_taken_at};
 use crate::target::Target;
-use crate::trust;
 use jiff::Timestamp;
-use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::Path;
 
 /// So many files that are no snapshots are named.
-const MAX_BROKEN_NAMES: usize = 3;
+const MAX_NAMES: usize = 3;
 
 /// Looks through the directory that the config file names; `None` where it names none.
 pub fn observe_backups(
@@ -32,30 +33,41 @@ fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Resu
     let backend = cluster.backend;
     let mut backups = Backups { dir: dir.display().to_string(), ..Backups::default() };
     let mut found = Vec::new();
-    for entry in std::fs::read_dir(dir)? {
-        let entry = entry?;
-        let Ok(name) = entry.file_name().into_string() else { continue };
-        let path = entry.path();
-        let is_dir = entry.file_type()?.is_dir();
-        let newest = if is_dir { find_newest_snapshot(&path, backend) } else { None };
-        // `snapshot save` takes any name.
-        let is_saved =
-            || read_manifest(&path).ok().flatten().is_some_and(|saved| saved.content.backend == backend);
-        let is_snapshot = entry.file_type()?.is_file() && (has_snapshot_name(&name, backend) || is_saved());
-        if newest.is_none() && !is_snapshot {
-            continue;
-        }
-        match has_snapshot_magic(newest.as_deref().unwrap_or(&path), backend) {
-            Ok(true) => found.push((read_backup(&path, name, now)?, read_manifest(&path).ok().flatten())),
-            Ok(false) => backups.broken.push(name),
-            // Gone since it was listed.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error),
+    let mut unknown = None;
+    for entry in scan_directory(dir)? {
+        match &entry.content {
+            Content::Backup(system) if *system == backend => match read_backup(&entry, now) {
+                Ok(backup) => found.push(backup),
+                // Gone since it was listed.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                Err(error) => return Err(error),
+            },
+            Content::Unknown(why) => {
+                let other = OtherBackup {
+                    file: entry.name.clone(),
+                    taken_at: entry.written_at.unwrap_or(now),
+                    cluster: "an unknown cluster".to_owned(),
+                    why: why.clone(),
+                };
+                unknown.get_or_insert(other);
+                backups.passed_over.push(entry.describe());
+            }
+            Content::Backup(_) | Content::Other(_) if is_meant_as_snapshot(&entry, backend) => {
+                backups.broken.push(entry.name);
+            }
+            Content::Backup(_) | Content::Other(_) | Content::Excluded(_) => {
+                backups.passed_over.push(entry.describe());
+            }
         }
     }
     backups.broken.sort();
-    backups.broken.truncate(MAX_BROKEN_NAMES);
+    backups.broken.truncate(MAX_NAMES);
+    if let Some(more) = backups.passed_over.len().checked_sub(MAX_NAMES).filter(|more| *more > 0) {
+        backups.passed_over.truncate(MAX_NAMES);
+        backups.passed_over.push(format!("{more} more"));
+    }
     sort_into(&mut backups, found, cluster);
+    backups.doubtful = backups.doubtful.into_iter().chain(unknown).max_by_key(|other| other.taken_at);
     Ok(backups)
 }
 
@@ -82,56 +94,36 @@ fn sort_into(
     backups.snapshots = own.len() as u64;
     let Some((mut newest, manifest)) = own.pop() else { return };
     if let Some((before, manifest_before)) = own.pop() {
-        newest.bytes_before = Some(before.bytes);
+        // A compressed file is smaller without having less.
+        let suffixes = |file: &str| file[strip_packing_suffixes(file).len()..].to_owned();
+        newest.bytes_before = (suffixes(&before.file) == suffixes(&newest.file)).then_some(before.bytes);
         newest.fall = manifest_before.zip(manifest).and_then(|(older, newer)| describe_fall(&older, &newer));
     }
     backups.newest = Some(newest);
 }
 
-/// In a copied data directory of ZooKeeper.
-fn find_newest_snapshot(dir: &Path, backend: BackendKind) -> Option<PathBuf> {
-    let files =
-        std::fs::read_dir(dir.join("version-2")).ok().filter(|_| backend == BackendKind::Zookeeper)?;
-    let files = files.flatten().filter_map(|file| match FileName::parse(file.file_name().to_str()?)? {
-        FileName::Snapshot(zxid, _) => Some((zxid, file.path())),
-        FileName::Log(_) => None,
-    });
-    files.max().map(|(_, path)| path)
+/// By what people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its
+/// agent `.snap` or an archive, ZooKeeper `snapshot.ZXID`. With a manifest, any name will do.
+fn is_meant_as_snapshot(entry: &FoundEntry, backend: BackendKind) -> bool {
+    let name = entry.name.rsplit('/').next().unwrap_or_default();
+    let ends = |name: &str, ends: &[&str]| ends.iter().any(|end| name.ends_with(end));
+    let unpacked = strip_packing_suffixes(name);
+    let is_named = match backend {
+        BackendKind::Etcd => ends(unpacked, &[".db", ".snap", ".snapshot"]),
+        BackendKind::Consul => ends(unpacked, &[".snap", ".snapshot"]) || ends(name, &[".tgz", ".tar.gz"]),
+        BackendKind::Zookeeper => name.starts_with("snapshot.") || entry.path.is_dir(),
+    };
+    is_named
+        || read_manifest(&entry.path).ok().flatten().is_some_and(|saved| saved.content.backend == backend)
 }
 
-/// What people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its agent
-/// `.snap` or an archive, ZooKeeper `snapshot.ZXID`.
-fn has_snapshot_name(name: &str, backend: BackendKind) -> bool {
-    let ends = |ends: &[&str]| ends.iter().any(|end| name.ends_with(end));
-    match backend {
-        BackendKind::Etcd => ends(&[".db", ".snap", ".snapshot"]),
-        BackendKind::Consul => ends(&[".snap", ".snapshot", ".tgz", ".tar.gz"]),
-        BackendKind::Zookeeper => name.starts_with("snapshot."),
-    }
-}
-
-/// By its first bytes: bbolt's magic behind the head of its first page, gzip, ZooKeeper's `ZKSN`.
-fn has_snapshot_magic(path: &Path, backend: BackendKind) -> io::Result<bool> {
-    let mut head = Vec::new();
-    trust::open_regular(path)?.take(20).read_to_end(&mut head)?;
-    Ok(match backend {
-        BackendKind::Etcd => head.get(16..20) == Some(&0xED0C_DAED_u32.to_le_bytes()),
-        BackendKind::Consul => head.starts_with(&[0x1f, 0x8b, 8]),
-        // Newer versions may compress: gzip, or snappy's frames.
-        BackendKind::Zookeeper => {
-            head.starts_with(b"ZKSN")
-                || head.starts_with(&[0x1f, 0x8b])
-                || head.starts_with(b"\xff\x06\0\0sNaPpY")
-        }
-    })
-}
-
-fn read_backup(path: &Path, file: String, now: Timestamp) -> io::Result<Backup> {
-    let about = std::fs::metadata(path)?;
-    let bytes = if about.is_dir() { count_bytes(path)? } else { about.len() };
-    let told = read_taken_at(path);
-    let written = about.modified().ok().and_then(|time| Timestamp::try_from(time).ok());
-    Ok(Backup { file, taken_at: told.or(written).unwrap_or(now), bytes, bytes_before: None, fall: None })
+fn read_backup(entry: &FoundEntry, now: Timestamp) -> io::Result<(Backup, Option<SnapshotManifest>)> {
+    let about = std::fs::metadata(&entry.path)?;
+    let bytes = if about.is_dir() { count_bytes(&entry.path)? } else { about.len() };
+    let saved = find_saved_name(&entry.path);
+    let taken_at = read_taken_at(&saved).or(entry.written_at).unwrap_or(now);
+    let backup = Backup { file: entry.name.clone(), taken_at, bytes, bytes_before: None, fall: None };
+    Ok((backup, read_manifest(&saved).ok().flatten()))
 }
 
 #[cfg(test)]
@@ -155,15 +147,17 @@ mod tests {
             let then = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000 - hours * 3600);
             file.set_modified(then).expect("a time");
         };
-        aged("old.snap", b"\x1f\x8b\x08 older", 30);
-        aged("new.snap", b"\x1f\x8b\x08 new", 2);
+        let saved = include_bytes!("../../../tests/data/consul/saved.snap");
+        aged("old.snap", saved, 30);
+        aged("new.snap", saved, 2);
         aged("empty.snap", b"", 1);
         aged("notes.txt", b"\x1f\x8b\x08", 0);
         let seen = scan_backups(dir.path(), &any_cluster(BackendKind::Consul), now).expect("is seen");
         let newest = seen.newest.expect("one");
-        assert_eq!((newest.file.as_str(), newest.bytes_before), ("new.snap", Some(9)));
+        assert_eq!((newest.file.as_str(), newest.bytes_before), ("new.snap", Some(saved.len() as u64)));
         assert_eq!(newest.taken_at.as_second(), 1_700_000_000 - 7200);
         assert_eq!((seen.snapshots, seen.broken), (2, vec!["empty.snap".to_owned()]));
+        assert_eq!(seen.passed_over, ["notes.txt (a damaged gzip file)"]);
         let of_etcd = scan_backups(dir.path(), &any_cluster(BackendKind::Etcd), now).expect("is seen");
         assert_eq!((of_etcd.snapshots, of_etcd.newest), (0, None));
         std::fs::create_dir_all(dir.path().join("zk/version-2")).expect("a directory");

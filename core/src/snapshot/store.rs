@@ -1,6 +1,9 @@
 //! The snapshots in a directory: list them, and delete one.
 
+use super::identify::Content;
+use super::packed::{find_saved_name, strip_packing_suffixes};
 use super::placement::is_snapshot_directory;
+use super::scan::scan_directory;
 use super::server_files::describe_files;
 use super::temporary::{TemporaryDirectory, sync_directory};
 use crate::consent::Consent;
@@ -18,7 +21,7 @@ use std::path::{Path, PathBuf};
 /// A file that is, or looks like, a snapshot.
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 pub struct StoredSnapshot {
-    /// Name in the directory.
+    /// Path below the directory.
     pub file: String,
     /// Length in bytes.
     pub size_bytes: u64,
@@ -42,6 +45,15 @@ pub struct SnapshotStore {
     pub orphans: Vec<String>,
 }
 
+/// What a directory has besides [`SnapshotStore::kept`]. None of it is ever pruned.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct OtherFiles {
+    /// Recognised by their content, also in subdirectories; the newest first.
+    pub snapshots: Vec<StoredSnapshot>,
+    /// Each as `NAME (what it is)`.
+    pub passed_over: Vec<String>,
+}
+
 /// Looks at every file of `dir`, not below. Reads manifests, not the snapshots.
 pub fn read_store(dir: &Path, now: Timestamp) -> io::Result<SnapshotStore> {
     let mut store = SnapshotStore { dir: dir.to_owned(), ..SnapshotStore::default() };
@@ -56,10 +68,12 @@ pub fn read_store(dir: &Path, now: Timestamp) -> io::Result<SnapshotStore> {
             names.insert(name);
         }
     }
+    // The manifest of a snapshot that was compressed still tells its cluster and its age.
+    let unpacked: BTreeSet<&str> = names.iter().map(|name| strip_packing_suffixes(name)).collect();
     for name in &names {
         if let Some(snapshot) = name.strip_suffix(".json") {
             let ours = || matches!(read_manifest(&dir.join(snapshot)), Ok(Some(_)));
-            if !names.contains(snapshot) && ours() {
+            if !names.contains(snapshot) && !unpacked.contains(snapshot) && ours() {
                 store.orphans.push(name.clone());
             }
         } else if name.ends_with(".db") || names.contains(&format!("{name}.json")) {
@@ -124,6 +138,47 @@ pub(super) fn taken_at(manifest: &SnapshotManifest) -> Option<Timestamp> {
 }
 
 impl SnapshotStore {
+    pub fn find_other_files(&self, now: Timestamp) -> io::Result<OtherFiles> {
+        let kept = self.kept.iter().map(|kept| &kept.file);
+        let listed: BTreeSet<&String> = kept.chain(&self.orphans).collect();
+        let mut others = OtherFiles::default();
+        for entry in scan_directory(&self.dir)?.into_iter().filter(|entry| !listed.contains(&entry.name)) {
+            if !matches!(entry.content, Content::Backup(_)) {
+                others.passed_over.push(entry.describe());
+                continue;
+            }
+            let saved = find_saved_name(&entry.path);
+            if saved == entry.path
+                && let Some(snapshot) = read_stored_snapshot(&self.dir, &entry.name, now)?
+            {
+                others.snapshots.push(snapshot);
+                continue;
+            }
+            // Gone since it was listed.
+            let Ok(about) = entry.path.symlink_metadata() else { continue };
+            let manifest = read_manifest(&saved).ok().flatten();
+            others.snapshots.push(StoredSnapshot {
+                size_bytes: if about.is_dir() { count_bytes(&entry.path)? } else { about.len() },
+                file: entry.name,
+                age_seconds: manifest
+                    .as_ref()
+                    .and_then(taken_at)
+                    .map(|then| now.as_second() - then.as_second()),
+                manifest,
+                verified: false,
+                trouble: None,
+            });
+        }
+        Ok(others)
+    }
+
+    /// The snapshots of this store and others, in the order of [`SnapshotStore::kept`].
+    pub fn list_with(&self, others: Vec<StoredSnapshot>) -> Vec<StoredSnapshot> {
+        let mut all = [self.kept.clone(), others].concat();
+        all.sort_by(|a, b| sort_key(b).cmp(&sort_key(a)));
+        all
+    }
+
     /// Whether a snapshot is still byte for byte what was saved.
     pub fn is_intact(&self, kept: &StoredSnapshot) -> bool {
         let Some(manifest) = &kept.manifest else { return false };

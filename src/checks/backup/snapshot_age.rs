@@ -30,8 +30,8 @@ pub(super) const CHECK: Check = Check {
     runbook: None,
     thresholds: &[WARN, CRITICAL],
     sources: &[
-        "the files in clusters.NAME.snapshots of the config file: manifest or modification time, and their \
-         first bytes",
+        "the files in clusters.NAME.snapshots of the config file, and in its subdirectories: manifest or \
+         modification time, and their first bytes, also inside gzip, zstd, zip and tar",
         "etcd.io/docs/v3.6/op-guide/maintenance/#snapshot-backup",
         "https://developer.hashicorp.com/consul/docs/manage/disaster-recovery/backup-restore",
         "zookeeperAdmin.md, \"Ongoing data directory cleanup\"",
@@ -107,6 +107,9 @@ fn judge(facts: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
         tally.add_problem(problem.with_value("files", backups.broken.clone()));
     }
     tally.add_evidence("snapshots", backups.snapshots);
+    if !backups.passed_over.is_empty() {
+        tally.add_evidence("passed_over", backups.passed_over.clone());
+    }
     tally.into_outcome()
 }
 
@@ -125,8 +128,14 @@ fn judge_age(taken_at: Timestamp, policy: &Policy, now: Timestamp) -> Option<Sev
 fn find_age_problem(backups: &Backups, policy: &Policy, now: Timestamp) -> Option<Problem> {
     let problem = match (&backups.newest, backups.doubtful.as_ref().or(backups.foreign.as_ref())) {
         (Some(newest), _) => {
-            let message = "the newest snapshot ({file} in {dir}) is {age} old";
-            let problem = Problem::new(judge_age(newest.taken_at, policy, now)?, message);
+            let severity = judge_age(newest.taken_at, policy, now)?;
+            let problem = if backups.passed_over.is_empty() {
+                Problem::new(severity, "the newest snapshot ({file} in {dir}) is {age} old")
+            } else {
+                let message =
+                    "the newest snapshot ({file} in {dir}) is {age} old; passed over: {passed_over}";
+                Problem::new(severity, message).with_value("passed_over", backups.passed_over.clone())
+            };
             let age = rounded_age(age_in_days(newest.taken_at, now));
             problem.with_value("file", newest.file.as_str()).with_value("age", age)
         }
@@ -136,7 +145,11 @@ fn find_age_problem(backups: &Backups, policy: &Policy, now: Timestamp) -> Optio
             let problem = Problem::new(Severity::Critical, message).with_value("other", other.file.as_str());
             problem.with_value("other_cluster", other.cluster.as_str())
         }
-        (None, None) => Problem::new(Severity::Critical, "there is no snapshot in {dir}"),
+        (None, None) if backups.passed_over.is_empty() => {
+            Problem::new(Severity::Critical, "there is no snapshot in {dir}")
+        }
+        (None, None) => Problem::new(Severity::Critical, "there is no snapshot in {dir}, only {passed_over}")
+            .with_value("passed_over", backups.passed_over.clone()),
     };
     Some(problem.with_value("dir", backups.dir.as_str()))
 }

@@ -14,7 +14,7 @@ use crate::facts::{BackendKind, Observed};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
-use crate::offline::{self, ClusterOrigin};
+use crate::offline::ClusterOrigin;
 use crate::plan::Plan;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::Driver;
@@ -23,6 +23,7 @@ use crate::plan::runs::RunDirs;
 use crate::recover::planning::{OperatorInput, plan_recovery};
 use crate::render::{self, Page, Style};
 use crate::snapshot::backups::observe_backups;
+use crate::snapshot::identify_backend;
 use crate::target::Target;
 use crate::value::format_hex;
 use crate::{interrupt, quote};
@@ -228,7 +229,11 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
             context.notify(&render::escape(&line));
             other.file
         }
-        (None, None) => return Err(Failure::failed(format!("there is no snapshot in {}", backups.dir))),
+        (None, None) => {
+            let list = quote::command_line("quorate snapshot list", &[&backups.dir]);
+            return Err(Failure::failed(format!("there is no snapshot in {}", backups.dir))
+                .hint(format!("`{list}` names the files that are passed over")));
+        }
     };
     Ok(Some(context.cwd.join(&backups.dir).join(file)))
 }
@@ -240,7 +245,7 @@ fn prepare_drill(
 ) -> Result<DrillRequest, Failure> {
     let snapshot = find_snapshot(args, scenario, context)?;
     let given = args.backend.as_deref().map(parse_backend).transpose()?;
-    let saved = snapshot.as_ref().map(|path| offline::detect_backend(path).unwrap_or(BackendKind::Etcd));
+    let saved = snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::Etcd));
     if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
         let given = given.name();
         let saved = saved.name();

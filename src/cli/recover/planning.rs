@@ -14,6 +14,7 @@ use crate::plan::runs::RunDirs;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, Surroundings, leave_to_distribution, plan_recovery,
 };
+use crate::snapshot::find_saved_name;
 use crate::{offline, quote};
 
 use crate::target::Target;
@@ -97,6 +98,7 @@ pub(super) fn make_plan(
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.
 fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Context) -> Result<(), Failure> {
     let snapshot = snapshot.and_then(|path| context.cwd.join(path).canonicalize().ok());
+    let snapshot = snapshot.map(|path| find_saved_name(&path));
     let manifest =
         snapshot.and_then(|path| Some((offline::manifest_path(&path), offline::find_newer_manifest(&path)?)));
     let last_run = || last_run::find_newer_last_run(&context.state_dir()?, target);

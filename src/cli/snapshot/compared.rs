@@ -8,9 +8,9 @@ use crate::facts::{
 };
 use crate::failure::Failure;
 use crate::files::FileSource;
-use crate::offline::{ReadOptions, SnapshotContent, read_files};
+use crate::offline::{ReadOptions, SnapshotContent};
 use crate::quote;
-use crate::snapshot::{ConsulKeys, EtcdKeys, KeySource, ZookeeperNodes};
+use crate::snapshot::{ConsulKeys, EtcdKeys, KeySource, OpenedBackup, ZookeeperNodes};
 use std::path::Path;
 
 pub(super) struct ComparedFile {
@@ -19,7 +19,12 @@ pub(super) struct ComparedFile {
     pub(super) position: u64,
     pub(super) keys: u64,
     pub(super) content: ComparedContent,
+    /// Keeps the unpacked files that `content` reads.
+    _backup: OpenedBackup,
 }
+
+/// Position, number of keys, and the keys.
+type ReadContent = (u64, u64, ComparedContent);
 
 pub(super) enum ComparedContent {
     Etcd(Box<ComparedDatabase>),
@@ -47,20 +52,22 @@ impl ComparedContent {
 
 impl ComparedFile {
     pub(super) fn read(path: &Path, context: &Context) -> Result<ComparedFile, Failure> {
-        let files = read_files(path, ReadOptions { log_dir: None, now: context.now() })?;
+        let backup = OpenedBackup::open(path)?;
+        let files = backup.read_files(ReadOptions { log_dir: None, now: context.now() })?;
         let verdict = files.verdict();
         let compared = match files {
             FileFacts::Etcd(files) => read_etcd(*files)?,
             _ if verdict == FilesVerdict::Damaged => None,
-            FileFacts::Consul(files) => read_consul(path, *files)?,
-            FileFacts::Zookeeper(files) => read_zookeeper(path, &files),
+            FileFacts::Consul(files) => read_consul(path, backup.path(), *files)?,
+            FileFacts::Zookeeper(files) => read_zookeeper(backup.path(), &files),
         };
-        compared.ok_or_else(|| {
-            let name = path.display().to_string();
+        let name = path.display().to_string();
+        let (position, keys, content) = compared.ok_or_else(|| {
             let details = quote::command_line("quorate snapshot verify", &[&name]);
             Failure::failed(format!("{name} is damaged or incomplete"))
                 .hint(format!("see details with `{details}`"))
-        })
+        })?;
+        Ok(ComparedFile { path: name, position, keys, content, _backup: backup })
     }
 
     pub(super) fn backend(&self) -> BackendKind {
@@ -82,40 +89,29 @@ impl ComparedFile {
     }
 }
 
-fn read_etcd(files: EtcdFiles) -> Result<Option<ComparedFile>, Failure> {
+fn read_etcd(files: EtcdFiles) -> Result<Option<ReadContent>, Failure> {
     let readable = files.verdict() != FilesVerdict::Damaged && files.has_readable_database();
     let Some(database) = files.database.filter(|_| readable) else { return Ok(None) };
     let keys = EtcdKeys(FileSource::open(Path::new(&database.path))?);
     let members = files.membership.members.into_iter().map(|member| member.id).collect();
-    Ok(Some(ComparedFile {
-        path: files.path,
-        position: u64::try_from(database.revision).unwrap_or_default(),
-        keys: database.keys,
-        content: ComparedContent::Etcd(Box::new(ComparedDatabase { database, members, keys })),
-    }))
+    let position = u64::try_from(database.revision).unwrap_or_default();
+    let count = database.keys;
+    Ok(Some((position, count, ComparedContent::Etcd(Box::new(ComparedDatabase { database, members, keys })))))
 }
 
-fn read_consul(path: &Path, files: ConsulFiles) -> Result<Option<ComparedFile>, Failure> {
+fn read_consul(path: &Path, unpacked: &Path, files: ConsulFiles) -> Result<Option<ReadContent>, Failure> {
     if files.kind != ConsulFilesKind::Archive {
         let what = files.kind.name();
         return Err(Failure::usage(format!("{}: this is a {what}, not an archive", path.display()))
             .hint("give files that `quorate snapshot save` or `consul snapshot save` wrote"));
     }
-    let keys = ConsulKeys(FileSource::open(path)?);
-    Ok(files.snapshot.map(|snapshot| ComparedFile {
-        path: files.path,
-        position: snapshot.index.unwrap_or_default(),
-        keys: snapshot.keys.count,
-        content: ComparedContent::Consul(keys),
-    }))
+    let keys = ComparedContent::Consul(ConsulKeys(FileSource::open(unpacked)?));
+    Ok(files.snapshot.map(|snapshot| (snapshot.index.unwrap_or_default(), snapshot.keys.count, keys)))
 }
 
-fn read_zookeeper(path: &Path, files: &ZookeeperFiles) -> Option<ComparedFile> {
+fn read_zookeeper(path: &Path, files: &ZookeeperFiles) -> Option<ReadContent> {
     let last = &files.start.as_ref()?.last_zxid;
-    Some(ComparedFile {
-        path: files.path.clone(),
-        position: u64::from_str_radix(last.trim_start_matches("0x"), 16).ok()?,
-        keys: files.tree.as_ref()?.nodes,
-        content: ComparedContent::Zookeeper(ZookeeperNodes { dir: path.to_owned() }),
-    })
+    let position = u64::from_str_radix(last.trim_start_matches("0x"), 16).ok()?;
+    let nodes = ComparedContent::Zookeeper(ZookeeperNodes { dir: path.to_owned() });
+    Some((position, files.tree.as_ref()?.nodes, nodes))
 }

@@ -9,11 +9,12 @@ use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, p
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// List the snapshots in a directory
 ///
-/// Reads the manifests, not the snapshots. VERIFIED means that the snapshot was verified when it was saved and
+/// Recognises snapshots by their first bytes, also in subdirectories and inside gzip, zstd, zip and tar. VERIFIED means that the snapshot was verified when it was saved and
 /// still has the same length. `quorate snapshot verify` reads it again.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
@@ -71,6 +72,8 @@ pub(crate) struct ListReport {
     pub(crate) snapshots: Vec<StoredSnapshot>,
     /// Manifests without a snapshot.
     pub(crate) orphans: Vec<String>,
+    /// Other entries of the directory, each as `NAME (what it is)`.
+    pub(crate) passed_over: Vec<String>,
 }
 
 /// `snapshot prune -o json`.
@@ -99,9 +102,12 @@ pub(crate) struct PrunedFile {
     pub(crate) why: String,
 }
 
+fn unreadable_directory(dir: &Path, error: &io::Error) -> Failure {
+    Failure::failed(format!("cannot read {}: {error}", dir.display()))
+}
+
 fn open_store(dir: &Path, context: &Context) -> Result<SnapshotStore, Failure> {
-    read_store(dir, context.now())
-        .map_err(|error| Failure::failed(format!("cannot read {}: {error}", dir.display())))
+    read_store(dir, context.now()).map_err(|error| unreadable_directory(dir, &error))
 }
 
 /// A directory wins over a cluster of the same name.
@@ -111,18 +117,36 @@ fn find_directory(given: &Path, context: &Context) -> PathBuf {
 }
 
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let SnapshotStore { dir, kept: snapshots, orphans } =
-        open_store(&find_directory(&args.dir, context), context)?;
-    let dir = dir.display().to_string();
-    let report = ListReport { schema: "quorate.snapshot-list/v1", dir, snapshots, orphans };
-    context.answer(args.output, &report, |page| match report.snapshots.is_empty() {
+    let store = open_store(&find_directory(&args.dir, context), context)?;
+    let others =
+        store.find_other_files(context.now()).map_err(|error| unreadable_directory(&store.dir, &error))?;
+    let report = ListReport {
+        schema: "quorate.snapshot-list/v1",
+        dir: store.dir.display().to_string(),
+        snapshots: store.list_with(others.snapshots),
+        orphans: store.orphans,
+        passed_over: others.passed_over,
+    };
+    context.answer(args.output, &report, |page| write_list_report(&report, page))
+}
+
+fn write_list_report(report: &ListReport, page: &mut Page) {
+    const MAX_PASSED_OVER: usize = 5;
+    match report.snapshots.is_empty() {
         true => writeln!(page, "There is no snapshot in {}", escape(&report.dir)),
         false => render::write_stored_snapshots(&report.snapshots, page),
-    })
+    }
+    let shown = page.visible_rows(report.passed_over.len(), MAX_PASSED_OVER);
+    for entry in &report.passed_over[..shown] {
+        page.field("passed over", entry);
+    }
+    page.more_rows(report.passed_over.len() - shown, "files");
 }
 
 pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failure> {
     let store = open_store(&args.dir, context)?;
+    // They are only named: an error there must not stop the pruning.
+    let others = store.find_other_files(context.now()).unwrap_or_default();
     let rule = RetentionRule { keep: args.keep.map(|keep| keep as usize), keep_days: args.keep_days };
     let fates = plan_prune(&store, rule, context.now(), &mut |kept| store.is_intact(kept));
     let consent = if args.yes {
@@ -138,6 +162,12 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         .zip(fates)
         .map(|(kept, fate)| prune_snapshot(&store, kept, fate, consent))
         .collect();
+    snapshots.extend(others.snapshots.into_iter().map(|other| PrunedFile {
+        file: other.file,
+        size_bytes: other.size_bytes,
+        fate: "keep",
+        why: "not a file that quorate saved in this directory".to_owned(),
+    }));
     snapshots.extend(store.orphans.iter().map(|name| prune_orphan(&store, name, consent)));
     let report = PruneReport {
         schema: "quorate.snapshot-prune/v1",

@@ -13,6 +13,8 @@ use std::path::{Path, PathBuf};
 ///
 /// Reads a snapshot or data directory of etcd, ZooKeeper or Consul completely and changes nothing. For etcd, also
 /// shows what else a restore brings back: alarms, users, leases, and the encryption keys that Kubernetes needs.
+///
+/// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot verify backup.db\n  \

@@ -13,9 +13,11 @@ use crate::facts::{
 use crate::files::FileSource;
 use crate::format::source::Damage;
 use crate::lab::state::LabMember;
-use crate::offline::{ReadOptions, SnapshotContent, SnapshotManifest, read_files, read_manifest};
+use crate::offline::{ReadOptions, SnapshotContent, SnapshotManifest, read_manifest};
 use crate::quote;
-use crate::snapshot::{ConsulKeys, EtcdKeys, KeyDifferences, KeySource, ZookeeperNodes, compare_keys};
+use crate::snapshot::{
+    ConsulKeys, EtcdKeys, KeyDifferences, KeySource, OpenError, OpenedBackup, ZookeeperNodes, compare_keys,
+};
 use crate::transport::Deadline;
 use crate::value::format_count;
 use jiff::Timestamp;
@@ -44,7 +46,9 @@ pub(super) const SCENARIO: Scenario = Scenario {
 
 /// What was read of the file before anything was started from it.
 struct SavedData {
+    /// With the paths of the unpacked files, which `backup` keeps.
     files: FileFacts,
+    backup: OpenedBackup,
     keys: u64,
     position: u64,
     manifest: Option<SnapshotManifest>,
@@ -66,8 +70,9 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let lab = drill.read_lab()?;
     check_version(&saved.files, &lab.version)?;
     let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
-    let began = drill.timeline.add_event(&format!("the restore of {} begins", saved.files.path()));
-    drill.log(&format!("restoring {} into {}", saved.files.path(), member.name));
+    let name = saved.backup.relabel_text(saved.files.path());
+    let began = drill.timeline.add_event(&format!("the restore of {name} begins"));
+    drill.log(&format!("restoring {name} into {}", member.name));
     let restored = drill.system.restore(drill, member, &saved.files);
     if let Err(ScenarioError(why)) = drill.timeline.time_phase("restore", restored).await {
         drill.expect(STARTS, false, why);
@@ -98,8 +103,11 @@ fn check_version(files: &FileFacts, server: &str) -> Result<(), ScenarioError> {
 
 /// The inner error is what is wrong with the backup.
 fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, String>, ScenarioError> {
-    let files =
-        read_files(path, ReadOptions { log_dir: None, now }).map_err(|why| ScenarioError(why.to_string()))?;
+    let backup = match OpenedBackup::open(path) {
+        Err(damage @ OpenError::Damaged { .. }) => return Ok(Err(damage.to_string())),
+        opened => opened?,
+    };
+    let files = backup.read_files(ReadOptions { log_dir: None, now })?;
     if !is_backup(&files) {
         return Err(ScenarioError(format!("{} is not a backup that can be restored", path.display())));
     }
@@ -117,11 +125,12 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
         }
     };
     let Some((keys, position)) = counted.filter(|_| files.verdict() != FilesVerdict::Damaged) else {
-        let shown = quote::command_line("quorate snapshot verify", &[files.path()]);
-        return Ok(Err(format!("{} is damaged or incomplete: see `{shown}`", files.path())));
+        let name = path.display().to_string();
+        let shown = quote::command_line("quorate snapshot verify", &[&name]);
+        return Ok(Err(format!("{name} is damaged or incomplete: see `{shown}`")));
     };
-    let manifest = read_manifest(path)?;
-    Ok(Ok(SavedData { files, keys, position, manifest }))
+    let manifest = read_manifest(backup.path())?;
+    Ok(Ok(SavedData { files, backup, keys, position, manifest }))
 }
 
 /// Of etcd and Consul one file, of ZooKeeper a copied data directory.

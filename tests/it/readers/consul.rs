@@ -169,7 +169,7 @@ fn what_is_no_snapshot_of_consul_is_named() {
                 inspect(&home, path)
             }
         };
-        ran(&written("etcd.db.gz", &gzipped(etcd))).exits(64).says(&["gzip", "etcd snapshot", "gunzip"]);
+        ran(&written("etcd.db.gz", &gzipped(etcd))).exits(0);
         ran(&written("nothing.gz", &gzipped(b""))).exits(64).says(&["gzip"]);
         ran(&written("empty.snap", b"")).exits(64).says(&["an empty file"]);
         ran(&written("state.bin", b"")).exits(if check { 3 } else { 2 });

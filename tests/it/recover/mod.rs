@@ -34,6 +34,7 @@ mod lone_survivor;
 mod older_database;
 pub(crate) mod oracle;
 mod other_operator;
+mod packed;
 mod reach;
 mod refused;
 mod replaced;

@@ -257,6 +257,9 @@ pub enum NoteSeverity {
     Warning,
 }
 
+/// The kind of the note on files that were inside gzip, zstd, zip or tar.
+pub const UNPACKED_NOTE: &str = "unpacked";
+
 /// The name of the database among the unread parts.
 pub const DATABASE: &str = "the database";
 

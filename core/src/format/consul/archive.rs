@@ -352,7 +352,7 @@ impl ArchiveParts {
 }
 
 /// Whether the name is that of a snapshot's file, in any directory.
-fn is_snapshot_file(name: &str) -> bool {
+pub(crate) fn is_snapshot_file(name: &str) -> bool {
     [META_FILE, STATE_FILE, SUMS_FILE, SEALED_SUMS_FILE].contains(&name.rsplit('/').next().unwrap_or(name))
 }
 

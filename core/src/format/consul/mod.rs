@@ -15,6 +15,7 @@ mod state;
 mod streams;
 mod tar;
 
+pub(crate) use archive::is_snapshot_file;
 pub use archive::{
     META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_keys,
     read_snapshot_files,

@@ -17,6 +17,7 @@ pub use fuzzy::FuzzySnapshot;
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
+pub(crate) use snappy::MAGIC as SNAPPY_MAGIC;
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};
 pub use summary::{TreeSummary, summarize_snapshot};
 pub use txn::{Txn, TxnAcl, TxnDigest, TxnHeader, TxnKind, TxnOperation};

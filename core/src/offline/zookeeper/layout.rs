@@ -3,10 +3,9 @@
 use super::parse_file_name;
 use super::start_conditions::{EpochFiles, NumberFile, StartRefusal};
 use crate::facts::ZookeeperFilesKind;
-use crate::files::FileSource;
-use crate::format::source::Source;
+use crate::format::signature::Signature;
 use crate::format::zookeeper::{FileName, Zxid};
-use crate::offline::recognise::{Unrecognised, unexpected_content, unreadable_path};
+use crate::offline::recognise::{Unrecognised, read_signature, unexpected_content, unreadable_path};
 use crate::trust;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
@@ -129,12 +128,11 @@ impl VersionDir {
 
 /// Detects the type of a file from its first bytes, else from its name.
 pub(super) fn detect_file_kind(path: &Path) -> Result<ZookeeperFilesKind, Unrecognised> {
-    let source = FileSource::open(path).map_err(|error| unreadable_path(path, error))?;
-    let mut head = [0; 4];
-    let read = source.read_at(0, &mut head).map_err(|error| unreadable_path(path, error))?;
-    match (&head[..read], parse_file_name(path)) {
-        (b"ZKLG", _) => Ok(ZookeeperFilesKind::Log),
-        (b"ZKSN", _) | (_, Some(FileName::Snapshot(..))) => Ok(ZookeeperFilesKind::Snapshot),
+    match (read_signature(path).map_err(|error| unreadable_path(path, error))?, parse_file_name(path)) {
+        (Signature::ZookeeperLog, _) => Ok(ZookeeperFilesKind::Log),
+        (Signature::ZookeeperSnapshot(_), _) | (_, Some(FileName::Snapshot(..))) => {
+            Ok(ZookeeperFilesKind::Snapshot)
+        }
         (_, Some(FileName::Log(_))) => Ok(ZookeeperFilesKind::Log),
         _ => Err(unexpected_content(
             path,

@@ -7,8 +7,9 @@ use crate::facts::{
     ZookeeperTree,
 };
 use crate::files::FileSource;
+use crate::format::signature::Signature;
 use crate::format::zookeeper::{FileName, TreeSummary, Zxid, looks_like_snapshot, summarize_snapshot};
-use crate::offline::recognise::{Unrecognised, unreadable_path};
+use crate::offline::recognise::{Unrecognised, read_signature, unreadable_path};
 use std::fs::Metadata;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -149,8 +150,13 @@ fn describe_file(path: &Path, zxid: Option<Zxid>, about: &Metadata) -> Zookeeper
     }
 }
 
-/// Uses the suffix as servers do, also if the name has no zxid.
+/// Uses the suffix as servers do. A name without a zxid is not a server's: then the content decides first.
 pub(super) fn detect_compression(path: &Path) -> ZookeeperCompression {
+    if parse_file_name(path).is_none()
+        && let Ok(Signature::ZookeeperSnapshot(packing)) = read_signature(path)
+    {
+        return packing;
+    }
     match (parse_file_name(path), path.extension().and_then(|suffix| suffix.to_str())) {
         (Some(FileName::Snapshot(_, packing)), _) => packing,
         (_, Some("gz")) => ZookeeperCompression::Gz,

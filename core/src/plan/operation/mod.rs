@@ -7,6 +7,7 @@ mod change_members;
 mod copy_raft_dir;
 mod copy_tree;
 mod etcd;
+mod extract_backup;
 mod fetch_tree;
 mod join_gossip;
 mod keep_files;
@@ -36,6 +37,7 @@ pub use self::{
     change_members::ChangeMembers,
     copy_raft_dir::CopyRaftDir,
     copy_tree::CopyTree,
+    extract_backup::ExtractBackup,
     fetch_tree::FetchTree,
     join_gossip::JoinGossip,
     keep_files::{KeepFiles, KeptDir},
@@ -96,6 +98,7 @@ variants! {
         AwaitMember(AwaitMember),
         ChangeMembers(ChangeMembers),
         PromoteJoiner(PromoteJoiner),
+        ExtractBackup(ExtractBackup),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

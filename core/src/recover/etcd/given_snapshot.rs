@@ -5,6 +5,7 @@ use super::{Refusal, RefusalRule, Situation};
 use crate::facts::CommonFacts;
 use crate::offline::{EtcdFiles, EtcdFilesKind, EtcdStoredMember};
 use crate::recover::identity;
+use crate::recover::packed_backup::PackedBackup;
 use std::path::PathBuf;
 
 /// A snapshot file on this machine.
@@ -14,6 +15,7 @@ pub struct GivenSnapshot {
     pub copy: EtcdFiles,
     /// Hex id of the cluster, as the manifest beside it has it.
     pub cluster_id: Option<String>,
+    pub packed: Option<PackedBackup>,
 }
 
 impl GivenSnapshot {

@@ -100,7 +100,15 @@ impl GivenBackup {
 }
 
 impl ReseedSteps<'_> {
+    /// Where the later steps find the backup.
+    pub(super) fn extract_backup(&mut self, backup: &GivenBackup) -> PathBuf {
+        let Some(packed) = &backup.packed else { return backup.path.clone() };
+        let dir = self.evidence_dir();
+        packed.add_step(&mut self.steps, &backup.path, &dir, Phase::Evidence)
+    }
+
     pub(super) fn copy_backup(&mut self, backup: &GivenBackup, first: &Member) {
+        let backup = &GivenBackup { path: self.extract_backup(backup), ..backup.clone() };
         let to = self.copy_path();
         let what = format!("Copy {} to {}", backup.path.display(), to.display());
         let (copy, what): (AnyOperation, _) = match backup.files_to_repair() {

@@ -91,8 +91,9 @@ impl ReseedSteps<'_> {
             let address = member.peer_urls.first().cloned().unwrap_or_else(|| format!("0.0.0.0:{port}"));
             (data.node_ids[&member.name].clone(), address)
         });
+        let from = self.extract_backup(data.backup);
         let unpack = UnpackBackup {
-            from: data.backup.path.clone(),
+            from: from.clone(),
             sha256: data.snapshot.sha256.clone(),
             to: to.clone(),
             index: data.index,
@@ -101,7 +102,7 @@ impl ReseedSteps<'_> {
             lock_epoch: c.situation.next_lock_epoch(),
         };
         self.steps.add("unpack-backup", Phase::Evidence, LOCAL_HOST, unpack, |step| {
-            step.what = format!("Unpack {} to {}", data.backup.path.display(), to.display());
+            step.what = format!("Unpack {} to {}", from.display(), to.display());
             step.why = "The copy gets the list of servers, a higher index, and a new epoch of fencing tokens. The backup itself is \
                         only read."
                 .into();

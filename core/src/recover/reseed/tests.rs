@@ -210,7 +210,7 @@ fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
     let site = situation.sites.get_mut("n1").expect("a site");
     (site.running, site.disk, site.process) = (Observed::Known(false), Observed::Known(None), None);
     situation.now = "2026-12-01T00:00:00Z".parse().expect("a time");
-    situation.files_backup = Some(GivenBackup { path: "/backup".into(), files });
+    situation.files_backup = Some(GivenBackup { path: "/backup".into(), files, packed: None });
 }
 
 #[test]

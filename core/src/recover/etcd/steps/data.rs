@@ -94,7 +94,10 @@ impl RecoverySteps<'_> {
     /// The file as it was when the plan was made: backups may be pruned meanwhile.
     fn copy_backup(&mut self, backup: &GivenSnapshot) {
         let c = self.chosen;
-        let from = backup.path.clone();
+        let from = match &backup.packed {
+            Some(packed) => packed.add_step(&mut self.steps, &backup.path, &c.evidence_dir(), Phase::Restore),
+            None => backup.path.clone(),
+        };
         let to = c.snapshot_path();
         let min_revision = c.source().revision();
         let host = LOCAL_HOST.into();

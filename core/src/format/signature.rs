@@ -1,0 +1,158 @@
+//! What a file is, by its first bytes. All magic numbers of backups and of their wrappings are here.
+
+use super::consul::is_snapshot_file;
+use super::zookeeper::SNAPPY_MAGIC;
+use crate::facts::ZookeeperCompression;
+use flate2::bufread::MultiGzDecoder;
+use std::fmt;
+use std::io::Read;
+
+const TAR_BLOCK_BYTES: usize = 512;
+const TAR_NAME_BYTES: usize = 100;
+
+/// A wrapping that quorate removes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Packing {
+    Gzip,
+    Zstd,
+    Zip,
+    Tar,
+}
+
+impl Packing {
+    pub fn name(self) -> &'static str {
+        match self {
+            Packing::Gzip => "gzip",
+            Packing::Zstd => "zstd",
+            Packing::Zip => "zip",
+            Packing::Tar => "tar",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Signature {
+    /// A snapshot or database of etcd, or a database of another program.
+    Bbolt,
+    /// A tar archive with gzip, as the server writes and reads it.
+    ConsulSnapshot,
+    /// The same without gzip, which a server refuses.
+    ConsulTar,
+    ZookeeperSnapshot(ZookeeperCompression),
+    ZookeeperLog,
+    Packed(Packing),
+    /// Too little of it can be inflated to tell its content.
+    DamagedGzip,
+    /// A wrapping that quorate does not remove, as a noun with its article.
+    Unsupported(&'static str),
+    Empty,
+    Unknown,
+}
+
+impl Signature {
+    /// Enough for a gzip header with a long name, and the first tar block after it.
+    pub const HEAD_BYTES: usize = 8192;
+
+    /// `head` is the first [`Signature::HEAD_BYTES`] of a file, or all of a shorter one.
+    pub fn detect(head: &[u8]) -> Signature {
+        match head {
+            [0x1f, 0x8b, ..] => detect_gzip_content(head),
+            _ => detect_uncompressed(head),
+        }
+    }
+}
+
+/// Consul and ZooKeeper use gzip themselves: their files are not wrapped.
+fn detect_gzip_content(head: &[u8]) -> Signature {
+    let mut content = Vec::new();
+    let read = MultiGzDecoder::new(head).take(TAR_BLOCK_BYTES as u64).read_to_end(&mut content);
+    match detect_uncompressed(&content) {
+        Signature::ConsulTar => Signature::ConsulSnapshot,
+        Signature::ZookeeperSnapshot(ZookeeperCompression::Plain) => {
+            Signature::ZookeeperSnapshot(ZookeeperCompression::Gz)
+        }
+        Signature::Empty | Signature::Unknown if read.is_err() => Signature::DamagedGzip,
+        _ => Signature::Packed(Packing::Gzip),
+    }
+}
+
+fn detect_uncompressed(head: &[u8]) -> Signature {
+    match head {
+        [] => Signature::Empty,
+        // After the header of the first meta page.
+        _ if head.get(16..20) == Some(&0xED0C_DAED_u32.to_le_bytes()) => Signature::Bbolt,
+        [b'Z', b'K', b'S', b'N', ..] => Signature::ZookeeperSnapshot(ZookeeperCompression::Plain),
+        [b'Z', b'K', b'L', b'G', ..] => Signature::ZookeeperLog,
+        _ if head.starts_with(&SNAPPY_MAGIC) => Signature::ZookeeperSnapshot(ZookeeperCompression::Snappy),
+        // pzstd begins with a skippable frame.
+        [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
+            Signature::Packed(Packing::Zstd)
+        }
+        [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Signature::Packed(Packing::Zip),
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => Signature::Unsupported("an xz file"),
+        [b'B', b'Z', b'h', b'1'..=b'9', 0x31, 0x41, ..] => Signature::Unsupported("a bzip2 file"),
+        [0x04, 0x22, 0x4d, 0x18, ..] => Signature::Unsupported("an lz4 file"),
+        _ if head.starts_with(b"age-encryption.org/") => Signature::Unsupported("a file encrypted with age"),
+        _ if head.get(257..262) == Some(b"ustar") => {
+            let name = head[..TAR_NAME_BYTES].split(|byte| *byte == 0).next().unwrap_or_default();
+            match is_snapshot_file(&String::from_utf8_lossy(name)) {
+                true => Signature::ConsulTar,
+                false => Signature::Packed(Packing::Tar),
+            }
+        }
+        _ => Signature::Unknown,
+    }
+}
+
+/// A noun with its article.
+impl fmt::Display for Signature {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Signature::Bbolt => "a bbolt database",
+            Signature::ConsulSnapshot => "a Consul snapshot",
+            Signature::ConsulTar => "an unpacked Consul snapshot (a tar archive with meta.json)",
+            Signature::ZookeeperSnapshot(_) => "a ZooKeeper snapshot",
+            Signature::ZookeeperLog => "a ZooKeeper transaction log",
+            Signature::Packed(packing) => return write!(f, "a {} file", packing.name()),
+            Signature::DamagedGzip => "a damaged gzip file",
+            Signature::Unsupported(what) => what,
+            Signature::Empty => "an empty file",
+            Signature::Unknown => "a file in an unknown format",
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flate2::{Compression, read::GzEncoder};
+
+    const ETCD: &[u8] = include_bytes!("../../../tests/data/etcd/saved.db");
+    const CONSUL: &[u8] = include_bytes!("../../../tests/data/consul/saved.snap");
+    const ZOOKEEPER: &[u8] = include_bytes!("../../../tests/data/zookeeper/snapshot.8e");
+
+    fn detect_gzipped(bytes: &[u8]) -> Signature {
+        let mut head = Vec::new();
+        let packed = GzEncoder::new(bytes, Compression::default());
+        packed.take(Signature::HEAD_BYTES as u64).read_to_end(&mut head).expect("compressed");
+        Signature::detect(&head)
+    }
+
+    #[test]
+    fn gzip_is_a_wrapping_unless_a_server_wrote_it() {
+        assert_eq!(Signature::detect(&CONSUL[..Signature::HEAD_BYTES]), Signature::ConsulSnapshot);
+        assert_eq!(detect_gzipped(ZOOKEEPER), Signature::ZookeeperSnapshot(ZookeeperCompression::Gz));
+        for content in [ETCD, CONSUL, b""] {
+            assert_eq!(detect_gzipped(content), Signature::Packed(Packing::Gzip));
+        }
+    }
+
+    #[test]
+    fn a_short_head_is_never_taken_for_another_system() {
+        for length in 2..1024 {
+            let found = Signature::detect(&CONSUL[..length]);
+            assert!(matches!(found, Signature::DamagedGzip | Signature::ConsulSnapshot), "{length}");
+            assert!(matches!(Signature::detect(&ETCD[..length]), Signature::Unknown | Signature::Bbolt));
+        }
+    }
+}

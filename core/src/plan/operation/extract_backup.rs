@@ -1,0 +1,38 @@
+use crate::plan::prelude::*;
+use crate::private;
+use crate::snapshot::OpenedBackup;
+
+/// Takes a backup out of a gzip, zstd, zip or tar file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExtractBackup {
+    /// The packed file, on this machine.
+    pub from: PathBuf,
+    /// Absolute path on this machine that must be free. The directory above it is made.
+    pub to: PathBuf,
+}
+
+#[async_trait(?Send)]
+impl Operation for ExtractBackup {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::Path(LOCAL_HOST, &self.to)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let ExtractBackup { from, to } = self.clone();
+        let unpacked = tokio::task::spawn_blocking(move || {
+            let dir = to.parent().unwrap_or(&to);
+            private::create_private_dir(dir).map_err(|error| format!("{}: {error}", dir.display()))?;
+            let opened = OpenedBackup::open_in(&from, dir).map_err(error_text)?;
+            // The rename would take the user's own file away.
+            if opened.unpacked_bytes().is_none() {
+                return Err(format!("{} is no longer a packed backup", from.display()));
+            }
+            opened.sync_files().map_err(error_text)?;
+            Ok(opened)
+        });
+        let opened = unpacked.await.map_err(error_text)??;
+        let deadline = Deadline::after(QUERY_TIMEOUT);
+        driver.local_host()?.rename(consent, opened.path(), &self.to, deadline).await.map_err(error_text)
+    }
+}
