@@ -6,6 +6,7 @@
 mod cases;
 
 mod as_users_have_it;
+mod backup_directories;
 mod backup_origin;
 mod catalogue;
 mod causes;
@@ -51,6 +52,7 @@ mod member_replaced;
 mod missing_servers;
 mod needs;
 mod packaging;
+mod packed_backups;
 mod newer_formats;
 mod probe;
 mod readers;
