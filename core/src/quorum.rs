@@ -255,7 +255,9 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
     let served =
         facts.relayed_leader.is_some() || reads().any(|read| matches!(read, QuorumRead::Served { .. }));
     let refused = reads().any(|read| matches!(read, QuorumRead::Failed { refused: true, .. }));
-    let untried = reads().next().is_none();
+    // Where a quorum of voters could not be asked, as without a login, the refusal of another one says nothing about them.
+    let unasked = facts.voters().filter(|m| m.reachable && m.quorum_read.known().is_none());
+    let untried = reads().next().is_none() || have_quorum(facts, unasked);
     let led = seen.leader.as_ref().is_some_and(|id| facts.voters().any(|m| m.reachable && &m.id == id));
     if served || (serving_suffice && led && untried) {
         return judge_serving_quorum(seen, served);
