@@ -1,12 +1,15 @@
 //! Files of the local system as sources for the readers in `format`: read at offsets, never locked, never changed.
 
-use crate::facts::FileReaders;
-use crate::format::source::Source;
+use crate::facts::{ConsulLogStore, FileReaders};
+use crate::format::bbolt::Database;
+use crate::format::consul::{LogStore, SegmentFiles, Wal};
+use crate::format::source::{Damage, Source};
 use crate::trust;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::{FileExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 const MAX_FOLIO_BYTES: u64 = 2 << 20;
 
@@ -51,6 +54,51 @@ impl Source for FileSource {
             Err(rustix::io::Errno::NXIO) => self.length.max(offset),
             found => found.unwrap_or(offset),
         }
+    }
+}
+
+/// The files of a log store of Consul.
+pub struct ConsulLogFiles {
+    store: ConsulLogStore,
+    /// `raft.db` or `wal-meta.db`.
+    pub database: FileSource,
+    segment_dir: PathBuf,
+    /// Keeps the segments of a copy.
+    _temporary: Option<TempDir>,
+}
+
+impl ConsulLogFiles {
+    /// Segments are beside the database.
+    pub fn open(store: ConsulLogStore, database: &Path) -> io::Result<ConsulLogFiles> {
+        let segment_dir = database.with_file_name("");
+        Ok(ConsulLogFiles { store, database: FileSource::open(database)?, segment_dir, _temporary: None })
+    }
+
+    /// The caller adds the segments, in a directory that only this user can open.
+    pub fn from_copy(store: ConsulLogStore, database: FileSource) -> io::Result<ConsulLogFiles> {
+        let dir = tempfile::Builder::new().permissions(std::fs::Permissions::from_mode(0o700)).tempdir()?;
+        Ok(ConsulLogFiles { store, database, segment_dir: dir.path().to_owned(), _temporary: Some(dir) })
+    }
+
+    pub fn segment_path(&self, name: &str) -> PathBuf {
+        self.segment_dir.join(name)
+    }
+
+    pub fn open_store(&self) -> Result<LogStore<'_>, Damage> {
+        match self.store {
+            ConsulLogStore::BoltDb => Database::open(&self.database).map(LogStore::BoltDb),
+            ConsulLogStore::Wal => self.open_wal().map(LogStore::Wal),
+        }
+    }
+
+    pub fn open_wal(&self) -> Result<Wal<'_>, Damage> {
+        Wal::open(&self.database, self)
+    }
+}
+
+impl SegmentFiles for ConsulLogFiles {
+    fn open_segment(&self, name: &str) -> io::Result<Box<dyn Source + '_>> {
+        Ok(Box::new(FileSource::open(&self.segment_path(name))?))
     }
 }
 

@@ -193,6 +193,9 @@ fn write_data_dir(dir: &ConsulDataDir, has_snapshot: bool, page: &mut Page) {
             write_log_tail(log, page);
         }
     }
+    if let Some(last_seen) = &dir.last_seen {
+        page.fact("last seen", &format!("{last_seen} (server_metadata.json)"));
+    }
     let row = |snapshot: &ConsulRaftSnapshot| {
         let damage = snapshot.damage.as_deref().unwrap_or("ok");
         vec![escape(&snapshot.name), format_bytes(snapshot.bytes), escape(damage)]
@@ -204,6 +207,9 @@ fn write_data_dir(dir: &ConsulDataDir, has_snapshot: bool, page: &mut Page) {
 fn write_log(log: &ConsulLog, page: &mut Page) {
     page.heading("Log");
     let text = |number: Option<u64>| number.map_or_else(|| "none".to_owned(), |number| number.to_string());
+    if let Some(wal) = &log.wal {
+        page.fact("store", &format!("WAL, {}", format_count(wal.segments, "segment")));
+    }
     page.fact("term", &text(log.current_term));
     let vote = log.vote.as_ref().zip(log.vote_term);
     let vote = vote.map_or_else(|| "none".to_owned(), |(who, term)| format!("for {who} in term {term}"));
@@ -311,7 +317,7 @@ mod tests {
             path: "/var/lib/consul".into(),
             kind: ConsulFilesKind::DataDirectory,
             damages: vec![StoredDamage { at: "offset 7".into(), what: "it ends".into() }; 20],
-            unread: vec!["raft/wal: not read".into()],
+            unread: vec!["raft/wal: permission denied".into()],
             notes: vec!["peers.json waits".into()],
             snapshot: Some(snapshot),
             data_dir: Some(dir),

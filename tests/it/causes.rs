@@ -58,7 +58,23 @@ cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeep
     etcd_3_7("etcd", "3.7.3", "0/1"),
     zookeeper_3_8("zookeeper", "3.8.3", "0/1"),
     consul_1_13("consul", "1.13.9", "0/1"),
+    consul_wal("consul", "1.14.11-wal", "0/1"),
 });
+
+#[test]
+fn causes_of_a_wal_are_provoked_as_root() {
+    needs::root();
+    let server = find_installation("consul", crate::consul::WITH_WAL);
+    let names = [
+        "wal_of_root",
+        "wal_meta_overwritten",
+        "wal_segment_missing",
+        "wal_segment_emptied",
+        "off_for_weeks",
+    ];
+    let options = ["--server", server.to_str().expect("UTF-8"), "consul"];
+    run_python("causes/run.py", &[&options[..], &names].concat());
+}
 
 pub(crate) fn find_failure<'a>(report: &'a Value, slug: &str) -> Option<&'a Value> {
     let findings = report["clusters"][0]["findings"].as_array().expect("findings");

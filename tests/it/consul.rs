@@ -11,6 +11,8 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 pub(crate) const NEWEST: &str = "1.14.11";
+/// The same with the log store of later versions: see `scripts/servers.d`.
+pub(crate) const WITH_WAL: &str = "1.14.11-wal";
 
 pub(crate) fn consul(version: &str, nodes: usize, options: &[&str]) -> Cluster {
     Cluster::of("consul", version, nodes, options)

@@ -321,11 +321,12 @@ fn data_directory(cluster: &Cluster, version: &str) {
         (&"snapshot-directory".into(), &snapshot["records"])
     );
 
-    let unknown = data.join("raft/wal");
-    fs::create_dir(&unknown).expect("is created");
-    let newer = inspect(&cluster.home, &data).json();
-    assert_eq!(newer["verdict"], "undecided", "a log that quorate cannot read: {newer:#}");
-    fs::remove_dir(&unknown).expect("is removed");
+    let ignored = data.join("raft/wal");
+    fs::create_dir(&ignored).expect("is created");
+    let both = inspect(&cluster.home, &data).exits(0).json();
+    assert_eq!(both["data_dir"]["log"]["store"], "boltdb");
+    assert!(both["notes"].to_string().contains("ignores it while there is a raft.db"), "{both:#}");
+    fs::remove_dir(&ignored).expect("is removed");
 
     fs::write(data.join("raft/peers.json"), "[]").expect("is written");
     let report = judge(&cluster.home, &data).json();

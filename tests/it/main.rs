@@ -19,6 +19,7 @@ mod consul_backup;
 mod consul_disks;
 mod consul_files;
 mod consul_local;
+mod consul_wal;
 mod destinations;
 mod diagnosis;
 mod dialer;

@@ -50,7 +50,7 @@ fn write_journal(home: &Home, run: &str, plan: &Value) -> PathBuf {
 
 /// Has only the fields that every version keeps.
 fn newer_plan(run: &str, cluster: &str, cluster_id: &Value) -> Value {
-    json!({ "schema": "quorate.plan/v4", "run_id": run, "cluster": cluster, "cluster_id": cluster_id })
+    json!({ "schema": "quorate.plan/v5", "run_id": run, "cluster": cluster, "cluster_id": cluster_id })
 }
 
 fn last_run_file(cluster: &Cluster) -> PathBuf {

@@ -54,19 +54,29 @@ impl<S: Source + ?Sized> Source for &S {
     }
 }
 
+impl Source for Box<dyn Source + '_> {
+    fn len(&self) -> u64 {
+        (**self).len()
+    }
+
+    fn read_at(&self, offset: u64, into: &mut [u8]) -> io::Result<usize> {
+        (**self).read_at(offset, into)
+    }
+}
+
 /// Reads a source from its start to its end.
-pub(in crate::format) struct SourceReader<'s> {
-    source: &'s dyn Source,
+pub(in crate::format) struct SourceReader<S> {
+    source: S,
     at: u64,
 }
 
-impl<'s> SourceReader<'s> {
-    pub(in crate::format) fn new(source: &'s dyn Source) -> SourceReader<'s> {
+impl<S: Source> SourceReader<S> {
+    pub(in crate::format) fn new(source: S) -> SourceReader<S> {
         SourceReader { source, at: 0 }
     }
 }
 
-impl Read for SourceReader<'_> {
+impl<S: Source> Read for SourceReader<S> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         let read = self.source.read_at(self.at, into)?;
         self.at += read as u64;

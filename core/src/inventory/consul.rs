@@ -3,7 +3,7 @@
 use super::InstalledServer;
 use super::launched::LaunchedServer;
 use crate::address::Address;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, ConsulLogStore};
 use crate::format::consul::parse_settings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -25,6 +25,8 @@ pub struct ConsulSetup {
     pub gossip_key: Option<Secret>,
     /// For RPC between servers.
     pub ca_file: Option<PathBuf>,
+    /// `raft_logstore.backend`, if it is set.
+    pub log_store: Option<ConsulLogStore>,
 }
 
 pub(super) fn is_server(command: &LaunchCommand) -> bool {
@@ -127,6 +129,11 @@ fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
         node_id: value("node-id", "node_id"),
         gossip_key: value("encrypt", "encrypt").map(Secret::new),
         ca_file: find_tls_file(server, settings, "internal_rpc", "ca_file"),
+        log_store: match settings.text("raft_logstore.backend").as_deref() {
+            Some("boltdb") => Some(ConsulLogStore::BoltDb),
+            Some("wal") => Some(ConsulLogStore::Wal),
+            _ => None,
+        },
     }
 }
 

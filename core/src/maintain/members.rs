@@ -176,9 +176,11 @@ impl<'a> JoinSteps<'a> {
         let log = site.wal_dir.clone().unwrap_or_default();
         // An emptied voter that keeps its place must find all data with the others.
         let pre = if self.changes.is_empty() { self.still_allowed() } else { Vec::new() };
+        let (last_seen, last_seen_aside) = site.set_last_seen_aside(&run).unzip();
         for (slug, from, change) in [
             ("aside-log", log, site.set_log_aside(&run)),
             ("aside-data", site.data_part(), site.set_data_aside(&run)),
+            ("aside-last-seen", last_seen.unwrap_or_default(), last_seen_aside),
         ] {
             let Some(change) = change else { continue };
             let what = format!("Rename {} to {}", from.display(), change.to.display());

@@ -10,7 +10,7 @@ pub mod restart;
 use crate::facts::{Facts, Member, Role};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    MemberOutcome, MemberPlan, MemberRef, PLAN_SCHEMA, Plan, Purpose, Statement, StepList, identify_cluster,
+    MemberOutcome, MemberPlan, MemberRef, Plan, Purpose, Statement, StepList, UPKEEP_SCHEMA, identify_cluster,
 };
 use crate::quorum::{self, QuorumState};
 use crate::target::Target;
@@ -85,7 +85,7 @@ impl Upkeep<'_> {
         };
         let hosts = declared.values().filter_map(|member| member.host.clone());
         Plan {
-            schema: PLAN_SCHEMA.to_owned(),
+            schema: UPKEEP_SCHEMA.to_owned(),
             purpose,
             run_id: self.run_id.clone(),
             backend: common.backend.name().to_owned(),

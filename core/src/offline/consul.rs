@@ -1,16 +1,21 @@
 //! Reads Consul's files completely and judges them. Nothing is changed or locked, and no secret is kept.
 
 mod data_dir;
+mod log;
 mod peers_file;
 
 pub use peers_file::{read_node_id, read_peers_file, report_missing_data};
 
-use super::recognise::{Unrecognised, is_raft_log_store, list_names, unexpected_content, unreadable_path};
-use crate::facts::{ConsulFiles, ConsulFilesKind, ConsulSnapshot, FilesVerdict, StoredDamage};
+use super::recognise::{
+    Unrecognised, is_raft_log_store, list_names, refuse_vault_files, unexpected_content, unreadable_path,
+};
+use crate::facts::{
+    ConsulFiles, ConsulFilesKind, ConsulLogStore, ConsulSnapshot, FilesVerdict, StoredDamage,
+};
 use crate::files::{FileSource, check_read_access};
 use crate::format::consul::{
-    META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, SnapshotName, read_archive,
-    read_snapshot_files,
+    META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, SnapshotName, WAL_META_FILE,
+    is_segment_name, read_archive, read_snapshot_files,
 };
 use crate::format::source::{Damage, Damages, Location, Source};
 use crate::trust;
@@ -42,9 +47,12 @@ pub fn read_consul_files(path: &Path, now: Timestamp) -> Result<ConsulFiles, Unr
     let mut facts = ConsulFiles { path: path.display().to_string(), ..ConsulFiles::default() };
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let mut damages = Damages::default();
+    refuse_vault_files(path)?;
     if about.is_dir() {
         let names = list_names(path)?;
-        if names.iter().any(|name| name == META_FILE || name == STATE_FILE) {
+        if names.iter().any(|name| name == WAL_META_FILE || is_segment_name(name)) {
+            log::read_single_log(ConsulLogStore::Wal, &path.join(WAL_META_FILE), &mut facts, &mut damages);
+        } else if names.iter().any(|name| name == META_FILE || name == STATE_FILE) {
             facts.kind = ConsulFilesKind::SnapshotDirectory;
             facts.snapshot = Some(read_snapshot_directory(path, now, &mut damages)?);
             if names.iter().any(|name| name == SUMS_FILE) {
@@ -94,9 +102,13 @@ fn read_file(
     damages: &mut Damages,
 ) -> Result<(), Unrecognised> {
     let source = FileSource::open(path).map_err(|error| unreadable_path(path, error))?;
-    if name == "raft.db" || is_raft_log_store(&source) {
-        facts.kind = ConsulFilesKind::LogStore;
-        data_dir::read_single_log(path, facts, damages);
+    if is_segment_name(name) {
+        let instead = "its directory, because a log is read as a whole";
+        return Err(unexpected_content(path, "one segment of a WAL of Consul", Some(instead)));
+    }
+    if name == WAL_META_FILE || name == "raft.db" || is_raft_log_store(&source) {
+        let store = if name == WAL_META_FILE { ConsulLogStore::Wal } else { ConsulLogStore::BoltDb };
+        log::read_single_log(store, path, facts, damages);
         return Ok(());
     }
     let snapshot = if name == STATE_FILE {

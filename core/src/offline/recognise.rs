@@ -1,8 +1,9 @@
 //! Recognises the files at a path by their content.
 
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, ConsulLogStore};
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
+use crate::format::consul::{WAL_META_FILE, is_segment_name};
 use crate::format::etcd::{has_digest, wal};
 use crate::format::source::{Source, printable_key};
 use crate::format::zookeeper::FileName;
@@ -65,7 +66,7 @@ pub fn detect_backend(path: &Path) -> Option<BackendKind> {
         head if looks_like_text(head) && zookeeper::read_config_text(path).is_some() => {
             Some(BackendKind::Zookeeper)
         }
-        _ if name == "state.bin" || name == "raft.db" => Some(BackendKind::Consul),
+        _ if name == "state.bin" || name == "raft.db" || is_wal_file(name) => Some(BackendKind::Consul),
         head if has_bbolt_magic(head) && is_raft_log_store(&source) => Some(BackendKind::Consul),
         _ => None,
     }
@@ -90,13 +91,40 @@ fn starts_with_magic(path: &Path, magic: &[u8; 4]) -> bool {
 
 fn is_consul_data_dir(path: &Path, names: &[String]) -> bool {
     let has = |name: &str| names.iter().any(|there| there == name);
-    (has("raft") && (has("serf") || path.join("raft/raft.db").exists())) || has("raft.db")
+    (has("raft") && (has("serf") || has_log(&path.join("raft")))) || has_log(path)
+}
+
+fn has_log(raft_dir: &Path) -> bool {
+    ConsulLogStore::ALL.iter().any(|store| raft_dir.join(store.database_path()).exists())
+}
+
+fn is_wal_file(name: &str) -> bool {
+    name == WAL_META_FILE || is_segment_name(name)
+}
+
+/// Vault keeps its directory `raft` as Consul does, and its data in `vault.db` beside it. Nothing in `raft` alone shows whether
+/// that data is sound.
+pub(super) fn refuse_vault_files(path: &Path) -> Result<(), Unrecognised> {
+    let has_database = |dir: &Path| dir.join("vault.db").symlink_metadata().is_ok();
+    let full = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    // The longest path in it is raft/wal/FILE.
+    let raft_dir = full.ancestors().take(3).find(|dir| dir.ends_with("raft"));
+    let what = if has_database(&full) {
+        "a data directory of Vault"
+    } else if full.ends_with("vault.db") || raft_dir.and_then(Path::parent).is_some_and(has_database) {
+        "a part of a data directory of Vault"
+    } else {
+        return Ok(());
+    };
+    Err(unexpected_content(path, format!("{what}, and quorate does not read Vault's data"), None))
 }
 
 /// The directory `raft` of a Consul server, or a snapshot in it.
 fn is_consul_raft_dir(names: &[String]) -> bool {
     let has = |name: &str| names.iter().any(|there| there == name);
-    has("state.bin") || (has("snapshots") && (has("peers.info") || has("wal")))
+    has("state.bin")
+        || names.iter().any(|name| is_wal_file(name))
+        || (has("snapshots") && (has("peers.info") || has("wal")))
 }
 
 /// Recognises files of etcd. Reads only their first bytes.
@@ -108,6 +136,7 @@ pub fn recognise_etcd_path(path: &Path) -> Result<EtcdPath, Unrecognised> {
         io::ErrorKind::NotFound => Unrecognised::Absent(path.to_owned()),
         _ => unreadable_path(path, error),
     })?;
+    refuse_vault_files(path)?;
     if about.is_dir() {
         recognise_directory(path)
     } else if about.is_file() {

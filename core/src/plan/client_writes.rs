@@ -1,8 +1,9 @@
 //! Finds writes of clients in the logs of ZooKeeper and Consul servers.
 
+use super::consul_log::{find_log_store, read_consul_log};
 use super::position::parse_log_name;
 use super::prelude::*;
-use super::server_logs::{CONSUL_LOG, is_present, list_names, open_host_file, read_consul_log};
+use super::server_logs::{find_consul_snapshot, list_names, open_host_file};
 use super::{MemberDirs, Position, RecoveryStart};
 use crate::backend::LOCK_EPOCH_KEY;
 use crate::facts::BackendKind;
@@ -39,7 +40,7 @@ impl WriteSearch<'_> {
         let mut complete = Vec::new();
         for server in servers {
             let host = self.driver.find_host(&server.host)?;
-            if !is_present(host, &server.dir.join(CONSUL_LOG)).await? {
+            if find_log_store(host, &server.dir).await?.is_none() {
                 continue;
             }
             let mut judge = |term, write| {
@@ -50,7 +51,12 @@ impl WriteSearch<'_> {
             // A leader with a shorter log has used lower indexes again.
             let log = read_consul_log(host, &server.dir, 0, &mut judge).await?;
             let has_hole = log.holes.iter().any(|(_, last)| *last > after);
-            complete.extend(log.first.map(|first| first <= after + self.own_entries + 1 && !has_hole));
+            let own_end = after + self.own_entries;
+            // A server with a WAL empties it when it gets a snapshot.
+            let snapshot =
+                find_consul_snapshot(host, &server.dir).await?.filter(|(index, _)| *index > own_end);
+            let first = log.first.or(snapshot.map(|(index, _)| index.saturating_add(1)));
+            complete.extend(first.map(|first| first <= own_end + 1 && !has_hole));
         }
         let is_complete = complete.is_empty() || complete.contains(&true);
         Ok(found.or_else(|| (!is_complete).then(|| LOG_IS_INCOMPLETE.to_owned())))

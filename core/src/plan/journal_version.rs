@@ -83,7 +83,7 @@ mod tests {
     #[test]
     fn a_later_version_or_an_unknown_name_is_newer() {
         for (from, to) in [
-            ("quorate.plan/v2", "quorate.plan/v4"),
+            ("quorate.plan/v2", "quorate.plan/v5"),
             ("{\"seq\":2", "{\"format\":2,\"seq\":2"),
             ("\"action\":{\"", "\"action\":{\"later-"),
             ("\"effect\":[{\"", "\"effect\":[{\"later-"),

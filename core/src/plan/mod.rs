@@ -22,6 +22,7 @@ pub(crate) mod part;
 pub(crate) mod position;
 mod prelude;
 mod purpose;
+pub(crate) mod consul_log;
 pub(crate) mod raft_db_head;
 pub mod refusal;
 pub mod rehearse;
@@ -55,9 +56,11 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a plan of upkeep, and the newest that can be read.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v3";
-/// A recovery needs nothing of version 3, so an older quorate can continue it.
+/// The newest schema that can be read, and that of a recovery of Consul with a WAL.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v4";
+/// Upkeep needs nothing of version 4, so an older quorate can continue it.
+pub const UPKEEP_SCHEMA: &str = "quorate.plan/v3";
+/// The same for other recoveries and version 3.
 pub const RECOVERY_SCHEMA: &str = "quorate.plan/v2";
 pub const PLAN_FORMAT: StoredFormat = StoredFormat::with_schema("the plan", PLAN_SCHEMA);
 
@@ -68,7 +71,8 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v2` for a recovery, else `quorate.plan/v3`. Each has all fields of the versions before it.
+    /// `quorate.plan/v2` for a recovery, `v3` for upkeep, `v4` for a recovery of Consul with a WAL. Each has all fields of the
+    /// versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]

@@ -1,10 +1,10 @@
 //! How far a copy of the data goes, read from the end of its log. That is cheap on any host, also while its server runs.
 
+use super::consul_log::{list_segments, read_last_entry};
 use super::prelude::*;
-use super::raft_db_head::read_last_entry;
-use super::server_logs::{CONSUL_LOG, list_names, open_host_file};
+use super::server_logs::{is_present, list_names, open_host_file};
 use super::{MemberDirs, Position};
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, ConsulLogStore};
 use crate::format::consul::SnapshotName;
 use crate::format::etcd::wal::{LogSegment, parse_segment_name, scan_segments};
 use crate::format::zookeeper::{FileName, LogReader, TxnHeader};
@@ -49,7 +49,7 @@ impl CopyReader<'_> {
         Ok(self.blame_files(read.await).await?.unwrap_or_else(|| UNLISTED.to_owned()))
     }
 
-    /// `None` if the files are damaged, or of a kind that quorate does not read. Fails if the host does not answer.
+    /// `None` if the files are damaged. Fails if the host does not answer.
     pub(crate) async fn read_position(&self) -> Result<Option<Position>, String> {
         let read = async {
             let CopyFiles { logs, snapshot } = self.list_files().await?;
@@ -94,13 +94,17 @@ impl CopyReader<'_> {
                 let snapshots = list_names(self.host, &dir.join("snapshots")).await?;
                 let newest = snapshots.iter().filter_map(|name| SnapshotName::parse(name)).max();
                 let snapshot = newest.map(|name| Position { term: name.term, index: name.index });
-                let logs = if names.iter().any(|name| name == CONSUL_LOG) {
-                    vec![dir.join(CONSUL_LOG)]
-                } else {
-                    let wal = dir.join("wal");
-                    sort_logs(&wal, &list_names(self.host, &wal).await?, |name| {
-                        name.ends_with(".wal").then_some(())
-                    })
+                let logs = match ConsulLogStore::find_used(|entry| names.iter().any(|name| name == entry)) {
+                    Some(store @ ConsulLogStore::BoltDb) => vec![dir.join(store.database_path())],
+                    // Only the last segment changes.
+                    Some(ConsulLogStore::Wal) => {
+                        let meta = dir.join(ConsulLogStore::Wal.database_path());
+                        let has_meta = is_present(self.host, &meta).await?;
+                        Vec::from_iter(
+                            list_segments(self.host, dir).await?.pop().or(has_meta.then_some(meta)),
+                        )
+                    }
+                    None => Vec::new(),
                 };
                 CopyFiles { logs, snapshot: snapshot.unwrap_or_default() }
             }
@@ -125,10 +129,9 @@ impl CopyReader<'_> {
                 read_transactions(self.host, log, &mut |header| last = Some(header.zxid.0)).await?;
                 Ok(last.map(Position::from_zxid))
             }
-            BackendKind::Consul if name == CONSUL_LOG => {
-                Ok(read_last_entry(self.host, log).await?.map(|(term, index)| Position { term, index }))
-            }
-            BackendKind::Consul => Err("quorate cannot read the log store `wal`".to_owned()),
+            BackendKind::Consul => Ok(read_last_entry(self.host, &self.at.dir)
+                .await?
+                .map(|(term, index)| Position { term, index })),
         }
     }
 }

@@ -4,7 +4,7 @@
 use super::prelude::*;
 use crate::files::FileSource;
 use crate::format::bbolt::{Database, HeadBlocks, ParsedHead};
-use crate::format::consul::find_last_entry;
+use crate::format::consul::LogStore;
 use crate::format::source::{Damage, Source};
 use std::ffi::OsString;
 use std::fs::File;
@@ -94,7 +94,9 @@ pub(super) async fn read_last_entry(host: &dyn Host, path: &Path) -> Result<Opti
 }
 
 async fn try_read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64, u64)>, String> {
-    let find = |source: &dyn Source| -> Result<_, Damage> { find_last_entry(&Database::open(source)?) };
+    let find = |source: &dyn Source| -> Result<_, Damage> {
+        LogStore::BoltDb(Database::open(source)?).find_last_entry()
+    };
     if host.is_local() {
         return find(&FileSource::open(path).map_err(error_text)?).map_err(error_text);
     }

@@ -1,16 +1,10 @@
 //! Logs of ZooKeeper and Consul servers, read on any host, also while the server runs.
 
 use super::prelude::*;
-use super::raft_db_head::RaftDbHead;
-use crate::facts::ConsulLog;
 use crate::files::FileSource;
-use crate::format::bbolt::Database;
-use crate::format::consul::{ConsulWrite, SnapshotName, read_log_writes};
+use crate::format::consul::SnapshotName;
 use crate::host::HostError;
 use std::fs::File;
-
-/// Consul's log, in its directory `raft`. The log store `wal` of 1.15 and later has none, and quorate cannot read that.
-pub(crate) const CONSUL_LOG: &str = "raft.db";
 
 /// A file of another host is read in a copy.
 pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileSource, String> {
@@ -20,23 +14,7 @@ pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileS
     FileSource::from_open_file(fetch_copy(host, path).await?).map_err(error_text)
 }
 
-/// The server may run. If it changes its entries while the file is fetched, the copy can be damaged.
-pub(crate) async fn open_consul_log(host: &dyn Host, raft_dir: &Path) -> Result<FileSource, String> {
-    let path = raft_dir.join(CONSUL_LOG);
-    if host.is_local() {
-        return open_host_file(host, &path).await;
-    }
-    let head = RaftDbHead::read(host, &path).await;
-    let copy = fetch_copy(host, &path).await?;
-    if let Ok(head) = head
-        && head.has_same_entries(host, &path).await == Ok(true)
-    {
-        head.write_to_file(&copy).map_err(error_text)?;
-    }
-    FileSource::from_open_file(copy).map_err(error_text)
-}
-
-async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
+pub(super) async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
     let copy = tempfile::tempfile().map_err(error_text)?;
     host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
     Ok(copy)
@@ -64,16 +42,4 @@ pub(crate) async fn find_consul_snapshot(
     let names = list_names(host, &dir).await?;
     let newest = names.iter().filter_map(|name| Some((SnapshotName::parse(name)?, name))).max();
     Ok(newest.map(|(parsed, name)| (parsed.index, dir.join(name))))
-}
-
-/// `each` sees the writes after the index, with their terms. A running server may change the file meanwhile: after an error,
-/// read it again.
-pub(crate) async fn read_consul_log(
-    host: &dyn Host,
-    raft_dir: &Path,
-    after: u64,
-    each: &mut dyn FnMut(u64, ConsulWrite),
-) -> Result<ConsulLog, String> {
-    let source = open_consul_log(host, raft_dir).await?;
-    read_log_writes(&Database::open(&source).map_err(error_text)?, after, each)
 }

@@ -2,6 +2,7 @@
 
 use super::situation::Situation;
 use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::format::consul::explain_refused_start;
 use crate::plan::Statement;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{self, Quorum, QuorumState};
@@ -184,10 +185,16 @@ pub(super) fn check_startable_members(
     let refuse = |why: String, names: &[&String]| {
         let option = format_assume_dead(situation, names.iter().copied());
         let (it, its) = if names.len() == 1 { ("it", "its server") } else { ("they", "their servers") };
-        let instead = format!(
+        let mut instead = format!(
             "Start {its} first: then the cluster may have a quorum again, and no data is lost. If {it} cannot start, \
              confirm that with `{option}`."
         );
+        for name in names {
+            let last_seen = situation.sites.get(*name).and_then(|site| site.consul.last_seen);
+            if let Some(obstacle) = last_seen.and_then(|time| explain_refused_start(time, situation.now)) {
+                instead += &format!(" On {name}, {obstacle}.");
+            }
+        }
         Err(Refusal::new(RefusalRule::CanBeStarted, why, instead))
     };
     let intact: Vec<&String> =

@@ -216,9 +216,13 @@ impl Manager for Manifest {
             ServiceVerb::Stop => {
                 let mut commands =
                     vec![to_words(&["mkdir", "-p", &dir]), to_words(&["mv", "-nT", &manifest, &moved])];
-                if let Some(database) = data.databases.first() {
-                    let end = "sleep 25; fuser -k -TERM \"$1\"";
-                    commands.push(to_words(&["sh", "-c", end, "sh", &database.display().to_string()]));
+                let end = match data.databases.len() {
+                    1 => "sleep 25; fuser -k -TERM \"$1\"",
+                    _ => "sleep 25; fuser -k -TERM \"$@\"",
+                };
+                if !data.databases.is_empty() {
+                    let files = data.databases.iter().map(|database| database.display().to_string());
+                    commands.push(to_words(&["sh", "-c", end, "sh"]).into_iter().chain(files).collect());
                 }
                 commands
             }

@@ -10,7 +10,7 @@ pub(crate) mod steps;
 
 use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::ZookeeperConfig;
-use crate::facts::{BackendKind, Observed};
+use crate::facts::{BackendKind, ConsulLogStore, Observed};
 use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::Probe;
@@ -103,11 +103,20 @@ pub struct ConsulSite {
     pub authorities: BTreeSet<Vec<u8>>,
     /// Names in its directory `raft`.
     pub raft_files: Vec<OsString>,
+    /// Whether there is a `server_metadata.json`.
+    pub has_last_seen_file: bool,
+    /// The time in it.
+    pub last_seen: Option<jiff::Timestamp>,
 }
 
 impl ConsulSite {
     pub(crate) fn has_raft_file(&self, name: &str) -> bool {
         self.raft_files.iter().any(|file| file == name)
+    }
+
+    /// The store of its files; `None` without a log.
+    pub(crate) fn log_store(&self) -> Option<ConsulLogStore> {
+        ConsulLogStore::find_used(|name| self.has_raft_file(name))
     }
 
     /// A server reads `encrypt` only if it has no keyring. Empty without encryption; `None` if it is not known.

@@ -3,6 +3,7 @@
 
 use super::Site;
 use super::steps::{path_absent, path_exists};
+use crate::format::consul::LAST_SEEN_FILE;
 use crate::plan::part::join_part;
 use crate::plan::run_files::{LOG_IN_MOUNT, RESTORED, run_path};
 use crate::plan::{AnyCondition, AnyOperation, DirectoryOf, MoveLog, Undo, moving_path};
@@ -49,6 +50,13 @@ impl Site {
     pub(crate) fn set_data_aside(&self, run: &str) -> Option<PlannedRename> {
         let has_data = self.disk.known().is_none_or(Option::is_some);
         has_data.then(|| self.set_aside(&self.data_part(), run_path(&self.data_part(), run, "")))
+    }
+
+    /// `server_metadata.json` of Consul, and its rename. With an old time in it, a server does not start even without data.
+    pub(crate) fn set_last_seen_aside(&self, run: &str) -> Option<(PathBuf, PlannedRename)> {
+        let path = self.consul.has_last_seen_file.then(|| self.data_dir.join(LAST_SEEN_FILE))?;
+        let change = self.set_aside(&path, run_path(&path, run, ""));
+        Some((path, change))
     }
 
     /// `None` when there is no old log, or when it is set aside with the data.

@@ -1,7 +1,7 @@
 //! What steps do at a member's place, whatever system it belongs to.
 
 use super::Site;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, ConsulLogStore};
 use crate::plan::{
     AnyCondition, CopyTree, FreeSpace, InUse, LOCAL_HOST, MakeDir, MemberDirs, Ownership, PathAbsent,
     PathExists, ReleaseService, Rename, ServiceReleased, ServiceRunning, ServiceStopped, StartService,
@@ -42,25 +42,32 @@ impl Site {
         ServiceStopped { host: self.host.clone(), service: self.service.clone() }.into()
     }
 
-    /// The file on which its server holds a lock; ZooKeeper has none.
-    fn locked_file(&self) -> Option<PathBuf> {
+    /// The files on which its server may hold a lock, first that of its data; ZooKeeper has none.
+    fn list_locked_files(&self) -> Vec<PathBuf> {
         match self.backend {
-            BackendKind::Etcd => Some(self.data_dir.join("member/snap/db")),
-            BackendKind::Consul => Some(self.data_dir.join("raft/raft.db")),
-            BackendKind::Zookeeper => None,
+            BackendKind::Etcd => vec![self.data_dir.join("member/snap/db")],
+            BackendKind::Consul => {
+                let mut stores = ConsulLogStore::ALL;
+                stores.sort_by_key(|store| Some(*store) != self.consul.log_store());
+                stores.map(|store| self.data_dir.join("raft").join(store.database_path())).into()
+            }
+            BackendKind::Zookeeper => Vec::new(),
         }
     }
 
     /// No server runs on the data, however it was started.
     pub(crate) fn unused_conditions(&self) -> Vec<AnyCondition> {
-        let unlocked = self.locked_file().map(|path| Unlocked { host: self.host.clone(), path }.into());
+        let files = self.list_locked_files().into_iter();
+        let unlocked = files.map(|path| Unlocked { host: self.host.clone(), path }.into());
         [self.stopped_condition()].into_iter().chain(unlocked).collect()
     }
 
     /// Its service runs again, and a server on the same data.
     pub(crate) fn undo_stop(&self) -> Undo {
         let mut effect = vec![self.running_condition()];
-        if let Some(path) = self.locked_file().filter(|_| self.is_in_use.known() == Some(&true)) {
+        if let Some(path) =
+            self.list_locked_files().into_iter().next().filter(|_| self.is_in_use.known() == Some(&true))
+        {
             effect.push(InUse { host: self.host.clone(), path }.into());
         }
         Undo::By { action: Box::new(self.start_service().into()), pre: Vec::new(), effect }

@@ -60,10 +60,11 @@ fn check_record_types(snapshot: &ConsulSnapshot, tally: &mut Tally) {
             problem.with_remedy("Restore it to Enterprise servers of the version that wrote it."),
         );
     }
-    if !snapshot.unknown.is_empty() {
+    if snapshot.oldest_reader().is_some() {
         let message = "the snapshot contains record types that are newer than Consul 1.14 ({kinds}): an older \
                     server that restores it panics";
-        let problem = Problem::new(Severity::Info, message).with_value("kinds", counted(&snapshot.unknown));
+        let problem = Problem::new(Severity::Info, message)
+            .with_value("kinds", counted(&snapshot.count_newer_records()));
         tally.add_problem(
             problem.with_remedy("Restore it to servers of the version that wrote it, or of a later one."),
         );

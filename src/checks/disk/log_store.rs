@@ -90,7 +90,7 @@ fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: &'st
         let problem = Problem::new(Severity::Critical, message).with_value("failures", failures);
         problems.push(problem.with_remedy(recreate_log));
     }
-    let batch = metrics.samples.get("raft.boltdb.logsPerBatch").map_or(0.0, |sample| sample.max);
+    let batch = measure_batch(metrics);
     if batch >= policy.value(&BATCH_WARN) {
         let message = "append batches reached {batch} of at most 64 entries: the log disk is saturated";
         let problem = Problem::new(Severity::Warning, message).with_value("batch", batch as u64);
@@ -106,6 +106,15 @@ fn metrics_problems(metrics: &ConsulMetrics, policy: &Policy, recreate_log: &'st
         );
     }
     problems
+}
+
+/// Entries in one append: the most for BoltDB, and the mean for the WAL, which only counts appends and entries.
+fn measure_batch(metrics: &ConsulMetrics) -> f64 {
+    if let Some(sample) = metrics.samples.get("raft.boltdb.logsPerBatch") {
+        return sample.max;
+    }
+    let appends = counter(metrics, "raft.wal.log_appends");
+    counter(metrics, "raft.wal.log_entries_written").checked_div(appends).unwrap_or(0) as f64
 }
 
 fn gauge(metrics: &ConsulMetrics, name: &str) -> u64 {
@@ -207,6 +216,14 @@ mod tests {
             .samples
             .insert("raft.boltdb.logsPerBatch".into(), metric_sample(50.0, 60.0));
         assert_problems(&CHECK, &saturated, &[Severity::Warning]);
+        for (entries, expected) in [(470.0, &[][..]), (480.0, &[Severity::Warning])] {
+            let mut wal = consul_cluster(3);
+            let metrics = wal.consul_metrics_mut("n1");
+            metrics.samples.remove("raft.boltdb.logsPerBatch");
+            metrics.counters.insert("raft.wal.log_appends".into(), 10.0);
+            metrics.counters.insert("raft.wal.log_entries_written".into(), entries);
+            assert_problems(&CHECK, &wal, expected);
+        }
         let mut bloated = consul_cluster(3);
         bloated.consul_metrics_mut("n1").gauges.insert("raft.boltdb.freelistBytes".into(), 5e6);
         assert_problems(&CHECK, &bloated, &[Severity::Warning]);

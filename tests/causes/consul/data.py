@@ -9,6 +9,9 @@ from harness import NOBODY, mount_small_disk, provokes, shell, wait
 
 from .server import cluster, single, stopped_single
 
+BOLT_DB = r"(?!.*-wal)"
+WAL = r".*-wal"
+
 
 def give_to_user(server):
     server.user = NOBODY
@@ -39,7 +42,14 @@ def data_of_root():
     yield from give_to_user(stopped_single())
 
 
-@provokes("data-permission")
+@provokes("data-permission", WAL)
+def wal_of_root():
+    server = stopped_single().run_as(NOBODY)
+    shell(f"chown root {server.data}/raft/wal/*.wal")
+    yield from give_to_user(server)
+
+
+@provokes("data-permission", BOLT_DB)
 def raft_db_of_root():
     server = stopped_single(log_json=True).run_as(NOBODY)
     shell(f"chown root {server.data}/raft/raft.db")
@@ -102,7 +112,7 @@ def node_id_empty():
     server.start().wait_until_serving()
 
 
-@provokes("database-damaged")
+@provokes("database-damaged", BOLT_DB)
 def raft_db_header_overwritten():
     survivor, _, server = cluster(3)
     with open(server.stop().data / "raft/raft.db", "r+b") as file:
@@ -110,11 +120,51 @@ def raft_db_header_overwritten():
     yield from replace(server, survivor)
 
 
-@provokes("database-damaged")
+@provokes("database-damaged", BOLT_DB)
 def raft_db_truncated():
     survivor, _, server = cluster(3)
     os.truncate(server.stop().data / "raft/raft.db", 8192)
     yield from replace(server, survivor)
+
+
+def stop_with_sealed_segment():
+    survivor, _, server = cluster(3)
+    wait("a segment is full", lambda: server.request("kv/large", bytes(20_000)))
+    server.wait_until_serving().stop()
+    return survivor, server, min((server.data / "raft/wal").glob("*.wal"))
+
+
+@provokes("log-damaged", WAL)
+def wal_meta_overwritten():
+    survivor, _, server = cluster(3)
+    with open(server.stop().data / "raft/wal/wal-meta.db", "r+b") as file:
+        file.write(bytes(8192))
+    yield from replace(server, survivor)
+
+
+@provokes("log-damaged", WAL)
+def wal_segment_missing():
+    survivor, server, segment = stop_with_sealed_segment()
+    segment.unlink()
+    yield from replace(server, survivor)
+
+
+@provokes("log-damaged", WAL)
+def wal_segment_emptied():
+    survivor, server, segment = stop_with_sealed_segment()
+    os.truncate(segment, 0)
+    yield from replace(server, survivor)
+
+
+@provokes("offline-too-long", WAL)
+def off_for_weeks():
+    """This server only imitates the rule of Consul 1.15 and later."""
+    server = stopped_single()
+    file = server.data / "server_metadata.json"
+    file.write_text('{"last_seen_unix": 1700000000}')
+    yield server.fail_to_start()
+    file.rename(file.with_suffix(".old"))
+    server.start().wait_until_serving()
 
 
 @provokes("snapshot-damaged")

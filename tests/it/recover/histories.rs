@@ -96,3 +96,5 @@ macro_rules! for_thirty_seeds {
 for_thirty_seeds!(etcd);
 for_thirty_seeds!(zookeeper);
 for_thirty_seeds!(consul);
+for_each_seed!(consul_wal s00 = 0 s01 = 1 s02 = 2 s03 = 3 s04 = 4 s05 = 5);
+for_each_seed!(consul_mixed s06 = 6 s07 = 7 s08 = 8 s09 = 9);

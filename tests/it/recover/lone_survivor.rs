@@ -113,6 +113,11 @@ fn a_consul_server_goes_on_alone() {
     alone("1.14.11");
 }
 
+#[test]
+fn a_consul_server_with_a_wal_goes_on_alone() {
+    alone(crate::consul::WITH_WAL);
+}
+
 /// No disk is left, only a backup.
 fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
     let cluster = Cluster::of(backend, version, 3, options);

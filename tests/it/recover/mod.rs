@@ -19,6 +19,7 @@ mod journals;
 mod kill_helpers;
 mod kinds;
 mod lagging_survivors;
+mod consul_wal;
 mod limits;
 mod login;
 mod logs;

@@ -26,7 +26,8 @@ fn a_run_stops_if_the_old_cluster_has_written_since(backend: &'static str) {
     world.assert_no_write_is_lost();
 }
 
-cases!(a_run_stops_if_the_old_cluster_has_written_since { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+cases!(a_run_stops_if_the_old_cluster_has_written_since { etcd("etcd"), zookeeper("zookeeper"), consul("consul") }
+    matrix { consul_wal("consul_wal") });
 
 fn a_rollback_keeps_what_the_old_cluster_has_written_since(backend: &'static str) {
     let mut world = World::stuck(backend);
@@ -40,7 +41,8 @@ fn a_rollback_keeps_what_the_old_cluster_has_written_since(backend: &'static str
     world.assert_no_write_is_lost();
 }
 
-cases!(a_rollback_keeps_what_the_old_cluster_has_written_since { zookeeper("zookeeper"), consul("consul") });
+cases!(a_rollback_keeps_what_the_old_cluster_has_written_since { zookeeper("zookeeper"), consul("consul") }
+    matrix { consul_wal("consul_wal") });
 
 /// An operator starts a server that has its new data before the run does.
 #[test]
@@ -83,7 +85,8 @@ fn a_plan_that_waited_does_not_run_over_a_finished_recovery(backend: &'static st
     world.assert_no_write_is_lost();
 }
 
-cases!(a_plan_that_waited_does_not_run_over_a_finished_recovery { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+cases!(a_plan_that_waited_does_not_run_over_a_finished_recovery { etcd("etcd"), zookeeper("zookeeper"), consul("consul") }
+    matrix { consul_wal("consul_wal") });
 
 /// n2 has writes that n1 lacks, and does not start. n3 is lost.
 fn leave_newer_disk(backend: &'static str) -> World {
@@ -109,9 +112,8 @@ fn the_newer_disk_of_a_stopped_zookeeper_server_is_used() {
     world.assert_no_write_is_lost();
 }
 
-#[test]
-fn the_newer_disk_of_a_stopped_consul_server_is_named() {
-    let plan = leave_newer_disk("consul").recover("plan").exits(0).json();
+fn the_newer_disk_of_a_stopped_consul_server_is_named(backend: &'static str) {
+    let plan = leave_newer_disk(backend).recover("plan").exits(0).json();
     assert!(
         plan["loss"]["entries"].to_string().contains("The disk of n2 goes further, to term"),
         "{}",
@@ -119,9 +121,10 @@ fn the_newer_disk_of_a_stopped_consul_server_is_named() {
     );
 }
 
-#[test]
-fn one_old_consul_server_does_not_outvote_the_recovered_cluster() {
-    let mut world = World::healthy("consul");
+cases!(the_newer_disk_of_a_stopped_consul_server_is_named { bolt_db("consul"), wal("consul_wal") });
+
+fn one_old_consul_server_does_not_outvote_the_recovered_cluster(backend: &'static str) {
+    let mut world = World::healthy(backend);
     let read_term = |world: &World, member: usize| {
         let agent = Store::open(world.cluster.endpoints()[member]).ask_consul("agent/self", None);
         let agent: serde_json::Value = serde_json::from_str(&agent).expect("JSON");
@@ -149,6 +152,8 @@ fn one_old_consul_server_does_not_outvote_the_recovered_cluster() {
     world.cluster.lab("start", &["n1"]);
     world.assert_no_write_is_lost();
 }
+
+cases!(one_old_consul_server_does_not_outvote_the_recovered_cluster { bolt_db("consul"), wal("consul_wal") });
 
 /// It accepts connections of clients, and answers none.
 #[test]
@@ -189,7 +194,7 @@ fn a_disk_on_which_etcd_started_empty_does_not_prove_that_nothing_is_lost() {
 /// An operator starts a server that has its new data before the run does, and it stops again.
 fn a_run_goes_on_after_its_cluster_has_served_early(backend: &'static str, prepared: &str) {
     let mut world = World::stuck(backend);
-    if backend == "consul" {
+    if backend != "zookeeper" {
         world.options.push("--restart-survivor");
     }
     world.run_until(prepared);
@@ -204,6 +209,7 @@ fn a_run_goes_on_after_its_cluster_has_served_early(backend: &'static str, prepa
 cases!(a_run_goes_on_after_its_cluster_has_served_early {} matrix {
     zookeeper("zookeeper", "seed-n2: done"),
     consul("consul", "prepare-n2: done"),
+    consul_wal("consul_wal", "prepare-n2: done"),
 });
 
 #[test]

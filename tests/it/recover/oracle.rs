@@ -113,7 +113,7 @@ async fn connect(endpoint: &str) -> Client {
 }
 
 /// Sends a signal to members, by position, at once: a lab's own command would give them time.
-pub(super) fn signal(cluster: &Cluster, signal: &str, members: &[usize]) {
+pub(crate) fn signal(cluster: &Cluster, signal: &str, members: &[usize]) {
     let pids = crate::cluster::pids(&cluster.lab);
     let mut command = std::process::Command::new("kill");
     command.arg(signal).args(members.iter().map(|member| pids[*member].to_string()));

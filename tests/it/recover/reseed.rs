@@ -5,6 +5,7 @@ use super::oracle::{data_dir, runtime, take_disks};
 use super::reseed_rollback::name_last_run;
 use super::ssh::Ssh;
 use crate::cluster::{Cluster, CommandResult, wait};
+use crate::consul::WITH_WAL;
 use quorate::target::TlsFiles;
 use quorate::transport::Deadline;
 use quorate::transport::http::HttpClient;
@@ -43,7 +44,7 @@ impl Store {
     }
 
     /// Whether the write was acknowledged.
-    pub(super) fn put(&self, key: &str) -> bool {
+    pub(crate) fn put(&self, key: &str) -> bool {
         match self {
             Store::Zookeeper(runtime, client) => runtime.block_on(async {
                 let (path, options) =
@@ -98,7 +99,7 @@ impl Store {
     }
 
     /// What Consul answers to a PUT, or without a body to a GET.
-    pub(super) fn ask_consul(&self, path: &str, body: Option<&[u8]>) -> String {
+    pub(crate) fn ask_consul(&self, path: &str, body: Option<&[u8]>) -> String {
         let Store::Consul(runtime, http, endpoint) = self else { return String::new() };
         let (url, deadline) = (format!("{endpoint}/v1/{path}"), Deadline::after(REQUEST_TIMEOUT));
         let answer = runtime.block_on(async {
@@ -192,6 +193,7 @@ cases!(two_lost_disks {
     consul_1_14("consul", "1.14.11"),
 } matrix {
     consul_1_13("consul", "1.13.9"),
+    consul_wal("consul", WITH_WAL),
 });
 
 /// Before there is a quorum again, the way back gives the old files.
@@ -368,9 +370,8 @@ fn zookeeper_with_tls() {
 }
 
 /// What people try first: the survivor is started again. With access control it then knows no token.
-#[test]
-fn a_consul_server_that_was_restarted_without_a_leader() {
-    let cluster = Cluster::of("consul", "1.14.11", 3, &["--tls"]);
+fn a_consul_server_that_was_restarted_without_a_leader(version: &str) {
+    let cluster = Cluster::of("consul", version, 3, &["--tls"]);
     cluster.wait_for_quorum_state("healthy");
     cluster.lab("kill", &["n1", "n2", "n3"]);
     take_disks(&cluster, &[1, 2]);
@@ -390,6 +391,8 @@ fn a_consul_server_that_was_restarted_without_a_leader() {
     // What a leader writes for access control is not taken for the write of a client.
     cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
 }
+
+cases!(a_consul_server_that_was_restarted_without_a_leader { bolt_db("1.14.11"), wal(WITH_WAL) });
 
 /// Killed at every call of a kind, it comes to the same end.
 fn killed_again_and_again(backend: &str, version: &str, has_locks: bool, call: &str) {
@@ -420,6 +423,10 @@ fn consul_is_recovered_with_a_restart_after_kills(call: &str) {
     killed_again_and_again("consul", "1.14.11", true, call);
 }
 
+fn a_wal_is_recovered_after_kills(call: &str) {
+    killed_again_and_again("consul", WITH_WAL, true, call);
+}
+
 /// The renames, in the group that is given, and in a sweep every other call that writes.
 macro_rules! for_each_call {
     ($function:ident $($renames:tt)*) => {
@@ -436,3 +443,4 @@ macro_rules! for_each_call {
 for_each_call!(zookeeper_is_recovered_after_kills { renameat2("renameat2") });
 for_each_call!(consul_is_recovered_after_kills { renameat2("renameat2") });
 for_each_call!(consul_is_recovered_with_a_restart_after_kills {} matrix { renameat2("renameat2") });
+for_each_call!(a_wal_is_recovered_after_kills {} matrix { renameat2("renameat2") });

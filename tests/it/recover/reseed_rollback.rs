@@ -5,6 +5,7 @@ use super::kill_helpers::KilledRuns;
 use super::oracle::{data_dir, files};
 use super::reseed::{Store, filled, has_keys, lose_two};
 use crate::cluster::{Cluster, wait};
+use crate::consul::WITH_WAL;
 
 /// The option that names the last run.
 pub(super) fn name_last_run(cluster: &Cluster) -> String {
@@ -20,7 +21,7 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
     let client = Store::open(cluster.endpoints()[1]);
     wait("they take a write", || client.put("newer"));
     cluster.lab("kill", &["n2", "n3"]);
-    if backend == "consul" {
+    if backend == "consul" && version != WITH_WAL {
         // A log never shrinks, so a server that was once busy has a large one.
         let log = std::fs::File::options().write(true).open(data_dir(&cluster, 0).join("raft/raft.db"));
         log.expect("a log").set_len(300 << 20).expect("extended");
@@ -68,15 +69,16 @@ fn zookeeper_returns_to_its_old_disks() {
     roll_back_to_newer_disks("zookeeper", "3.9.5", "version-2", &[&[], &["--alone"]]);
 }
 
-#[test]
-fn consul_returns_to_its_old_disks() {
+fn consul_returns_to_its_old_disks(version: &str) {
     roll_back_to_newer_disks(
         "consul",
-        "1.14.11",
+        version,
         "raft",
         &[&["--restart-survivor=no"], &["--restart-survivor"], &["--alone"]],
     );
 }
+
+cases!(consul_returns_to_its_old_disks { bolt_db("1.14.11"), wal(WITH_WAL) });
 
 #[test]
 fn a_write_during_the_rollback_ends_it_and_is_kept() {

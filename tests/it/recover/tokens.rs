@@ -4,7 +4,7 @@ use super::interrupt::runs_until;
 use super::oracle::{data_dir, take_disks};
 use super::reseed::{Store, filled, has_keys, lose_two, take_token};
 use crate::cluster::{Cluster, wait};
-use crate::consul::Secured;
+use crate::consul::{Secured, WITH_WAL};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -110,9 +110,8 @@ fn take_token_in_killed_recovery(cluster: &Cluster, last_step: &str, options: &[
     token
 }
 
-#[test]
-fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch() {
-    let (cluster, _) = filled("consul", "1.13.9");
+fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch(version: &str) {
+    let (cluster, _) = filled("consul", version);
     cluster.lab("kill", &["n1"]);
     let client = Store::open(cluster.endpoints()[1]);
     wait("the others go on", || client.put("lost"));
@@ -125,6 +124,8 @@ fn a_lone_consul_server_that_lagged_starts_with_a_new_epoch() {
     let new = take_token_in_killed_recovery(&cluster, "start-n1", &["--alone"]);
     assert!(new > old, "{new:?} after {old:?}");
 }
+
+cases!(a_lone_consul_server_that_lagged_starts_with_a_new_epoch { bolt_db("1.13.9"), wal(WITH_WAL) });
 
 /// n1 is paused while a job gets a token, and is the only server that is left. Returns that token.
 fn lose_token(cluster: &Cluster) -> (u64, u64) {
@@ -159,9 +160,8 @@ fn recover_lagging_survivor(cluster: &Cluster, becomes: &str) {
     has_keys(cluster, &["after"]);
 }
 
-#[test]
-fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
-    let cluster = Cluster::of("consul", "1.14.11", 3, &[]);
+fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch(version: &str) {
+    let cluster = Cluster::of("consul", version, 3, &[]);
     // As after a recovery on a machine whose clock was ahead of this one.
     let client = Store::open(cluster.endpoints()[0]);
     wait("it has the epoch", || {
@@ -170,6 +170,8 @@ fn a_consul_survivor_that_lagged_restarts_with_a_new_epoch() {
     assert_eq!(take_token(&cluster, cluster.endpoints()[0]).0, 4_000_000_000);
     recover_lagging_survivor(&cluster, "restarts");
 }
+
+cases!(a_consul_survivor_that_lagged_restarts_with_a_new_epoch { bolt_db("1.14.11") } matrix { wal(WITH_WAL) });
 
 #[test]
 fn tokens_grow_if_a_consul_survivor_has_missed_the_first_lock() {

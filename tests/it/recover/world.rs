@@ -1,11 +1,13 @@
 //! A stuck cluster of any system, and what can happen around its recovery. Every write goes through n1, so n1 has them all.
 
+use super::consul_wal::switch_to_bolt_db;
 use super::helpers::{with, with_command};
 use super::interrupt::kill_when_it_says;
 use super::kill_helpers::tell;
 use super::oracle::{Ctl, data_dir, take_disks};
 use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::{Cluster, CommandResult, wait};
+use crate::consul::WITH_WAL;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -22,12 +24,18 @@ pub(super) struct World {
 }
 
 impl World {
+    /// Besides the systems, `backend` can be `consul_wal`, or `consul_mixed`: there n3 has BoltDB.
     pub(super) fn healthy(backend: &'static str) -> World {
         let cluster = match backend {
             "etcd" => Cluster::etcd("3.6.16", 3),
             "zookeeper" => Cluster::zookeeper("3.9.5", 3, &LONG_SESSIONS),
-            _ => Cluster::of(backend, "1.14.11", 3, &[]),
+            "consul" => Cluster::of(backend, "1.14.11", 3, &[]),
+            _ => Cluster::of("consul", WITH_WAL, 3, &[]),
         };
+        if backend == "consul_mixed" {
+            switch_to_bolt_db(&cluster, 2);
+        }
+        let backend = backend.split('_').next().unwrap_or(backend);
         cluster.wait_for_quorum_state("healthy");
         let mut world =
             World { config: String::new(), cluster, backend, options: Vec::new(), acknowledged: Vec::new() };

@@ -34,6 +34,8 @@ const COUNTERS: &[&str] = &[
     "raft.state.leader",
     "raft.transition.heartbeat_timeout",
     "raft.transition.leader_lease_timeout",
+    "raft.wal.log_appends",
+    "raft.wal.log_entries_written",
     "raft.wal.tail_truncations",
     "rpc.rate_limit.exceeded",
 ];

@@ -41,7 +41,7 @@ pub enum ConsulFilesKind {
     State,
     /// A server's data directory, or the directory `raft` in it.
     DataDirectory,
-    /// Only a `raft.db`.
+    /// Only a `raft.db`, or the directory `wal`.
     LogStore,
 }
 
@@ -105,6 +105,20 @@ pub struct ConsulSnapshot {
     pub unknown: BTreeMap<u8, u64>,
     /// Who can read the file; `null` if this could not be checked.
     pub readers: Option<FileReaders>,
+}
+
+impl ConsulSnapshot {
+    /// Records that Consul 1.14 does not know, by type, without those of Enterprise.
+    pub fn count_newer_records(&self) -> BTreeMap<u8, u64> {
+        let known = self.records.values().map(|records| (records.kind, records.count));
+        let newer = known.filter(|(kind, _)| *kind > 40 && !self.enterprise.contains_key(kind));
+        newer.chain(self.unknown.clone()).collect()
+    }
+
+    /// The oldest Consul that may know all its records, if that is later than 1.14. Types from 42 on came with 1.16 or later.
+    pub fn oldest_reader(&self) -> Option<[u64; 2]> {
+        self.count_newer_records().into_keys().max().map(|kind| if kind >= 42 { [1, 16] } else { [1, 15] })
+    }
 }
 
 /// A server in raft's configuration.
@@ -236,13 +250,16 @@ pub struct ConsulDataDir {
     pub holder: Option<String>,
     /// Raft's snapshots, the newest first.
     pub snapshots: Vec<ConsulRaftSnapshot>,
-    /// The log; `null` if it is not in `raft.db` or cannot be read.
+    /// The log; `null` if there is none, or it cannot be read.
     pub log: Option<ConsulLog>,
     /// Whether there is a `peers.json`.
     pub peers_json: bool,
     /// Its content; `null` without it.
     #[serde(default)]
     pub peers: Option<ConsulPeersFile>,
+    /// When the server last ran, by `server_metadata.json`, RFC 3339 UTC; `null` without that file.
+    #[serde(default)]
+    pub last_seen: Option<String>,
 }
 
 /// `raft/peers.json`, a member list for the next start of the server.
@@ -295,6 +312,73 @@ pub struct ConsulLog {
     pub behind_changes: Vec<String>,
     /// Number of further entries that are not listed.
     pub more_behind_changes: u64,
-    /// File size in bytes.
+    /// Size of its files in bytes.
     pub bytes: u64,
+    /// Type of the store.
+    #[serde(default)]
+    pub store: ConsulLogStore,
+    /// What only a WAL has; `null` for BoltDB.
+    #[serde(default)]
+    pub wal: Option<ConsulWal>,
+}
+
+/// Type of a log store, as the setting `raft_logstore.backend` names it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ConsulLogStore {
+    /// `raft/raft.db`.
+    #[default]
+    BoltDb,
+    /// `raft/wal`, from Consul 1.15 on.
+    Wal,
+}
+
+impl ConsulLogStore {
+    /// In the order of a server: it uses a `raft.db` whatever its settings say (agent/consul/server.go setupRaft).
+    pub const ALL: [ConsulLogStore; 2] = [ConsulLogStore::BoltDb, ConsulLogStore::Wal];
+
+    /// The store that a server uses, by the names in its directory `raft`.
+    pub fn find_used(has_entry: impl Fn(&str) -> bool) -> Option<ConsulLogStore> {
+        ConsulLogStore::ALL.into_iter().find(|store| has_entry(store.entry_name()))
+    }
+
+    /// As people call it.
+    pub fn name(self) -> &'static str {
+        match self {
+            ConsulLogStore::BoltDb => "BoltDB",
+            ConsulLogStore::Wal => "WAL",
+        }
+    }
+
+    /// Its file or directory in `raft`.
+    pub fn entry_name(self) -> &'static str {
+        match self {
+            ConsulLogStore::BoltDb => "raft.db",
+            ConsulLogStore::Wal => "wal",
+        }
+    }
+
+    /// The bbolt file below `raft` that has the term, and that a server locks.
+    pub fn database_path(self) -> &'static str {
+        match self {
+            ConsulLogStore::BoltDb => "raft.db",
+            ConsulLogStore::Wal => "wal/wal-meta.db",
+        }
+    }
+
+    /// Whether it is the store that every version has.
+    pub fn is_bolt_db(&self) -> bool {
+        *self == ConsulLogStore::BoltDb
+    }
+}
+
+/// The segments of a WAL.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ConsulWal {
+    /// Number of files that belong to the log.
+    pub segments: u64,
+    /// Whether the log ends with a write that was not finished. A server drops it.
+    pub is_torn: bool,
+    /// Name of the last segment, if its file does not exist. A server creates it empty.
+    pub missing_tail: Option<String>,
 }

@@ -67,6 +67,9 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
         38 => "PeeringTrustBundle",
         39 => "PeeringTrustBundleDelete",
         PEERING_SECRET => "PeeringSecret",
+        41 => "RaftLogVerifierCheckpoint",
+        42 => "Resource",
+        43 => "UpdateManualVirtualIPRequestType",
         _ => return None,
     })
 }
@@ -87,6 +90,7 @@ pub(super) fn is_housekeeping(kind: u8) -> bool {
                 | "ConnectCALeaf"
                 | "FederationState"
                 | "SystemMetadata"
+                | "RaftLogVerifierCheckpoint"
         )
     )
 }

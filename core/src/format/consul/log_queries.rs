@@ -1,10 +1,10 @@
-//! What a recovery asks of a `raft.db`: which servers the cluster has, and whether a client has written.
+//! What a recovery asks of a log store: which servers the cluster has, and whether a client has written.
 
 use super::kinds::{CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, is_housekeeping, kind_label};
-use super::log_store::{StoredEntry, parse_change, read_log_entries};
+use super::log_entries::{StoredEntry, parse_change};
+use super::log_store::{LogStore, read_log_entries};
 use super::msgpack::{MsgpackError, MsgpackReader};
 use crate::facts::{ConsulLog, ConsulStoredServer};
-use crate::format::bbolt::Database;
 use std::collections::BTreeMap;
 
 /// Raft's own types of entries.
@@ -30,11 +30,11 @@ pub enum ConsulWrite {
 
 /// `each` sees the writes after the index, with their terms. Fails if the log is damaged.
 pub fn read_log_writes(
-    database: &Database<'_>,
+    store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(u64, ConsulWrite),
 ) -> Result<ConsulLog, String> {
-    read_sound_log(database, after, &mut |entry| {
+    read_sound_log(store, after, &mut |entry| {
         if let Some(write) = parse_write(entry) {
             each(entry.term.unwrap_or(u64::MAX), write);
         }
@@ -43,17 +43,17 @@ pub fn read_log_writes(
 
 /// The last configuration in the log, else that of the snapshot. A server has a name if the log has registered it.
 pub fn read_log_servers(
-    database: &Database<'_>,
+    store: &LogStore<'_>,
     snapshot_index: u64,
     mut servers: Vec<ConsulStoredServer>,
 ) -> Result<Vec<ConsulStoredServer>, String> {
-    read_sound_log(database, snapshot_index, &mut |entry| {
+    read_sound_log(store, snapshot_index, &mut |entry| {
         if entry.kind == CONFIGURATION {
             servers = parse_configuration(&entry.command).unwrap_or_default();
         }
     })?;
     let mut by_id: BTreeMap<_, _> = servers.iter_mut().map(|server| (server.id.clone(), server)).collect();
-    read_log_writes(database, 0, &mut |_, write| {
+    read_log_writes(store, 0, &mut |_, write| {
         if let ConsulWrite::Node { name, id } = write
             && let Some(server) = by_id.get_mut(&id)
         {
@@ -64,12 +64,12 @@ pub fn read_log_servers(
 }
 
 fn read_sound_log(
-    database: &Database<'_>,
+    store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(&StoredEntry),
 ) -> Result<ConsulLog, String> {
-    let (log, damages) = read_log_entries(database, after, each);
-    damages.first.first().map_or(Ok(log), |damage| Err(format!("raft.db: {damage}")))
+    let (log, damages) = read_log_entries(store, after, each);
+    damages.first.first().map_or(Ok(log), |damage| Err(format!("{}: {damage}", store.kind().entry_name())))
 }
 
 fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {

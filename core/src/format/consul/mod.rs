@@ -4,24 +4,31 @@
 mod archive;
 mod keys;
 mod kinds;
+mod last_seen;
+mod log_entries;
 mod log_queries;
 mod log_store;
 mod msgpack;
 mod peers;
+mod raft_db;
 mod seed;
 mod settings;
 mod snapshot;
 mod state;
 mod streams;
 mod tar;
+mod wal;
 
 pub use archive::{
     META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_keys,
     read_snapshot_files,
 };
+pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
+pub use log_entries::COMMAND_PART;
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
-pub use log_store::{COMMAND_PART, find_last_entry, read_log_store};
+pub use log_store::{LogCopy, LogStore, NewFile, build_empty_log, read_log_store};
 pub use peers::parse_peers;
-pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write, build_empty_log};
+pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
 pub use settings::parse_settings;
 pub use snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};
+pub use wal::{SegmentFiles, SegmentList, WAL_META_FILE, Wal, is_segment_name};

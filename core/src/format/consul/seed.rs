@@ -2,12 +2,13 @@
 
 use super::archive::STATE_FILE;
 use super::kinds::KEY_VALUE;
+use super::log_entries::NewEntry;
 use super::log_queries::read_log_writes;
+use super::log_store::{LogCopy, LogStore};
 use super::snapshot::Crc64;
 use super::streams::HashingReader;
 use super::tar::TarReader;
 use crate::format::base64::encode_base64;
-use crate::format::bbolt::{Database, EditedDatabase, build_database_file};
 use crate::format::source::{Source, SourceReader};
 use crate::value::format_hex;
 use flate2::bufread::MultiGzDecoder;
@@ -29,11 +30,6 @@ pub struct SeedSnapshot<'a> {
     pub voters: &'a BTreeMap<String, String>,
     pub key: &'a str,
     pub value: &'a str,
-}
-
-/// A `raft.db` without entries. Its server votes only in later terms, so every entry of the next leader wins against old logs.
-pub fn build_empty_log(term: u64) -> Vec<u8> {
-    build_database_file(4096, &[(b"conf", &[(b"CurrentTerm", &term.to_be_bytes())]), (b"logs", &[])])
 }
 
 impl SeedSnapshot<'_> {
@@ -81,32 +77,22 @@ impl SeedSnapshot<'_> {
     }
 }
 
-/// A `raft.db` with one more entry, in a term of its own. Only for a server that becomes the only voter: this log wins every
+/// A log with one more entry, in a term of its own. Only for a server that becomes the only voter: this log wins every
 /// election, also against one with later writes. Without `term`, it is [`TERM_JUMP`] above that of the server.
 pub fn append_key_write<'s>(
-    database: &Database<'s>,
+    store: &LogStore<'s>,
     snapshot_index: u64,
     term: Option<u64>,
     key: &str,
     value: &str,
-) -> Result<EditedDatabase<'s>, String> {
-    let log = read_log_writes(database, u64::MAX, &mut |_, _| {})?;
+) -> Result<LogCopy<'s>, String> {
+    let log = read_log_writes(store, u64::MAX, &mut |_, _| {})?;
     let index = log.last.unwrap_or_default().max(snapshot_index).saturating_add(1);
     let own = log.current_term.max(log.last_term).unwrap_or_default();
     let term = term.filter(|term| *term > own).unwrap_or(own.saturating_add(TERM_JUMP));
     let request = encode_map(&[("Op", encode_bytes(b"set")), ("DirEnt", encode_stored_key(key, value, 0))]);
-    let entry = encode_map(&[
-        ("Index", encode_number(index)),
-        ("Term", encode_number(term)),
-        ("Type", encode_number(0)),
-        ("Data", encode_bytes(&[vec![KEY_VALUE], request].concat())),
-    ]);
-    let mut edited = EditedDatabase::new(database);
-    let appended = edited.put_record(b"logs", &index.to_be_bytes(), &entry);
-    appended
-        .and(edited.put_record(b"conf", b"CurrentTerm", &term.to_be_bytes()))
-        .map_err(|damage| damage.to_string())?;
-    Ok(edited)
+    let entry = NewEntry { index, term, command: [vec![KEY_VALUE], request].concat() };
+    store.copy_with_entry(log.last, &entry).map_err(|damage| damage.to_string())
 }
 
 fn encode_stored_key(key: &str, value: &str, index: u64) -> Vec<u8> {
@@ -118,7 +104,7 @@ fn encode_stored_key(key: &str, value: &str, index: u64) -> Vec<u8> {
     ])
 }
 
-fn encode_number(number: u64) -> Vec<u8> {
+pub(super) fn encode_number(number: u64) -> Vec<u8> {
     [&[0xcf][..], &number.to_be_bytes()].concat()
 }
 

@@ -1,23 +1,19 @@
 //! The data directory of a server, which may be running: raft's snapshots, its log, and other files.
 
-use super::super::lock_holder;
 use super::super::recognise::{Unrecognised, unexpected_content, unreadable_path};
+use super::log::{check_log_continuity, name_lock_holder, read_log};
 use super::peers_file::{is_node_id, read_node_id, read_peers_file, report_missing_data};
-use super::{describe_snapshot, read_snapshot_parts};
+use super::{describe_snapshot, read_small_file, read_snapshot_parts};
 use crate::facts::{
-    ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulPeersFile, ConsulRaftSnapshot,
-    ConsulSnapshot,
+    ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore, ConsulPeersFile,
+    ConsulRaftSnapshot, ConsulSnapshot,
 };
-use crate::files::FileSource;
-use crate::format::bbolt::Database;
-use crate::format::consul::{SnapshotName, read_log_store};
-use crate::format::source::{Damage, Damages, Location, Source};
+use crate::format::consul::{LAST_SEEN_FILE, SnapshotName, explain_refused_start, parse_last_seen};
+use crate::format::source::{Damage, Damages, Location};
+use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use std::io;
 use std::path::{Path, PathBuf};
-
-/// How often the log of a running server is read until it does not change meanwhile.
-const ATTEMPTS: usize = 5;
 
 /// Paths below a data directory, or in its `raft` alone.
 struct DataDirPaths {
@@ -49,8 +45,19 @@ pub(super) fn read_data_dir(
             let at = Location::Inside { file: "node-id".to_owned(), offset: 0 };
             damages.push(Damage::new(at, format!("{id:?} is not a node id: the server does not start")));
         }
+        if let Ok(Some(text)) = read_small_file(&data.join(LAST_SEEN_FILE))
+            && let Some(last_seen) = parse_last_seen(&text)
+        {
+            dir.last_seen = Some(format_rfc3339(last_seen));
+            facts.notes.extend(explain_refused_start(last_seen, now));
+        }
     }
-    let file = parts.raft.join("raft.db");
+    let has_log = |name: &str| parts.raft.join(name).symlink_metadata().is_ok();
+    let store = ConsulLogStore::find_used(has_log).unwrap_or_default();
+    if store == ConsulLogStore::BoltDb && has_log(ConsulLogStore::Wal.entry_name()) {
+        facts.notes.push("raft/wal was not read: a server ignores it while there is a raft.db".to_owned());
+    }
+    let file = parts.raft.join(store.database_path());
     dir.holder = name_lock_holder(&file);
     if let Some(holder) = &dir.holder {
         facts.notes.push(format!("{holder} is using these files: they may change while they are read"));
@@ -61,22 +68,11 @@ pub(super) fn read_data_dir(
     dir.peers_json = dir.peers.is_some();
     let after = facts.snapshot.as_ref().and_then(|snapshot| snapshot.index).unwrap_or(0);
     let mut log_damages = Damages::default();
-    dir.log = read_log(&file, after, facts, &mut log_damages);
-    let has_wal = parts.raft.join("wal").is_dir();
+    dir.log = read_log(store, &file, after, facts, &mut log_damages);
     // What could not be read may be data.
-    let is_read = facts.unread.is_empty() && log_damages.is_empty() && !has_wal;
+    let is_read = facts.unread.is_empty() && (log_damages.is_empty() || !has_log(store.entry_name()));
     facts.notes.extend(finish_peers_file(&mut dir, is_read));
     damages.merge(log_damages);
-    if has_wal {
-        facts
-            .unread
-            .push("raft/wal, the log of Consul 1.15 and later: quorate cannot read its format".to_owned());
-    } else if dir.log.is_none() && !file.exists() {
-        damages.push(Damage::new(
-            Location::File,
-            "there is no log: the directory raft contains neither raft.db nor wal",
-        ));
-    }
     if let Some(log) = &dir.log {
         check_log_continuity(log, after, dir.holder.is_some(), damages);
     }
@@ -109,18 +105,6 @@ fn describe_peers_file(peers: &ConsulPeersFile) -> Vec<String> {
         )];
     }
     peers.problems.iter().map(|problem| format!("raft/peers.json: {problem}")).collect()
-}
-
-/// Reads a `raft.db` without its data directory.
-pub(super) fn read_single_log(path: &Path, facts: &mut ConsulFiles, damages: &mut Damages) {
-    let log = read_log(path, 0, facts, damages);
-    facts.data_dir = Some(ConsulDataDir { holder: name_lock_holder(path), log, ..ConsulDataDir::default() });
-}
-
-fn name_lock_holder(file: &Path) -> Option<String> {
-    let holder = lock_holder::find_lock_holder(&[file])?;
-    let name = holder.command.unwrap_or_else(|| "a process".to_owned());
-    Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
 }
 
 /// Reads all of raft's snapshots. Returns the newest undamaged one, from which a server would start.
@@ -187,76 +171,6 @@ fn place_in_snapshot(name: &str, at: Location) -> Location {
             Location::Inside { file: format!("snapshots/{name}/{file}"), offset }
         }
         _ => Location::Inside { file: format!("snapshots/{name}"), offset: 0 },
-    }
-}
-
-fn read_log(path: &Path, after: u64, facts: &mut ConsulFiles, damages: &mut Damages) -> Option<ConsulLog> {
-    let mut why = String::new();
-    for _ in 0..ATTEMPTS {
-        let source = match FileSource::open(path) {
-            Ok(source) => source,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
-            Err(error) => {
-                facts.unread.push(format!("{}: {error}", path.display()));
-                return None;
-            }
-        };
-        match read_log_once(&source, after) {
-            Ok((log, found, true)) => {
-                damages.more += found.more;
-                for damage in found.first {
-                    damages.push(Damage::new(place_in_log(damage.at), damage.what));
-                }
-                return Some(ConsulLog { bytes: source.len(), ..log });
-            }
-            Ok((_, _, false)) => why = "a server changed it each time while it was read".to_owned(),
-            Err(damage) if name_lock_holder(path).is_none() => {
-                damages.push(Damage::new(place_in_log(damage.at), damage.what));
-                return None;
-            }
-            Err(damage) => why = damage.to_string(),
-        }
-    }
-    facts.unread.push(format!("raft.db: {why}"));
-    None
-}
-
-/// The log with its damage, and whether no transaction was written while it was read.
-fn read_log_once(source: &FileSource, after: u64) -> Result<(ConsulLog, Damages, bool), Damage> {
-    let database = Database::open(source)?;
-    let (log, damages) = read_log_store(&database, after);
-    Ok((log, damages, database.is_current()))
-}
-
-/// A location in `raft.db`, with the name of the file.
-fn place_in_log(at: Location) -> Location {
-    match at {
-        Location::Offset(offset) => Location::Inside { file: "raft.db".to_owned(), offset },
-        other => other,
-    }
-}
-
-/// Whether anything is missing between the snapshot and the end of the log: with a hole there a server does not start ("failed
-/// to get log at index").
-fn check_log_continuity(log: &ConsulLog, index: u64, running: bool, damages: &mut Damages) {
-    let Some((first, last)) = log.first.zip(log.last) else { return };
-    if last <= index {
-        return;
-    }
-    let before = (first > index + 1).then_some((index + 1, first - 1));
-    let within = log.holes.iter().find(|(_, to)| *to > index);
-    let hole = before.or_else(|| within.map(|(from, to)| ((*from).max(index + 1), *to)));
-    // a running server may have taken a newer snapshot since the directory was read
-    if let Some(hole) = hole.filter(|_| !running) {
-        let missing = match hole {
-            (from, to) if from == to => format!("entry {from} is"),
-            (from, to) => format!("entries {from} to {to} are"),
-        };
-        let what = match index {
-            0 => format!("{missing} neither in a snapshot nor in the log: a server does not start"),
-            _ => format!("{missing} missing after the snapshot at {index}: a server does not start"),
-        };
-        damages.push(Damage::new(Location::Inside { file: "raft.db".to_owned(), offset: 0 }, what));
     }
 }
 

@@ -1,6 +1,7 @@
 use crate::format::consul::COMMAND_PART;
+use crate::plan::consul_log::read_consul_log;
 use crate::plan::prelude::*;
-use crate::plan::server_logs::{find_consul_snapshot, read_consul_log};
+use crate::plan::server_logs::find_consul_snapshot;
 
 /// A Consul server can apply its log when it starts with `peers.json`. That start panics on a command that raft has split into
 /// several entries ("failed to decode request: unexpected EOF", tried with 1.14.11), unless a snapshot covers it.
@@ -9,7 +10,7 @@ use crate::plan::server_logs::{find_consul_snapshot, read_consul_log};
 pub struct LogReplayable {
     /// One of the plan's hosts.
     pub host: String,
-    /// The server's directory `raft`, with a `raft.db`.
+    /// The server's directory `raft`.
     pub raft_dir: PathBuf,
 }
 

@@ -31,6 +31,7 @@ mod service_running;
 mod service_stopped;
 mod unlocked;
 mod unmoved;
+mod wal_opened;
 
 pub use self::{
     changes_allowed::ChangesAllowed, file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip,
@@ -40,7 +41,7 @@ pub use self::{
     path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone,
     quorum_lost::QuorumLost, quorum_serves::QuorumServes, same_node_count::SameNodeCount,
     server_seeded::ServerSeeded, service_released::ServiceReleased, service_running::ServiceRunning,
-    service_stopped::ServiceStopped, unlocked::Unlocked, unmoved::Unmoved,
+    service_stopped::ServiceStopped, unlocked::Unlocked, unmoved::Unmoved, wal_opened::WalOpened,
 };
 pub use etcd::*;
 pub(crate) use ports_closed::find_open_port;
@@ -72,6 +73,7 @@ variants! {
         SameNodeCount(SameNodeCount),
         LogReplayable(LogReplayable),
         Unmoved(Unmoved),
+        WalOpened(WalOpened),
         MembersAnswer(MembersAnswer),
         NotAhead(NotAhead),
         MembersServe(MembersServe),

@@ -107,11 +107,6 @@ impl NoClientWrite {
                 )));
             }
         }
-        for server in &self.servers {
-            if is_present(driver.find_host(&server.host)?, &server.dir.join("wal")).await? {
-                return Ok(Some("quorate cannot read the log store `wal`".to_owned()));
-            }
-        }
         Ok(None)
     }
 

@@ -1,10 +1,10 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::backend::LOCK_EPOCH_KEY;
-use crate::format::bbolt::Database;
-use crate::format::consul::append_key_write;
+use crate::facts::ConsulLogStore;
+use crate::format::consul::{NewFile, append_key_write};
+use crate::plan::consul_log::{open_consul_log, read_last_entry, require_log_store};
 use crate::plan::prelude::*;
-use crate::plan::raft_db_head::read_last_entry;
-use crate::plan::server_logs::{CONSUL_LOG, find_consul_snapshot, is_present, open_host_file};
+use crate::plan::server_logs::{find_consul_snapshot, is_present};
 use tempfile::NamedTempFile;
 
 /// Copies the directory `raft` of a stopped Consul server. The last entry in the copy's log raises the epoch of fencing tokens.
@@ -35,13 +35,16 @@ impl Operation for CopyRaftDir {
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
         let host = driver.find_host(&self.host)?;
         let work = Deadline::after(TRANSFER_TIMEOUT);
+        let store = require_log_store(host, &self.from).await?;
         let part = new_part_path(&self.to)?;
         host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-        let (copied, written) =
-            tokio::join!(self.copy_other_files(host, consent, &part), self.write_log(host, consent, &part));
+        let (copied, written) = tokio::join!(
+            self.copy_other_files(host, consent, &part),
+            self.write_log(host, consent, store, &part)
+        );
         copied.and(written)?;
         // The server can write its log, also if the directory belongs to root.
-        let old = host.stat(&self.from.join(CONSUL_LOG), work).await.map_err(error_text)?;
+        let old = host.stat(&self.from.join(store.database_path()), work).await.map_err(error_text)?;
         let owner = old.map(|old| Ownership { uid: old.uid, gid: old.gid, mode: 0o700 });
         publish_dir(host, consent, &part, &self.to, owner).await
     }
@@ -66,32 +69,47 @@ impl CopyRaftDir {
         Ok(())
     }
 
-    async fn write_log(&self, host: &dyn Host, consent: &Consent, to: &Path) -> Result<(), String> {
-        let from = self.from.join(CONSUL_LOG);
+    async fn write_log(
+        &self,
+        host: &dyn Host,
+        consent: &Consent,
+        store: ConsulLogStore,
+        to: &Path,
+    ) -> Result<(), String> {
         let work = Deadline::after(TRANSFER_TIMEOUT);
+        let copy_unchanged = async |path: &str| {
+            host.copy_tree(consent, &self.from.join(path), &to.join(path), work).await.map_err(error_text)
+        };
         // The recovered cluster has served already. One more entry would win against writes that only other servers have.
-        let last = read_last_entry(host, &from).await?;
+        let last = read_last_entry(host, &self.from).await?;
         if last.zip(self.term).is_some_and(|((last_term, _), term)| last_term >= term) {
-            return host.copy_tree(consent, &from, &to.join(CONSUL_LOG), work).await.map_err(error_text);
+            return copy_unchanged(store.entry_name()).await;
         }
-        let log = self.build_log(host).await?;
-        let content = FileContent::File(log.path());
-        host.write_new_file(consent, &to.join(CONSUL_LOG), content, 0o600, work).await.map_err(error_text)
+        let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
+        let files = open_consul_log(host, &self.from).await?;
+        let log = files.open_store().map_err(error_text)?;
+        let epoch = self.lock_epoch.to_string();
+        let copy = append_key_write(&log, snapshot_index, self.term, LOCK_EPOCH_KEY, &epoch)?;
+        if store == ConsulLogStore::Wal {
+            host.make_dir(consent, &to.join(store.entry_name()), 0o700, work).await.map_err(error_text)?;
+        }
+        for path in &copy.unchanged {
+            copy_unchanged(path).await?;
+        }
+        for mut new in copy.new {
+            let file = self.build_file(&mut new).map_err(error_text)?;
+            let content = FileContent::File(file.path());
+            host.write_new_file(consent, &to.join(&new.path), content, 0o600, work)
+                .await
+                .map_err(error_text)?;
+        }
+        Ok(())
     }
 
-    async fn build_log(&self, host: &dyn Host) -> Result<NamedTempFile, String> {
-        let snapshot_index = find_consul_snapshot(host, &self.from).await?.map_or(0, |(index, _)| index);
-        let source = open_host_file(host, &self.from.join(CONSUL_LOG)).await?;
-        let database = Database::open(&source).map_err(error_text)?;
-        let log = append_key_write(
-            &database,
-            snapshot_index,
-            self.term,
-            LOCK_EPOCH_KEY,
-            &self.lock_epoch.to_string(),
-        )?;
-        let mut file = NamedTempFile::new_in(&self.work_dir).map_err(error_text)?;
-        std::io::copy(&mut log.open_reader(), &mut file).map_err(error_text)?;
+    fn build_file(&self, new: &mut NewFile<'_>) -> std::io::Result<NamedTempFile> {
+        let mut file = NamedTempFile::new_in(&self.work_dir)?;
+        let written = std::io::copy(&mut new.content, &mut file)?;
+        file.as_file().set_len(written.max(new.min_bytes))?;
         Ok(file)
     }
 }

@@ -1,12 +1,15 @@
 use super::partial_path::new_part_path;
 use super::seed_server::make_owned_dir;
+use crate::facts::ConsulLogStore;
+use crate::format::consul::WAL_META_FILE;
 use crate::format::zookeeper::FileName;
+use crate::plan::consul_log::{WalEnd, list_segments};
 use crate::plan::prelude::*;
 use crate::plan::raft_db_head::RaftDbHead;
-use crate::plan::server_logs::{CONSUL_LOG, is_present, list_names};
+use crate::plan::server_logs::{is_present, list_names};
 use std::ffi::OsString;
 
-const FIXED_NAMES: [&str; 5] = ["acceptedEpoch", "currentEpoch", "peers.info", "snapshots", CONSUL_LOG];
+const FIXED_NAMES: [&str; 4] = ["acceptedEpoch", "currentEpoch", "peers.info", "snapshots"];
 /// A Consul server without a leader removes entries at most once, after a snapshot.
 const COPY_ATTEMPTS: usize = 2;
 /// Bytes that stay free for the server.
@@ -74,8 +77,13 @@ impl KeptDir {
         }
         let work = Deadline::after(SERVER_TIMEOUT);
         let mut names = list_names(host, &self.dir).await?;
+        let store = ConsulLogStore::find_used(|entry| names.iter().any(|name| name == entry));
         // The user of the server must not choose the names of files that root creates.
-        names.retain(|name| FIXED_NAMES.contains(&name.as_str()) || FileName::parse(name).is_some());
+        names.retain(|name| {
+            FIXED_NAMES.contains(&name.as_str())
+                || FileName::parse(name).is_some()
+                || store.is_some_and(|store| store.entry_name() == name)
+        });
         let (finished, open): (Vec<&String>, Vec<&String>) =
             names.iter().partition(|name| is_finished(name, &names));
         self.check_sizes(host, &open, work).await?;
@@ -95,11 +103,12 @@ impl KeptDir {
         }
         for name in open {
             let to = part.join(name);
-            let copied = match name.as_str() {
-                CONSUL_LOG => {
-                    host.rename(consent, &self.copy_consul_log(host, consent, work).await?, &to, work).await
+            let copied = match store.filter(|store| store.entry_name() == name) {
+                Some(store) => {
+                    let copy = self.copy_consul_log(host, consent, store, work).await?;
+                    host.rename(consent, &copy, &to, work).await
                 }
-                _ => host.copy_tree(consent, &self.dir.join(name), &to, work).await,
+                None => host.copy_tree(consent, &self.dir.join(name), &to, work).await,
             };
             copied.map_err(error_text)?;
         }
@@ -108,8 +117,9 @@ impl KeptDir {
 
     async fn check_sizes(&self, host: &dyn Host, names: &[&String], work: Deadline) -> Result<(), String> {
         let mut needed = FREE_MARGIN;
-        for name in names {
-            let found = host.stat(&self.dir.join(name), work).await.map_err(error_text)?;
+        let segments = list_segments(host, &self.dir).await?;
+        for path in names.iter().map(|name| self.dir.join(name)).chain(segments) {
+            let found = host.stat(&path, work).await.map_err(error_text)?;
             let size = found.map_or(0, |found| found.size);
             needed = needed.saturating_add(size.saturating_mul(COPY_ATTEMPTS as u64));
         }
@@ -122,20 +132,56 @@ impl KeptDir {
         &self,
         host: &dyn Host,
         consent: &Consent,
+        store: ConsulLogStore,
         work: Deadline,
     ) -> Result<PathBuf, String> {
-        let from = self.dir.join(CONSUL_LOG);
+        let from = self.dir.join(store.entry_name());
         for _ in 0..COPY_ATTEMPTS {
             let copy = new_part_path(&self.kept)?;
-            let head = RaftDbHead::read(host, &from).await?;
-            host.copy_tree(consent, &from, &copy, work).await.map_err(error_text)?;
-            if head.has_same_entries(host, &from).await? {
-                head.write_on_host(host, consent, &copy).await?;
+            let is_whole = match store {
+                ConsulLogStore::BoltDb => copy_raft_db(host, consent, &from, &copy, work).await?,
+                ConsulLogStore::Wal => copy_wal(host, consent, &from, &copy, work).await?,
+            };
+            if is_whole {
                 return Ok(copy);
             }
         }
-        Err(format!("the server changed the entries of {CONSUL_LOG} during each copy"))
+        Err(format!("the server changed the entries of {} during each copy", store.entry_name()))
     }
+}
+
+/// False if the server has changed its entries meanwhile.
+async fn copy_raft_db(
+    host: &dyn Host,
+    consent: &Consent,
+    from: &Path,
+    to: &Path,
+    work: Deadline,
+) -> Result<bool, String> {
+    let head = RaftDbHead::read(host, from).await?;
+    host.copy_tree(consent, from, to, work).await.map_err(error_text)?;
+    if !head.has_same_entries(host, from).await? {
+        return Ok(false);
+    }
+    head.write_on_host(host, consent, to).await.map(|()| true)
+}
+
+/// The same. An election changes only `wal-meta.db`, which is so small that it is copied at once.
+async fn copy_wal(
+    host: &dyn Host,
+    consent: &Consent,
+    from: &Path,
+    to: &Path,
+    work: Deadline,
+) -> Result<bool, String> {
+    let read_end = async |dir: &Path| WalEnd::read(host, &dir.join(WAL_META_FILE)).await;
+    let before = read_end(from).await?;
+    let copied = host.copy_tree(consent, from, to, work).await;
+    if read_end(from).await? != before {
+        return Ok(false);
+    }
+    copied.map_err(error_text)?;
+    Ok(read_end(to).await.is_ok_and(|end| end == before))
 }
 
 /// ZooKeeper appends to its newest log.

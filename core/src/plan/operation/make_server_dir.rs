@@ -1,9 +1,9 @@
 use super::partial_path::{new_part_path, publish_dir};
 use super::seed_server::make_parent;
-use crate::format::consul::{META_FILE, STATE_FILE, build_empty_log};
+use crate::facts::ConsulLogStore;
+use crate::format::consul::{META_FILE, STATE_FILE, SnapshotName, build_empty_log};
 use crate::host::HostError;
 use crate::plan::prelude::*;
-use crate::plan::server_logs::CONSUL_LOG;
 
 /// Makes the directory `raft` of a Consul server, and the one above it if that is missing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -21,6 +21,9 @@ pub struct MakeServerDir {
     /// Raft term with which an empty server starts. The survivors take it in their next election.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term: Option<u64>,
+    /// The store of its empty log.
+    #[serde(default, skip_serializing_if = "ConsulLogStore::is_bolt_db")]
+    pub log_store: ConsulLogStore,
 }
 
 #[async_trait(?Send)]
@@ -40,10 +43,12 @@ impl Operation for MakeServerDir {
         let part = new_part_path(&self.path)?;
         host.make_dir(consent, &part, 0o700, deadline).await.map_err(error_text)?;
         if let Some(snapshot) = &self.snapshot {
+            let name = SnapshotName::parse(&snapshot.file_name().unwrap_or_default().to_string_lossy());
+            let term = name.ok_or("the snapshot has no term in its name")?.term;
             send_snapshot(host, consent, snapshot, &part).await.map_err(error_text)?;
-        }
-        if let Some(term) = self.term {
-            write_term(host, consent, term, &part).await.map_err(error_text)?;
+            self.write_log(host, consent, term, &marker_path(&part, snapshot)).await.map_err(error_text)?;
+        } else if let Some(term) = self.term {
+            self.write_log(host, consent, term, &term_marker_path(&part, term)).await.map_err(error_text)?;
         }
         publish_dir(host, consent, &part, &self.path, self.owner.or(inherited)).await
     }
@@ -69,19 +74,29 @@ impl MakeServerDir {
             (None, None) => self.path.clone(),
         }
     }
+
+    /// Writes an empty log beside the marker, and then the marker.
+    async fn write_log(
+        &self,
+        host: &dyn Host,
+        consent: &Consent,
+        term: u64,
+        marker: &Path,
+    ) -> Result<(), HostError> {
+        let deadline = Deadline::after(SERVER_TIMEOUT);
+        if self.log_store == ConsulLogStore::Wal {
+            host.make_dir(consent, &marker.with_file_name(self.log_store.entry_name()), 0o700, deadline)
+                .await?;
+        }
+        let log = build_empty_log(self.log_store, term);
+        let path = marker.with_file_name(self.log_store.database_path());
+        host.write_new_file(consent, &path, FileContent::Bytes(&log), 0o600, deadline).await?;
+        host.write_new_file(consent, marker, FileContent::Bytes(b""), 0o600, deadline).await
+    }
 }
 
 fn term_marker_path(raft_dir: &Path, term: u64) -> PathBuf {
     raft_dir.join(format!("recovered-{term}"))
-}
-
-async fn write_term(host: &dyn Host, consent: &Consent, term: u64, raft_dir: &Path) -> Result<(), HostError> {
-    let deadline = Deadline::after(SERVER_TIMEOUT);
-    let log = build_empty_log(term);
-    host.write_new_file(consent, &raft_dir.join(CONSUL_LOG), FileContent::Bytes(&log), 0o600, deadline)
-        .await?;
-    host.write_new_file(consent, &term_marker_path(raft_dir, term), FileContent::Bytes(b""), 0o600, deadline)
-        .await
 }
 
 fn marker_path(raft_dir: &Path, snapshot: &Path) -> PathBuf {
@@ -99,9 +114,9 @@ async fn send_snapshot(
     let dir = all.join(snapshot.file_name().unwrap_or_default());
     host.make_dir(consent, &all, 0o700, work).await?;
     host.make_dir(consent, &dir, 0o700, work).await?;
-    for (dir, name) in [(&*dir, STATE_FILE), (&dir, META_FILE), (raft_dir, CONSUL_LOG)] {
+    for name in [STATE_FILE, META_FILE] {
         host.write_new_file(consent, &dir.join(name), FileContent::File(&snapshot.join(name)), 0o600, work)
             .await?;
     }
-    host.write_new_file(consent, &marker_path(raft_dir, snapshot), FileContent::Bytes(b""), 0o600, work).await
+    Ok(())
 }

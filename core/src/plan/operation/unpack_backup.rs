@@ -1,9 +1,9 @@
 use super::partial_path::{new_part_path, publish_dir};
 use crate::backend::LOCK_EPOCH_KEY;
+use crate::facts::ConsulLogStore;
 use crate::files::FileSource;
 use crate::format::consul::{META_FILE, STATE_FILE, SeedSnapshot, build_empty_log};
 use crate::plan::prelude::*;
-use crate::plan::server_logs::CONSUL_LOG;
 use crate::snapshot::WRITE_BYTES;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -42,11 +42,13 @@ impl Operation for UnpackBackup {
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let part = new_part_path(&self.to)?;
         host.make_dir(consent, &part, 0o700, work).await.map_err(error_text)?;
-        let files = self.write_state(&part.join(STATE_FILE));
-        for (name, bytes) in
-            files.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?
-        {
-            host.write_new_file(consent, &part.join(name), FileContent::Bytes(&bytes), 0o600, work)
+        let meta = self.write_state(&part.join(STATE_FILE));
+        let meta = meta.map_err(|error| format!("{} was not unpacked: {error}", self.from.display()))?;
+        let bolt = ConsulLogStore::BoltDb;
+        // An older quorate that continues the run sends this raft.db to the servers.
+        let log = build_empty_log(bolt, self.term);
+        for (name, bytes) in [(META_FILE, meta.as_bytes()), (bolt.database_path(), &log)] {
+            host.write_new_file(consent, &part.join(name), FileContent::Bytes(bytes), 0o600, work)
                 .await
                 .map_err(error_text)?;
         }
@@ -55,8 +57,8 @@ impl Operation for UnpackBackup {
 }
 
 impl UnpackBackup {
-    /// Returns names and contents of the other files.
-    fn write_state(&self, path: &Path) -> io::Result<[(&'static str, Vec<u8>); 2]> {
+    /// Returns the content of `meta.json`.
+    fn write_state(&self, path: &Path) -> io::Result<String> {
         let snapshot = SeedSnapshot {
             name: &self.to.file_name().unwrap_or_default().to_string_lossy(),
             index: self.index,
@@ -69,6 +71,6 @@ impl UnpackBackup {
         let mut state = BufWriter::with_capacity(WRITE_BYTES, file);
         let meta = snapshot.unpack_state(&FileSource::open(&self.from)?, &self.sha256, &mut state)?;
         state.into_inner()?.sync_all()?;
-        Ok([(META_FILE, meta.into_bytes()), (CONSUL_LOG, build_empty_log(self.term))])
+        Ok(meta)
     }
 }

@@ -5,7 +5,6 @@ use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
-use crate::plan::server_logs::CONSUL_LOG;
 use crate::plan::{
     AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
 };
@@ -22,10 +21,10 @@ pub(super) struct StoppedSurvivor<'a> {
 }
 
 impl StoppedSurvivor<'_> {
-    /// `None` for the log store `wal` of Consul 1.15 and later, which quorate cannot read.
+    /// `None` without a log of Consul.
     pub(super) fn log_replayable(&self) -> Option<AnyCondition> {
         let log = LogReplayable { host: self.site.host.clone(), raft_dir: self.site.data_part() };
-        self.site.consul.has_raft_file(CONSUL_LOG).then(|| log.into())
+        self.site.consul.log_store().map(|_| log.into())
     }
 }
 
@@ -41,7 +40,7 @@ impl ReseedChoice<'_> {
     /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
     pub(super) fn appends_lock_epoch(&self) -> bool {
         !self.is_lossless()
-            && self.stopped_survivor().is_some_and(|survivor| survivor.site.consul.has_raft_file(CONSUL_LOG))
+            && self.stopped_survivor().is_some_and(|survivor| survivor.site.consul.log_store().is_some())
     }
 
     /// Beside a lone survivor, the lost voters are still a quorum of the old member list.

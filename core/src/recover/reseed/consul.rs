@@ -5,6 +5,7 @@ use super::consul_backup::{RestoredData, choose_restored_data};
 use super::steps::{ReseedSteps, quorum_serves};
 use super::{NewData, ReseedChoice};
 use crate::facts::{ConsulFacts, Member};
+use crate::format::consul::{LAST_SEEN_FILE, format_last_seen};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, Position, SaveBackup, WriteFile};
 use crate::recover::lost_members::refuse_undecided;
@@ -166,6 +167,9 @@ impl ReseedSteps<'_> {
             site,
             restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
         );
+        self.write_last_seen(member, site);
+        let log_store = self.chosen.find_log_store(site).unwrap_or_default();
+        let store = log_store.name();
         let path = site.data_part();
         let given_up = self.given_up_path(&path);
         let make = MakeServerDir {
@@ -174,15 +178,20 @@ impl ReseedSteps<'_> {
             owner: self.chosen.owner_at(site),
             snapshot: restored.map(|restored| self.unpacked_path(restored)),
             term: restored.is_none().then_some(data.term),
+            log_store,
         };
         let proof = make.proof_path();
         self.steps.add(&format!("prepare-{}", member.label()), Phase::Restore, &site.host, make, |step| {
-            step.what = format!("Create {} with an empty log in term {}", path.display(), data.term);
+            step.what =
+                format!("Create {} with an empty log ({store}) in term {}", path.display(), data.term);
             step.why = "The server stores there what the leader sends. A rollback moves it away.".into();
             step.pre = site.unused_conditions();
             step.pre.push(path_absent(&site.host, &path));
             if let Some(restored) = restored {
-                step.what = format!("Create {} with the data of the backup", path.display());
+                step.what = format!(
+                    "Create {} with the data of the backup, and an empty log ({store})",
+                    path.display()
+                );
                 step.why = "The server starts from it: clients never see an empty cluster.".into();
                 step.pre.push(free_space(&site.host, &site.data_dir, restored.snapshot.state_bytes));
             }
@@ -214,6 +223,29 @@ impl ReseedSteps<'_> {
         self.steps.add(&format!("identify-{name}"), Phase::Restore, &site.host, write, |step| {
             step.what = format!("Write the node id of {name} to {}", path.display());
             step.why = "Raft knows a voter by this id.".into();
+            step.pre = vec![path_absent(&site.host, &path)];
+            step.effect = vec![path_exists(&site.host, &path)];
+            step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));
+        });
+    }
+
+    /// The server would make a new file itself. A rollback moves this one away, so that the old one can get its name back.
+    fn write_last_seen(&mut self, member: &Member, site: &Site) {
+        if !site.consul.has_last_seen_file {
+            return;
+        }
+        let path = site.data_dir.join(LAST_SEEN_FILE);
+        let write = WriteFile {
+            host: site.host.clone(),
+            path: path.clone(),
+            text: format_last_seen(self.chosen.situation.now),
+            mode: 0o600,
+            owner: self.chosen.owner_at(site),
+        };
+        let given_up = self.given_up_path(&path);
+        self.steps.add(&format!("last-seen-{}", member.label()), Phase::Restore, &site.host, write, |step| {
+            step.what = format!("Write the present time to {}", path.display());
+            step.why = "A server does not start if that time is older than `server_rejoin_age_max`.".into();
             step.pre = vec![path_absent(&site.host, &path)];
             step.effect = vec![path_exists(&site.host, &path)];
             step.undo = site.undo_rename(&path, &given_up, path_absent(&site.host, &path));

@@ -77,7 +77,7 @@ fn check_record_types(member: &Member, site: &Site, snapshot: &ConsulSnapshot) -
     let numbers: Vec<u64> = version.split('.').map_while(|number| number.parse().ok()).take(2).collect();
     let writer = if !snapshot.enterprise.is_empty() && !version.contains("+ent") {
         "Consul Enterprise"
-    } else if !snapshot.unknown.is_empty() && numbers <= vec![1, 14] {
+    } else if snapshot.oldest_reader().is_some_and(|oldest| numbers[..] < oldest[..]) {
         "a newer Consul"
     } else {
         return Ok(());

@@ -8,7 +8,6 @@ use super::{NewData, ReseedChoice};
 use crate::facts::Member;
 use crate::plan::Phase;
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::server_logs::CONSUL_LOG;
 use crate::recover::token_risk::TokenRisk;
 
 impl<'a> ReseedChoice<'a> {
@@ -57,8 +56,8 @@ impl<'a> ReseedChoice<'a> {
         if site.service.standing.prevents_start().is_some() {
             return Err("its service would not start again");
         }
-        if !site.consul.has_raft_file(CONSUL_LOG) {
-            return Err("quorate cannot write the log store `wal`");
+        if site.consul.log_store().is_none() {
+            return Err("its directory `raft` has no log");
         }
         if site.consul.has_raft_file("peers.json") {
             return Err("it would read a peers.json when it starts");

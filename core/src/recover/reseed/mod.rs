@@ -9,6 +9,7 @@ mod consul;
 mod consul_backup;
 mod consul_guards;
 mod consul_restart;
+mod consul_store;
 mod listed_ids;
 mod liveness;
 mod rollback;
@@ -67,6 +68,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         NewData::Consul(_) => Vec::new(),
     };
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    if chosen.involves_wal() {
+        plan.schema = crate::plan::PLAN_SCHEMA.to_owned();
+    }
     situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
     Ok(plan.with_hash())
@@ -265,6 +269,7 @@ impl ReseedChoice<'_> {
             )),
         });
         notes.extend(self.describe_restart());
+        notes.extend(self.describe_unknown_stores());
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         notes.extend(describe_unusable_hosts(self.situation));

@@ -4,7 +4,6 @@ use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, Member};
 use crate::plan::run_files::run_path;
-use crate::plan::server_logs::CONSUL_LOG;
 use crate::plan::{
     AnyCondition, KeepFiles, KeptDir, LOCAL_HOST, NoClientWrite, NotServing, Phase, PutFilesBack, QuorumLost,
     Undo,
@@ -24,7 +23,7 @@ impl ReseedChoice<'_> {
             site.running.known() == Some(&true)
                 && site.service.standing.prevents_start().is_none()
                 && matches!(site.disk.known(), Some(Some(_)))
-                && (site.backend != BackendKind::Consul || site.consul.has_raft_file(CONSUL_LOG))
+                && (site.backend != BackendKind::Consul || site.consul.log_store().is_some())
         };
         let sites = &self.situation.sites;
         left.into_iter()

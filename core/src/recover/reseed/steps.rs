@@ -2,11 +2,11 @@
 
 use super::consul::SentData;
 use super::{NewData, ReseedChoice, StoppedSurvivor};
-use crate::facts::Member;
+use crate::facts::{ConsulLogStore, Member};
 use crate::plan::run_files::{FINISHED, REJOINED, run_path};
 use crate::plan::{
     AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
-    SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum,
+    SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
 };
 use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
@@ -211,6 +211,9 @@ impl ReseedSteps<'_> {
         if let Some(change) = site.set_data_aside(run) {
             self.change_name(&format!("aside-data-{name}"), site, &site.data_part(), change);
         }
+        if let Some((path, change)) = site.set_last_seen_aside(run) {
+            self.change_name(&format!("aside-last-seen-{name}"), site, &path, change);
+        }
         // A ZooKeeper server that finds an uncommitted member list waits for a quorum of that list too.
         if let Some(config) = site.server_config.known().filter(|config| config.has_next) {
             let next = PathBuf::from(format!("{}{NEXT_DYNAMIC_SUFFIX}", config.path.display()));
@@ -239,6 +242,7 @@ impl ReseedSteps<'_> {
     fn start_member(&mut self, member: &Member, site: &Site, data: &NewData<'_>, voters: Option<usize>) {
         let can_roll_back = self.rollback_condition(data);
         let name = member.label();
+        let has_wal = self.chosen.find_log_store(site) == Some(ConsulLogStore::Wal);
         self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, site.start_service(), |step| {
             step.what = format!("Start {name}");
             step.why = match voters {
@@ -246,6 +250,9 @@ impl ReseedSteps<'_> {
                 Some(_) => "With it, one more member can fail.".into(),
             };
             step.effect = vec![site.running_condition()];
+            if has_wal {
+                step.effect.push(WalOpened { host: site.host.clone(), raft_dir: site.data_part() }.into());
+            }
             // A member that joins in a step of its own serves after that step.
             if data.gossip_address(member).is_none() {
                 step.effect.extend(voters.map(quorum_serves));

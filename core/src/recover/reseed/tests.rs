@@ -94,7 +94,7 @@ fn members_that_may_still_have_data_are_not_overwritten() {
     assert!(nowhere.why.contains("the zoo.cfg of n1 is not known"), "{nowhere}");
 }
 
-fn consul_situation(bootstrap: bool) -> Situation {
+pub(super) fn consul_situation(bootstrap: bool) -> Situation {
     let mut situation = sample_situation();
     situation.facts.common.backend = BackendKind::Consul;
     for (name, site) in &mut situation.sites {
@@ -325,6 +325,7 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
         (Some(false), None, "raft.db", false),
         (Some(false), Some(true), "raft.db", true),
         (Some(true), Some(false), "raft.db", false),
+        (Some(true), None, "wal", true),
         (Some(true), Some(false), "wal", false),
         (Some(false), None, "wal", false),
     ] {
@@ -337,8 +338,8 @@ fn a_consul_survivor_restarts_unless_no_locks_are_used() {
             "{can_repeat_tokens:?} {asked:?} {log}"
         );
     }
-    let refusal = plan_with(Some(false), Some(true), "wal").expect_err("refused");
-    assert!(refusal.why.contains("`wal`"), "{refusal:?}");
+    let refusal = plan_with(Some(false), Some(true), "peers.info").expect_err("refused");
+    assert!(refusal.why.contains("has no log"), "{refusal:?}");
 }
 
 fn assert_needs_stopped_jobs(mut situation: Situation, why: &str) {
@@ -354,8 +355,8 @@ fn a_consul_survivor_without_a_new_epoch_needs_stopped_jobs() {
     for (can_repeat_tokens, alone) in [(Some(true), false), (None, false), (Some(true), true), (None, true)] {
         let mut situation = Situation { can_repeat_tokens, alone, ..consul_situation(false) };
         let site = situation.sites.get_mut("n1").expect("a site");
-        site.consul.raft_files = vec!["wal".into(), "peers.info".into()];
-        assert_needs_stopped_jobs(situation, "`wal`");
+        site.consul.raft_files = vec!["peers.info".into()];
+        assert_needs_stopped_jobs(situation, "has no log");
     }
 }
 

@@ -3,10 +3,12 @@
 use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
 use crate::backend::membership::ListedMembers;
 use crate::facts::ListedMember;
-use crate::format::bbolt::Database;
-use crate::format::consul::{META_FILE, SnapshotMeta, parse_meta, read_log_servers};
+use crate::format::consul::{
+    LAST_SEEN_FILE, META_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_servers,
+};
 use crate::host::Host;
-use crate::plan::server_logs::{find_consul_snapshot, open_consul_log};
+use crate::plan::consul_log::open_consul_log;
+use crate::plan::server_logs::find_consul_snapshot;
 use crate::site::{KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
@@ -22,6 +24,10 @@ pub(super) async fn inspect_consul(
     deadline: Deadline,
 ) {
     site.consul.raft_files = host.list_dir(&site.data_part(), deadline).await.unwrap_or_default();
+    if let Ok(text) = host.read_file(&site.data_dir.join(LAST_SEEN_FILE), SETTINGS_LIMIT, deadline).await {
+        site.consul.has_last_seen_file = true;
+        site.consul.last_seen = parse_last_seen(&text);
+    }
     if let Ok(text) = host.read_file(&site.data_dir.join(KEYRING_FILE), SETTINGS_LIMIT, deadline).await
         && let Ok(keys) = serde_json::from_slice::<Vec<String>>(&text)
     {
@@ -71,7 +77,7 @@ async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers
         snapshot = parse_meta(&meta.ok()?).ok()?;
     }
     let log = open_consul_log(host.as_ref(), &site.data_part()).await.ok()?;
-    let servers = read_log_servers(&Database::open(&log).ok()?, snapshot.index, snapshot.servers).ok()?;
+    let servers = read_log_servers(&log.open_store().ok()?, snapshot.index, snapshot.servers).ok()?;
     let members = servers.into_iter().map(|server| {
         let name = server.name.unwrap_or_default();
         (
