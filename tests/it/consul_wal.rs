@@ -1,7 +1,7 @@
 //! The log store `wal` as a real server leaves it. The right values are those that the server reports after its next start.
 
 use crate::cluster::{Cluster, Home, wait};
-use crate::consul::{WITH_WAL, consul, found, until};
+use crate::consul::{WITH_WAL, consul, found};
 use crate::recover::oracle::data_dir;
 use crate::recover::reseed::Store;
 use serde_json::{Value, json};
@@ -132,14 +132,14 @@ fn entries_that_a_new_leader_has_replaced_are_left_out() {
     // Faster than the lab: the write must come before its lease is over.
     crate::recover::oracle::signal(&cluster, "-KILL", &Vec::from_iter((0..3).filter(|at| *at != leader)));
     assert!(!client.put("replaced"));
-    cluster.lab("kill", &[names[leader]]);
+    cluster.lab("pause", &[names[leader]]);
     let list_changes = || inspect(&cluster.home, &data, 0)["data_dir"]["log"]["behind_changes"].clone();
     assert_eq!(list_changes(), json!(["set kept", "set replaced"]));
     cluster.lab("start", &followers);
     let other = Store::open(&cluster.endpoint_of(followers[0]));
     wait("the others write", || other.put("later"));
-    cluster.lab("start", &[names[leader]]);
-    until(&cluster, |report| report["clusters"][0]["findings"].to_string().contains("were discarded"));
+    cluster.lab("resume", &[names[leader]]);
+    wait("its metrics show it", || cluster.check(&["--only=log-store"]).stdout.contains("were discarded"));
     cluster.lab("kill", &names);
     compare_with_server(&cluster, leader);
     assert_eq!(list_changes(), json!(["set kept", "set later"]));

@@ -168,7 +168,7 @@ impl ReseedSteps<'_> {
             restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
         );
         self.write_last_seen(member, site);
-        let log_store = self.chosen.find_log_store(site).unwrap_or_default();
+        let log_store = self.chosen.find_log_store(member, site).unwrap_or_default();
         let store = log_store.name();
         let path = site.data_part();
         let given_up = self.given_up_path(&path);

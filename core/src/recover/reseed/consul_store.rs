@@ -12,13 +12,9 @@ const FIRST_WITH_WAL: [u64; 2] = [1, 15];
 const WAL_MAY_BE_DEFAULT: [u64; 2] = [1, 20];
 const WAL_IS_DEFAULT: [u64; 2] = [1, 21];
 
-fn read_version(site: &Site) -> Option<Vec<u64>> {
-    site.program.known().map(|(_, version)| version_numbers(version)).filter(|numbers| !numbers.is_empty())
-}
-
 impl ReseedChoice<'_> {
     /// `None` if nothing shows it: then the server gets BoltDB.
-    pub(super) fn find_log_store(&self, site: &Site) -> Option<ConsulLogStore> {
+    pub(super) fn find_log_store(&self, member: &Member, site: &Site) -> Option<ConsulLogStore> {
         if site.backend != BackendKind::Consul {
             return None;
         }
@@ -26,7 +22,7 @@ impl ReseedChoice<'_> {
         if let Some(store) = setup.and_then(|setup| setup.log_store).or(site.consul.log_store()) {
             return Some(store);
         }
-        let Some(version) = read_version(site) else {
+        let Some(version) = self.find_version(member, site) else {
             let is_old = |member: &&Member| {
                 member
                     .version
@@ -51,20 +47,30 @@ impl ReseedChoice<'_> {
         }
     }
 
+    /// That of its program, else the one that gossip remembers.
+    fn find_version(&self, member: &Member, site: &Site) -> Option<Vec<u64>> {
+        let natives = self.situation.facts.native.consul().into_iter().flat_map(|facts| &facts.members);
+        let remembered = natives.filter_map(|native| native.gossip.known()).flatten();
+        let remembered = remembered.filter(|server| server.id == member.id).map(|server| &server.version);
+        let versions = site.program.known().map(|(_, version)| version).into_iter().chain(remembered);
+        versions.map(|version| version_numbers(version)).find(|numbers| !numbers.is_empty())
+    }
+
     /// Whether a step reads or writes a WAL.
     pub(super) fn involves_wal(&self) -> bool {
         let is_wal = |store| store == Some(ConsulLogStore::Wal);
         self.situation.sites.values().any(|site| is_wal(site.consul.log_store()))
-            || self.joiners.iter().any(|(_, site)| is_wal(self.find_log_store(site)))
+            || self.joiners.iter().any(|(member, site)| is_wal(self.find_log_store(member, site)))
     }
 
     pub(super) fn describe_unknown_stores(&self) -> Option<String> {
-        let unknown = self.joiners.iter().filter(|(_, site)| self.find_log_store(site).is_none());
+        let unknown =
+            self.joiners.iter().filter(|(member, site)| self.find_log_store(member, site).is_none());
         let names: Vec<String> = unknown.map(|(member, _)| member.label()).collect();
         (!names.is_empty() && self.common.backend == BackendKind::Consul).then(|| {
             format!(
-                "The log store of {} will be BoltDB: no file, setting or version shows that it was the WAL. A server keeps \
-                 its store until `quorate member replace` empties it.",
+                "The log store of {} will be BoltDB for good: no file, setting or version shows that it uses the WAL. If it has \
+                 Consul 1.21 or later, set `program` of that member in the config file.",
                 names.join(", ")
             )
         })
@@ -100,6 +106,7 @@ mod tests {
             situation.can_repeat_tokens = Some(false);
             situation.facts.common.members[0].version = Observed::Known("1.18.2".into());
             situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![of_survivor.into()];
+            situation.sites.get_mut("n3").expect("a site").program = Observed::unknown("not found");
             let site = situation.sites.get_mut("n2").expect("a site");
             site.consul.setup = setting.map(|log_store| ConsulSetup { log_store, ..ConsulSetup::default() });
             site.consul.raft_files = vec![old_log.into()];

@@ -242,7 +242,7 @@ impl ReseedSteps<'_> {
     fn start_member(&mut self, member: &Member, site: &Site, data: &NewData<'_>, voters: Option<usize>) {
         let can_roll_back = self.rollback_condition(data);
         let name = member.label();
-        let has_wal = self.chosen.find_log_store(site) == Some(ConsulLogStore::Wal);
+        let has_wal = self.chosen.find_log_store(member, site) == Some(ConsulLogStore::Wal);
         self.steps.add(&format!("start-{name}"), Phase::Start, &site.host, site.start_service(), |step| {
             step.what = format!("Start {name}");
             step.why = match voters {
@@ -344,6 +344,10 @@ impl ReseedSteps<'_> {
         let run = &self.chosen.situation.run_id;
         for (member, site) in c.joiners.iter().chain(&c.retired) {
             if site.set_data_aside(run).is_none() && site.set_log_aside(run).is_none() {
+                continue;
+            }
+            // That one is marked as finished, and a rollback gives both marks the same name.
+            if c.marked_site().is_some_and(|(_, marked)| marked.dirs() == site.dirs()) {
                 continue;
             }
             let slug = format!("mark-{}-rejoined", member.label());
