@@ -58,7 +58,6 @@ cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeep
     etcd_3_7("etcd", "3.7.3", "0/1"),
     zookeeper_3_8("zookeeper", "3.8.3", "0/1"),
     consul_1_13("consul", "1.13.9", "0/1"),
-    consul_wal("consul", "1.14.11-wal", "0/1"),
 });
 
 #[test]

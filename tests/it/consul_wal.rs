@@ -133,8 +133,14 @@ fn entries_that_a_new_leader_has_replaced_are_left_out() {
     crate::recover::oracle::signal(&cluster, "-KILL", &Vec::from_iter((0..3).filter(|at| *at != leader)));
     assert!(!client.put("replaced"));
     cluster.lab("pause", &[names[leader]]);
-    let list_changes = || inspect(&cluster.home, &data, 0)["data_dir"]["log"]["behind_changes"].clone();
-    assert_eq!(list_changes(), json!(["set kept", "set replaced"]));
+    let list_changes = || {
+        let changes = inspect(&cluster.home, &data, 0)["data_dir"]["log"]["behind_changes"].take();
+        let mut changes: Vec<String> = serde_json::from_value(changes).expect("a list");
+        // A write that was tried again may be there twice.
+        changes.dedup();
+        changes
+    };
+    assert_eq!(list_changes(), ["set kept", "set replaced"]);
     cluster.lab("start", &followers);
     let other = Store::open(&cluster.endpoint_of(followers[0]));
     wait("the others write", || other.put("later"));
@@ -142,7 +148,7 @@ fn entries_that_a_new_leader_has_replaced_are_left_out() {
     wait("its metrics show it", || cluster.check(&["--only=log-store"]).stdout.contains("were discarded"));
     cluster.lab("kill", &names);
     compare_with_server(&cluster, leader);
-    assert_eq!(list_changes(), json!(["set kept", "set later"]));
+    assert_eq!(list_changes(), ["set kept", "set later"]);
     let has_old_entry = |path: &PathBuf| find_last(&fs::read(path).expect("readable"), "replaced").is_some();
     assert!(list_segments(&data).iter().any(has_old_entry));
 }
