@@ -145,7 +145,7 @@ fn entries_that_a_new_leader_has_replaced_are_left_out() {
     let other = Store::open(&cluster.endpoint_of(followers[0]));
     wait("the others write", || other.put("later"));
     cluster.lab("resume", &[names[leader]]);
-    wait("its metrics show it", || cluster.check(&["--only=log-store"]).stdout.contains("were discarded"));
+    wait("it follows", || client.keys().contains(&"later".to_owned()));
     cluster.lab("kill", &names);
     compare_with_server(&cluster, leader);
     assert_eq!(list_changes(), ["set kept", "set later"]);

@@ -112,7 +112,7 @@ impl Store {
     }
 
     /// Keys that the member has itself.
-    pub(super) fn keys(&self) -> Vec<String> {
+    pub(crate) fn keys(&self) -> Vec<String> {
         match self {
             Store::Zookeeper(runtime, client) => {
                 runtime.block_on(client.list_children("/")).expect("a list").into_iter().collect()
