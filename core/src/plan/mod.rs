@@ -22,6 +22,7 @@ pub(crate) mod part;
 pub(crate) mod position;
 mod prelude;
 mod purpose;
+pub(crate) mod consul_log;
 pub(crate) mod raft_db_head;
 pub mod refusal;
 pub mod rehearse;
@@ -55,7 +56,7 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a recovery that unpacks its backup, and the newest that can be read.
+/// Schema of a recovery that unpacks its backup or has a WAL of Consul, and the newest that can be read.
 pub const PLAN_SCHEMA: &str = "quorate.plan/v4";
 /// Upkeep needs nothing of version 4, so an older quorate can continue it.
 pub const UPKEEP_SCHEMA: &str = "quorate.plan/v3";
@@ -70,7 +71,7 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup, else `quorate.plan/v3`.
+    /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL, else `quorate.plan/v3`.
     /// Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
