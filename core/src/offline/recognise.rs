@@ -59,7 +59,8 @@ pub fn detect_backend(path: &Path) -> Option<BackendKind> {
     match Signature::detect(&head) {
         Signature::ZookeeperSnapshot(_) | Signature::ZookeeperLog => Some(BackendKind::Zookeeper),
         // Before the names: `snapshot.db` is also the name of a ZooKeeper snapshot, at zxid 0xdb.
-        Signature::Bbolt => (name == "raft.db" || is_wal_file(name) || is_raft_log_store(&source)).then_some(BackendKind::Consul),
+        Signature::Bbolt => (name == "raft.db" || is_wal_file(name) || is_raft_log_store(&source))
+            .then_some(BackendKind::Consul),
         Signature::ConsulSnapshot | Signature::ConsulTar => Some(BackendKind::Consul),
         _ if matches!(FileName::parse(name), Some(FileName::Snapshot(..))) => Some(BackendKind::Zookeeper),
         Signature::Packed(Packing::Gzip) | Signature::DamagedGzip => Some(BackendKind::Consul),

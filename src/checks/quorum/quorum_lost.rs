@@ -169,7 +169,9 @@ mod tests {
     #[test]
     fn one_refusal_does_not_speak_for_voters_that_could_not_be_asked() {
         let mut facts = etcd_cluster(3);
-        ["n1", "n2"].iter().for_each(|name| facts.member_mut(name).quorum_read = Observed::unknown("no login"));
+        ["n1", "n2"]
+            .iter()
+            .for_each(|name| facts.member_mut(name).quorum_read = Observed::unknown("no login"));
         let refusal = QuorumRead::Failed { why: "not serving".into(), after_ms: 1.0, refused: true };
         facts.member_mut("n3").quorum_read = Observed::Known(refusal);
         assert_problems(&CHECK, &facts, &[]);
