@@ -296,7 +296,8 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
 }
 
 fn no_target_hint() -> &'static str {
-    "name a cluster in the config file, give a URL such as etcd://HOST:2379, or start a temporary cluster with \
+    "name a cluster in the config file, give a URL such as etcd://HOST:2379, zk://HOST:2181 or consul://HOST:8500 (also of a \
+     client agent), or start a temporary cluster with \
      `quorate lab up etcd`. For a server that does not start: `quorate inspect LOGFILE`"
 }
 

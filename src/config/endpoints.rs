@@ -4,6 +4,9 @@ use crate::facts::BackendKind;
 
 /// The entries of a list, without spaces and empty entries, and with each scheme in lower case.
 pub fn split_list(text: &str) -> impl Iterator<Item = String> {
+    // As etcd logs a list, or as JSON has it. An IPv6 address has no slash in its brackets.
+    let inside = text.trim().strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    let text = inside.filter(|inside| inside.contains("://")).unwrap_or(text);
     let is_socket = text.contains(":///");
     let entries = text.split(move |c: char| c == ',' || c.is_whitespace() && !is_socket);
     entries.map(|entry| entry.trim().trim_matches(['"', '\''])).filter(|entry| !entry.is_empty()).map(

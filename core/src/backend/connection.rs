@@ -70,7 +70,15 @@ impl Connection {
         } else {
             trouble
         };
-        self.credentials.explain_refusal(trouble, address)
+        let detail = match address.is_socket() {
+            true => trouble
+                .detail
+                .replace("use https://", "use unixs://")
+                .replace("use http://", "use unix://")
+                .replace(" port", " socket"),
+            false => trouble.detail,
+        };
+        self.credentials.explain_refusal(Trouble::new(trouble.kind, detail), address)
     }
 
     /// The addresses with which a discovery starts.

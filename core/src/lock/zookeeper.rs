@@ -54,13 +54,41 @@ impl ZookeeperLocks {
         format!("{}/{}", self.root, name.without_slash())
     }
 
-    /// A session for one piece of work.
+    /// A mistyped chroot must not give a second lock of the same name. Java's client does not create one either.
+    async fn open_at(
+        &self,
+        path: &str,
+        timeout: Duration,
+        deadline: Deadline,
+    ) -> Result<EnsembleSession, LockError> {
+        let session = EnsembleSession::open(&self.zookeeper, path, timeout, deadline).await?;
+        let find_root = async || {
+            session.client.sync(&self.root).await?;
+            session
+                .client
+                .check_stat(&self.root)
+                .await
+                .map(|stat| stat.is_some())
+                .or_else(|error| (error == Error::NoAuth).then_some(true).ok_or(error))
+        };
+        if self.root.is_empty() || answer(deadline, find_root()).await? {
+            return Ok(session);
+        }
+        session.close(deadline).await;
+        Err(LockError::Refused(format!(
+            "the chroot {} does not exist: correct it, or create that znode",
+            self.root
+        )))
+    }
+
+    /// A session for one piece of work, at `path` or below.
     async fn with_client<T>(
         &self,
+        path: &str,
         deadline: Deadline,
         work: impl AsyncFn(&Client) -> Result<T, Error>,
     ) -> Result<T, LockError> {
-        let session = EnsembleSession::open(&self.zookeeper, READER_TIMEOUT, deadline).await?;
+        let session = self.open_at(path, READER_TIMEOUT, deadline).await?;
         let outcome = answer(deadline, work(&session.client)).await;
         session.close(deadline).await;
         outcome
@@ -104,7 +132,7 @@ impl LockService for ZookeeperLocks {
         deadline: Deadline,
     ) -> Result<(Box<dyn LockSession + 'a>, Renewal), LockError> {
         let sent = boot_time();
-        let session = EnsembleSession::open(&self.zookeeper, request.ttl, deadline).await?;
+        let session = self.open_at(&self.lock_path(&request.name), request.ttl, deadline).await?;
         let renewal = Renewal { sent, ttl: session.client.session_timeout() };
         let entry = ZookeeperEntry {
             ttl: renewal.ttl,
@@ -118,7 +146,7 @@ impl LockService for ZookeeperLocks {
     }
 
     async fn read_epoch(&self, deadline: Deadline) -> Result<u64, LockError> {
-        self.with_client(deadline, read_epoch).await?
+        self.with_client(&self.root, deadline, read_epoch).await?
     }
 
     async fn list_queue(&self, name: &LockName, deadline: Deadline) -> Result<Vec<QueueEntry>, LockError> {
@@ -142,12 +170,13 @@ impl LockService for ZookeeperLocks {
             entries.dedup_by_key(|entry| entry.token);
             Ok(entries)
         };
-        self.with_client(deadline, list).await
+        self.with_client(&parent, deadline, list).await
     }
 
     async fn list_names(&self, deadline: Deadline) -> Result<Vec<String>, LockError> {
-        let (names, is_complete) =
-            self.with_client(deadline, async |client| search_locks(client, &self.root).await).await?;
+        let (names, is_complete) = self
+            .with_client(&self.root, deadline, async |client| search_locks(client, &self.root).await)
+            .await?;
         match is_complete {
             true => Ok(names),
             false => Err(LockError::Refused(format!(
@@ -175,7 +204,7 @@ impl LockService for ZookeeperLocks {
             }
             delete_nodes(client, &nodes).await
         };
-        match self.with_client(deadline, delete).await? {
+        match self.with_client(&parent, deadline, delete).await? {
             true => Ok(()),
             false => Err(LockError::Lost("it has another holder now".into())),
         }
@@ -184,7 +213,7 @@ impl LockService for ZookeeperLocks {
     async fn read_record(&self, name: &LockName, deadline: Deadline) -> Result<Option<String>, LockError> {
         let path = record_path(&self.lock_path(name));
         let read = async |client: &Client| read_newest(client, &path).await;
-        let text = self.with_client(deadline, read).await?;
+        let text = self.with_client(&path, deadline, read).await?;
         Ok(text.map(|text| String::from_utf8_lossy(&text).into_owned()))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
+    BackendKind, CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
     ZookeeperFacts,
 };
 
@@ -25,7 +25,7 @@ pub fn mark_vouched_members(facts: &mut Facts) {
         }
     };
     let reports: Vec<Option<Option<bool>>> =
-        common.members.iter().map(|member| is_hidden(member).then(|| ask_peers(member))).collect();
+        common.members.iter().map(|member| is_hidden(common, member).then(|| ask_peers(member))).collect();
     // Then some voter serves that cannot be reached, and silence says nothing about any of them.
     let is_partly_blind = !have_quorum(common, common.reachable_members());
     for (member, report) in facts.common.members.iter_mut().zip(reports) {
@@ -48,9 +48,16 @@ pub fn mark_stopped_member(facts: &mut CommonFacts, name: &str) {
 }
 
 /// Nothing came from the member itself: no refusal, no silence after a connection, and no bad certificate.
-fn is_hidden(member: &Member) -> bool {
+fn is_hidden(common: &CommonFacts, member: &Member) -> bool {
+    // If TLS has worked nowhere, we lack the CA or a certificate.
+    let has_tls = |url: &str| ["https://", "unixs://"].iter().any(|scheme| url.starts_with(scheme));
+    let mut answered = common.endpoints.iter().filter(|endpoint| endpoint.reach.is_answered());
+    let lacks_files =
+        common.backend != BackendKind::Zookeeper && !answered.any(|endpoint| has_tls(&endpoint.url));
     let is_ours = |kind: TroubleKind| {
-        matches!(kind, TroubleKind::AddressUnknown | TroubleKind::DnsFailure) || kind.means_out_of_reach()
+        matches!(kind, TroubleKind::AddressUnknown | TroubleKind::DnsFailure)
+            || kind.means_out_of_reach()
+            || lacks_files && matches!(kind, TroubleKind::WrongCa | TroubleKind::ClientCertificate)
     };
     !member.reachable
         && member.started

@@ -1,5 +1,5 @@
 use crate::checks::{HazardousProblem, Hazards};
-use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, Role, TroubleKind};
+use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, Role};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, Quorum, QuorumState};
@@ -221,7 +221,7 @@ fn judge_silent_member(facts: &Facts, member: &Member, quorum: &Quorum, policy: 
 
 /// The voters that answer, without the one that restarts.
 struct OtherVoters<'a> {
-    /// Up to date, and following the leader if there is one.
+    /// Up to date, and following the leader if there is one. What peers report of a voter does not count: it is some seconds old.
     in_step: Vec<&'a Member>,
     /// Too far behind.
     late: Vec<&'a Member>,
@@ -234,17 +234,8 @@ impl<'a> OtherVoters<'a> {
         let (late, mut in_step): (Vec<&Member>, Vec<&Member>) =
             others.partition(|m| entries_behind(facts, m).is_none_or(|lag| lag as f64 > max_lag));
         in_step.retain(|m| quorum.leader.is_none() || m.leader == Observed::Known(quorum.leader.clone()));
-        in_step.extend(facts.common.voters().filter(|m| m.id != member.id && is_reported_in_step(facts, m)));
         OtherVoters { in_step, late }
     }
-}
-
-/// Autopilot and ZooKeeper's leader report whether a server is up to date; etcd only that it is connected. A machine that does not
-/// answer at all may have failed after that report.
-fn is_reported_in_step(facts: &Facts, member: &Member) -> bool {
-    let lacks_address =
-        member.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::AddressUnknown);
-    member.is_vouched_for && lacks_address && facts.common.backend != BackendKind::Etcd
 }
 
 /// Whether the other voters are a quorum and up to date.

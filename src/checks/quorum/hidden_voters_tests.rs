@@ -70,3 +70,13 @@ fn the_machine_of_the_only_voter_shows_that_the_quorum_is_lost() {
     quorum::mark_stopped_member(&mut facts, "n1");
     assert_eq!(quorum::assess_quorum(&facts).state, QuorumState::Lost);
 }
+
+#[test]
+fn the_report_of_peers_permits_no_restart() {
+    let mut sample =
+        crate::checks::testing::consul_cluster(3).make_unreachable("n2", TroubleKind::AddressUnknown);
+    sample.member_mut("n1").quorum_read = Observed::Known(QuorumRead::Served { ms: 1.0 });
+    sample.member_mut("n2").is_vouched_for = true;
+    let findings = crate::checks::check_restart(&sample.0, "n3", &Policy::default(), &[]).expect("a member");
+    assert_eq!(findings[0].status, Status::Unknown, "n2 may have frozen a second ago");
+}

@@ -32,7 +32,8 @@ pub(super) const CHECK: Check = Check {
         judge,
         remedy: "Compare the times with JVM pauses on servers and clients, and with fsync latency: `quorate check \
                  --only jvm,wal-fsync,leader-churn`. Raise session timeouts that are shorter than a few seconds: \
-                 they expire at every pause.",
+                 they expire at every pause. A session whose login was refused expires too: look for \
+                 `closing session` in the log.",
     }],
 };
 

@@ -61,6 +61,9 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
         TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
             failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
         }
+        TroubleKind::PermissionDenied if cluster.system == "zookeeper" => failure
+            .hint("check the password: ZooKeeper reports a wrong one of the scheme digest in the same way. For SASL, give --jaas-file")
+            .hint("the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there"),
         TroubleKind::PermissionDenied => failure.hint(
             "the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there",
         ),

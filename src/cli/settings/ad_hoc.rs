@@ -128,8 +128,13 @@ pub(super) fn parse_endpoints(
     args: &TargetArgs,
     context: &Context,
 ) -> Result<Target, Failure> {
-    let entries = parse_entries(list)?;
-    make_target(choose_backend(given, &entries)?.unwrap_or(BackendKind::Etcd), entries, args, context)
+    let mut entries = parse_entries(list)?;
+    let backend = choose_backend(given, &entries)?.unwrap_or(BackendKind::Etcd);
+    let files = credentials::ad_hoc_tls(backend, args, context);
+    if backend != BackendKind::Zookeeper && (files.ca.is_some() || files.cert.is_some()) {
+        entries.iter_mut().for_each(|entry| entry.tls = entry.tls.or(Some(true)));
+    }
+    make_target(backend, entries, args, context)
 }
 
 fn make_target(

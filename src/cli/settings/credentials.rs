@@ -54,13 +54,13 @@ fn jaas_auth(backend: BackendKind, file: Option<&PathBuf>) -> Option<Result<Opti
     })
 }
 
-/// In the order of Consul's client: the file, unless it is empty, then the token.
+/// In the order of Consul's client: the file, unless it is empty, then the token. Releases have ignored a missing file beside a token.
 fn consul_token_from_environment(context: &Context) -> Result<Option<Auth>, Failure> {
     let token =
         context.var("CONSUL_HTTP_TOKEN").map(|text| Auth::Token { token: Secret::new(text), file: None });
     let Some(file) = context.var("CONSUL_HTTP_TOKEN_FILE").map(Path::new) else { return Ok(token) };
     let is_empty =
-        input::read_input(file, InputPurpose::Token).is_ok_and(|bytes| bytes.trim_ascii().is_empty());
+        input::read_input(file, InputPurpose::Token).map_or(true, |bytes| bytes.trim_ascii().is_empty());
     if is_empty && token.is_some() { Ok(token) } else { token_auth(file).map(Some) }
 }
 

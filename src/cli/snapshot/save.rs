@@ -120,7 +120,9 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let mut report = SaveReport { schema: "quorate.snapshot-save/v1", snapshots: Vec::new(), swept };
     let saved: Result<(), Failure> = block_on(async {
         let facts = backend.observe(&options).await;
-        let quorum = quorum::assess_quorum(&facts.common);
+        let mut reported = facts.clone();
+        quorum::mark_vouched_members(&mut reported);
+        let quorum = quorum::assess_quorum(&reported.common);
         let origin = ClusterOrigin::from_facts(&facts, &context.host_name());
         let backend = backend.as_ref();
         let options = SaveOptions {

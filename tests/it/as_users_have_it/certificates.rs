@@ -60,6 +60,8 @@ fn every_usual_form_of_a_certificate_opens_a_connection() {
     let pair = "--cert=client.pem --key=client.key";
     wait("etcd serves", || status(&format!("--cacert=ca.pem {pair}")).code == 0);
     status("--cacert=ca.pem").exits(3);
+    let variables = [("ETCDCTL_ENDPOINTS", &*client.to_string()), ("ETCDCTL_CACERT", "ca.pem")];
+    run(&home, &format!("status --timeout=20s {pair}"), &variables).exits(0);
     for ca in
         ["bom", "wide", "indented", "one-line", "base64", "ca.der", "trusted", "cas", "~/ca.pem", "trust.jks"]
     {

@@ -37,8 +37,10 @@ fn a_client_agent_gives_the_verdict_on_its_servers_or_says_that_it_is_cut_off() 
         wait("it is healthy", || quorum(&check(socket).json())["state"] == "healthy");
         ask(socket, "status --timeout=20s").exits(0).shows(&["server"]);
         ask(socket, "lock exec job -- true").exits(0);
-        ask(socket, &format!("snapshot save {}.snap", socket.len() + usize::from(*socket == at_client)))
-            .exits(0);
+        let saved =
+            ask(socket, &format!("snapshot save {}.snap", socket.len() + usize::from(*socket == at_client)))
+                .exits(0);
+        assert!(!saved.stdout.contains("while it was saved"), "{}", saved.stdout);
     }
     drop(server);
     assert_ne!(quorum(&check(&at_client).json())["state"], "healthy");

@@ -18,6 +18,7 @@ fn a_list_of_endpoints_is_read_in_every_usual_spelling() {
         vec![format!("etcd://http://{one}/,HTTP://{other}")],
         vec![format!("--endpoints=http://{one}, http://{other},")],
         vec![format!("--endpoints=etcd://{one} {other}")],
+        vec![format!("--endpoints=[http://{one} http://{other}]")],
         vec!["--backend=etcd".to_owned(), one.clone()],
     ] {
         home.run(&[&["status".to_owned()], &words[..]].concat()).exits(0);
@@ -63,3 +64,28 @@ fn etcd_is_reached_at_a_socket(scheme: &str, tls: &str) {
 }
 
 cases!(etcd_is_reached_at_a_socket { plain("unix", ""), with_tls("unixs", " --cacert=ca.pem") });
+
+#[test]
+fn members_whose_ca_we_lack_are_not_called_missing() {
+    let home = Home::new();
+    shell(&home, MAKE_CERTIFICATES);
+    let members: Vec<_> = (0..2).map(|number| (number, free_address(), free_address())).collect();
+    let list: Vec<String> =
+        members.iter().map(|(number, _, peer)| format!("n{number}=http://{peer}")).collect();
+    let start = |(number, client, peer): &(i32, _, _)| {
+        let line = format!(
+            "--name=n{number} --listen-client-urls=https://{client},unix://n{number}:1 --advertise-client-urls=https://{client} \
+             --listen-peer-urls=http://{peer} --initial-advertise-peer-urls=http://{peer} --initial-cluster={} \
+             --cert-file=server.pem --key-file=server.key",
+            list.join(",")
+        );
+        Server::start(&home, server_dir("etcd", "3.6.16").join("etcd"), &line)
+    };
+    let _servers: Vec<Server> = members.iter().map(start).collect();
+    let check = |more: &str| {
+        run(&home, &format!("check etcd+unix://n0:1 --timeout=20s --only=quorum-margin{more}"), &[])
+    };
+    wait("both serve", || check(" --cacert=ca.pem").stdout.contains("all 2 voters are serving"));
+    let without = check("").shows(&["wrong-ca"]);
+    assert!(!without.stdout.contains("Start the missing voter"), "{}", without.stdout);
+}

@@ -72,6 +72,14 @@ fn a_lock_of_zookeeper_is_taken_below_the_chroot_with_its_acl() {
     let lock = |login: &str| run(&home, &format!("lock exec zk://{server}/kafka job {login} -- true"), &[]);
     lock("--user=kafka --password-file=wrong").shows(&["permission-denied"]);
     lock("--user=kafka --password-file=right").exits(0);
+    run(
+        &home,
+        &format!("lock exec zk://{server} kafka/other --user=kafka --password-file=right -- true"),
+        &[],
+    )
+    .exits(0);
+    run(&home, &format!("lock exec zk://{server}/typo job -- true"), &[])
+        .shows(&["the chroot /typo does not exist"]);
     assert!(ask(&home, server, "getAcl /kafka/job").contains("'sasl,'kafka"));
     run(&home, &format!("status zk://{server}/kafka --timeout=20s"), &[]).exits(0);
 }

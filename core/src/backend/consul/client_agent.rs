@@ -54,6 +54,9 @@ pub(super) async fn ask_through_client(
         false => format!("its servers are {}", known.join(", ")),
     };
     let state = match (&leader, &status.configuration) {
+        (Err(why), _) if why.kind != TroubleKind::ServerError => {
+            "the server that it asked gave no answer in time: try again, and it asks another".to_owned()
+        }
         (Err(why), _) => {
             format!("it is cut off from the servers ({}): check its `retry_join` and its log", why.detail)
         }

@@ -3,10 +3,11 @@
 use super::agent::Agent;
 use super::connect::is_token_refusal;
 use super::main_cluster::{MainCluster, choose_main_cluster};
+use super::native_facts::to_consul_facts;
 use super::response::{MemberDetails, MemberStatus};
-use super::responses::{Responses, first_known};
+use super::responses::Responses;
 use super::rpc_port::{self, RpcPort};
-use super::{Consul, forming, gossip_keys, leader, metrics, parse_address, shared_address};
+use super::{Consul, forming, leader, metrics, parse_address, shared_address};
 use crate::backend::ObserveOptions;
 use crate::backend::connection::{published_id, rank_cluster_ids};
 use crate::backend::last_run::LastRun;
@@ -394,7 +395,7 @@ fn rpc_host(member: &ListedMember) -> Option<String> {
 }
 
 /// An election may have ended between the two answers.
-fn latest_agent<'a>(
+pub(super) fn latest_agent<'a>(
     status: Option<&'a MemberStatus>,
     details: Option<&'a MemberDetails>,
 ) -> Option<&'a Agent> {
@@ -410,54 +411,6 @@ fn member_role(id: &str, listed: &ListedMember, leader: Option<&Option<String>>)
         Some(Some(_)) => Role::Follower,
         Some(None) => Role::Leaderless,
         None => Role::Unknown,
-    }
-}
-
-fn to_consul_facts(consul: &Consul, options: &ObserveOptions, responses: &Responses) -> ConsulFacts {
-    let details = || responses.details.values();
-    let servers = responses.statuses.iter().filter(|status| status.is_consul);
-    let roots = servers.map(|status| {
-        Observed::from_result(status.roots.as_ref().map(|roots| roots.mesh_roots(options.now)))
-    });
-    let relayed =
-        responses.statuses.iter().filter_map(|status| Some(status.relayed.as_ref()?.health.clone()));
-    ConsulFacts {
-        members: responses.statuses.iter().map(|status| to_consul_member(status, responses)).collect(),
-        autopilot: first_known(details().map(|details| details.autopilot.clone())),
-        health: first_known(details().filter_map(|details| details.health.clone()).chain(relayed)),
-        keyring: gossip_keys::merge_keyring(responses),
-        roots: first_known(roots),
-        zones: first_known(details().filter_map(|details| details.zones.clone())),
-        token: consul.connection.credentials.has_login(),
-    }
-}
-
-fn to_consul_member(status: &MemberStatus, responses: &Responses) -> ConsulMember {
-    let url = status.address.url();
-    let details = responses.details.get(&url);
-    let local = responses.local.get(&url).cloned().unwrap_or_default();
-    let agent = latest_agent(Some(status), details);
-    let why = status.agent.as_ref().err().map(ToString::to_string).unwrap_or_default();
-    let raft = agent.map_or_else(|| Observed::unknown(&why), Agent::raft_stats);
-    let unasked = MemberDetails::default();
-    let details = details.unwrap_or(&unasked);
-    ConsulMember {
-        id: status.node_id().unwrap_or_default().to_owned(),
-        name: agent.map(|agent| agent.config.node_name.clone()).unwrap_or_default(),
-        endpoint: url,
-        applied_index: raft.map(|raft| raft.applied_index),
-        settings: Observed::from_option(agent.map(Agent::settings), why),
-        raft,
-        peers_json: local.peers_json,
-        here: local.disk,
-        configuration: Observed::from_result(status.configuration.clone()),
-        gossip: Observed::from_result(status.gossip.clone()),
-        gossip_keys: gossip_keys::number_keys(status, responses),
-        leader_address: status.leader_address.clone(),
-        metrics: details.metrics.clone(),
-        catalog: details.catalog.clone(),
-        anonymous: details.anonymous.clone(),
-        denied: details.denied.clone(),
     }
 }
 

@@ -17,6 +17,7 @@ mod lock_use;
 mod main_cluster;
 mod membership;
 mod merge;
+mod native_facts;
 mod metrics;
 mod parse;
 mod query;

@@ -118,16 +118,19 @@ impl AsRef<Client> for Session {
 }
 
 impl Session {
-    /// Logs in only if the server requires it. `timeout`: how long the server keeps the session after our last message.
+    /// Sends a password only if the server requires a login. `timeout`: how long the server keeps the session after our last message.
     pub(super) async fn open(
         zookeeper: &Zookeeper,
         address: &Address,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<Session, Trouble> {
-        let has_login = zookeeper.connection.credentials.login_for(address).is_some();
-        match Session::open_as(zookeeper, address, None, timeout, deadline).await {
-            Err(trouble) if has_login && trouble.kind == TroubleKind::Unauthenticated => {
+        let login = zookeeper.connection.credentials.login_for(address);
+        let has_login = login.is_some();
+        // SASL sends no password, and a session that is refused counts as expired.
+        let first = login.filter(|login| matches!(login, Auth::Sasl { .. }));
+        match Session::open_as(zookeeper, address, first, timeout, deadline).await {
+            Err(trouble) if has_login && first.is_none() && trouble.kind == TroubleKind::Unauthenticated => {
                 Session::open_logged_in(zookeeper, address, timeout, deadline).await
             }
             opened => opened,
@@ -160,7 +163,10 @@ impl Session {
             })
             .await
         });
-        session.await.map_err(|trouble| credentials.explain_refusal(trouble, address))
+        session.await.map_err(|trouble| match credentials.withheld_reason(address) {
+            Some(withheld) if trouble.kind == TroubleKind::Unauthenticated => withheld,
+            _ => credentials.explain_refusal(trouble, address),
+        })
     }
 
     async fn try_open(

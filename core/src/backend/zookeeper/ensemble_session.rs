@@ -24,15 +24,15 @@ impl AsRef<Client> for EnsembleSession {
 }
 
 impl EnsembleSession {
-    /// With the target's user and password, if it has any.
+    /// With the target's login, if it has one. It works at `root`, or below.
     pub(crate) async fn open(
         zookeeper: &Zookeeper,
+        root: &str,
         timeout: Duration,
         deadline: Deadline,
     ) -> Result<EnsembleSession, Trouble> {
-        let Connection { addresses, credentials, target } = &zookeeper.connection;
+        let Connection { addresses, credentials, .. } = &zookeeper.connection;
         let auth = addresses.first().and_then(|address| credentials.login_for(address));
-        let root = target.lock_scope.chroot.as_deref().unwrap_or("/");
         login::open_session(auth, root, deadline, async |login| {
             let mut relays = Vec::with_capacity(addresses.len());
             for address in addresses {

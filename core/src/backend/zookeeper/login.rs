@@ -42,11 +42,14 @@ pub(super) async fn open_session<'a, S: AsRef<Client>>(
     }
 }
 
-/// An ACL that we may not read can name them too.
-async fn names_sasl_users(client: &Client, root: &str) -> bool {
-    match client.get_acl(root).await {
-        Ok((acls, _)) => acls.iter().any(|acl| acl.scheme() == "sasl"),
-        Err(error) => error == Error::NoAuth,
+/// By the nearest znode that exists. An ACL that we may not read can name them too.
+async fn names_sasl_users(client: &Client, mut path: &str) -> bool {
+    loop {
+        match (client.get_acl(if path.is_empty() { "/" } else { path }).await, path.rsplit_once('/')) {
+            (Ok((acls, _)), _) => return acls.iter().any(|acl| acl.scheme() == "sasl"),
+            (Err(Error::NoNode), Some((parent, _))) => path = parent,
+            (Err(error), _) => return error == Error::NoAuth,
+        }
     }
 }
 
@@ -71,7 +74,7 @@ impl Login<'_> {
             }
             Some(_) => {
                 "the server refused the SASL login (DIGEST-MD5): the user or the password is wrong, or the server takes only \
-                 Kerberos, which is not supported. From 3.9 on, DIGEST-MD5 needs zookeeper.fips-mode=false on the server"
+                 Kerberos, which is not supported"
             }
         };
         Some(Trouble::new(TroubleKind::Unauthenticated, what))
