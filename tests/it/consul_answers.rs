@@ -202,6 +202,7 @@ fn no_answer_of_consul() {
     let agent = json!({ "Config": { "Datacenter": "dc1", "NodeName": "c1", "NodeID": ID, "Server": false,
                                     "Version": "1.22.1" } });
     client.insert("/v1/agent/self", json_answer(agent));
+    client.retain(|path, _| !path.contains("raft"));
     client.insert("/v1/status/leader", (500, CONSUL.to_owned(), "No known Consul servers".to_owned()));
     let (diagnosis, detail) = says(&pages(client).0);
     assert!(diagnosis == "wrong-service" && detail.contains("cut off"), "{diagnosis}: {detail}");

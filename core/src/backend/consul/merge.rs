@@ -302,7 +302,8 @@ impl MemberMerger<'_> {
         let declared = members.get(&listed.name).and_then(|member| member.endpoint.as_ref());
         let urls = declared.into_iter().chain(&listed.client_urls);
         let addresses: Vec<Address> = urls.filter_map(|url| parse_address(url).ok()).collect();
-        let mut statuses = self.responses.statuses.iter().map(Rc::as_ref);
+        let mut statuses =
+            self.responses.statuses.iter().map(Rc::as_ref).filter(|status| !status.is_client());
         if !addresses.is_empty() {
             return statuses.find(|status| status.node_id().is_none() && addresses.contains(&status.address));
         }

@@ -61,6 +61,11 @@ impl MemberStatus {
         }
     }
 
+    /// Only a client agent lists servers without being one.
+    pub(super) fn is_client(&self) -> bool {
+        !self.is_consul && (self.gossip.is_ok() || self.configuration.is_ok())
+    }
+
     pub(super) fn is_shared(&self) -> bool {
         !self.shared_by.is_empty()
     }
