@@ -10,17 +10,20 @@ use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
-use crate::site::machine::{MachineLook, add_members_here, find_damage, look_at_machines};
+use crate::site::machine::{Doubt, MachineLook, add_members_here, find_damage, look_at_machines};
 use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
 use crate::transport::Deadline;
 use jiff::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// For the files of one member. Larger ones are left to `inspect`.
 const DAMAGE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// A peer of etcd that is refused tries again after 100 ms.
+const CALLER_WAIT: Duration = Duration::from_millis(500);
 
 pub struct Survey {
     environments: LocalEnvironments,
@@ -50,7 +53,7 @@ impl Survey {
     }
 }
 
-/// Adds the machines of the members that do not serve.
+/// Adds the machines of the members that do not serve, and those whose log confirms a doubt.
 pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveOptions) {
     let deadline = Deadline::after(options.timeout);
     let was_found = target.found_here;
@@ -59,7 +62,23 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     let looks = look_at_machines(target, facts, deadline).await;
     let mut machines = BTreeMap::new();
     for (name, look) in looks {
+        let doubt = look.as_ref().ok().and_then(|look| look.doubt.clone());
+        let look = match look {
+            Ok(first) if doubt == Some(Doubt::UnknownCallers) => {
+                let Some(later) = look_for_new_lines(&name, &first, target, facts, deadline).await else {
+                    continue;
+                };
+                Ok(later)
+            }
+            look => look,
+        };
         let mut machine = Observed::from_result(look.map(|look| read_logs(look, target.backend)));
+        if let (Some(doubt), Observed::Known(machine)) = (&doubt, &mut machine) {
+            if !is_confirmed(doubt, machine, target.backend) {
+                continue;
+            }
+            machine.is_called_by_other_cluster = *doubt == Doubt::UnknownCallers;
+        }
         if let Observed::Known(MemberMachine { activity, log, disk: Observed::Known(disk), .. }) =
             &mut machine
             && activity.known().is_some_and(|activity| *activity != ServerActivity::Running)
@@ -80,6 +99,52 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     }
     down.into_iter().for_each(|name| mark_stopped_member(&mut facts.common, name));
     facts.common.machines = machines;
+}
+
+/// Looks again, and keeps only what the server has logged since `first`.
+async fn look_for_new_lines(
+    name: &str,
+    first: &MachineLook,
+    target: &Target,
+    facts: &Facts,
+    deadline: Deadline,
+) -> Option<MachineLook> {
+    tokio::time::sleep(CALLER_WAIT.min(deadline.remaining() / 2)).await;
+    let looks = look_at_machines(target, facts, deadline).await;
+    let mut later = looks.into_iter().find(|(other, _)| other == name)?.1.ok()?;
+    for log in &mut later.logs {
+        let earlier = first.logs.iter().find(|earlier| earlier.command == log.command);
+        log.text = earlier.map(|earlier| keep_new_lines(&earlier.text, &log.text)).unwrap_or_default();
+    }
+    Some(later)
+}
+
+/// Each line has its time, so a repeated message is a new line.
+fn keep_new_lines(earlier: &[u8], later: &[u8]) -> Vec<u8> {
+    let is_end = |byte: &u8| *byte == b'\n';
+    let known: BTreeSet<&[u8]> = earlier.split_inclusive(is_end).collect();
+    // A tail can begin in the middle of a line.
+    let lines = later.split_inclusive(is_end).skip(1);
+    lines.filter(|line| !known.contains(line)).flatten().copied().collect()
+}
+
+fn is_confirmed(doubt: &Doubt, machine: &MemberMachine, backend: BackendKind) -> bool {
+    let Some((cause, logged)) = machine.log.known().and_then(|log| causes::find_own_cause(backend, log))
+    else {
+        return false;
+    };
+    match doubt {
+        // A service that is disabled was retired on purpose.
+        Doubt::Unlisted => {
+            cause.effect == Effect::Exits
+                && machine.service.as_ref().is_none_or(|service| service.obstacle.is_none())
+        }
+        Doubt::UnknownCallers => cause.id == "cluster-id-mismatch",
+        Doubt::UnresolvedPeers(hosts) => {
+            cause.id == "peer-name-unresolved"
+                && logged.values.get("host").is_some_and(|host| hosts.contains(host))
+        }
+    }
 }
 
 /// In a restart loop it has a process at times.
@@ -151,5 +216,40 @@ fn observe_drills(backend: BackendKind, dir: &Path) -> Option<Observed<DrillFact
     match read {
         Ok(found) => found,
         Err(error) => Some(Observed::unknown(error.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::facts::{ServiceRuns, StartObstacle};
+
+    fn with_log(line: &str) -> MemberMachine {
+        let log = Observed::Known(causes::read_log(line.as_bytes(), BackendKind::Etcd));
+        MemberMachine { log, ..MemberMachine::default() }
+    }
+
+    #[test]
+    fn a_doubt_is_confirmed_only_by_its_own_cause() {
+        let unresolved = |host: &str| Doubt::UnresolvedPeers(vec![host.to_owned()]);
+        let doubts = [Doubt::Unlisted, Doubt::UnknownCallers, unresolved("n2"), unresolved("n3")];
+        let confirm =
+            |machine| doubts.each_ref().map(|doubt| is_confirmed(doubt, &machine, BackendKind::Etcd));
+        let removed = with_log("the member has been permanently removed from the cluster");
+        assert_eq!(confirm(removed.clone()), [true, false, false, false]);
+        assert_eq!(confirm(with_log("request cluster ID mismatch")), [false, true, false, false]);
+        let lookup = "prober detected unhealthy status: error=dial tcp: lookup n2: no such host";
+        assert_eq!(confirm(with_log(lookup)), [false, false, true, false]);
+        assert_eq!(confirm(with_log("ready to serve client requests")), [false; 4]);
+        let obstacle = Some(StartObstacle::Other { what: "is masked".into(), cure: None });
+        let service = Some(ServiceRuns { obstacle, ..ServiceRuns::default() });
+        assert_eq!(confirm(MemberMachine { service, ..removed }), [false; 4]);
+    }
+
+    #[test]
+    fn old_lines_confirm_no_caller() {
+        let earlier = b"1 refused\n2 refused\n";
+        assert_eq!(keep_new_lines(earlier, earlier), b"");
+        assert_eq!(keep_new_lines(earlier, b"fused\n2 refused\n3 refused\n"), b"3 refused\n");
     }
 }

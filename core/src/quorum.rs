@@ -4,7 +4,7 @@ mod forming;
 mod votes;
 mod vouching;
 
-pub use vouching::{mark_stopped_member, mark_vouched_members};
+pub use vouching::{fails_read_alone, mark_stopped_member, mark_vouched_members};
 
 use crate::facts::{
     BackendKind, CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule,
@@ -139,7 +139,8 @@ pub fn have_quorum<'a>(facts: &'a CommonFacts, left: impl Iterator<Item = &'a Me
 pub fn list_serving_voters(facts: &CommonFacts) -> impl Iterator<Item = &Member> {
     let leader = agreed_leader(facts);
     facts.voters().filter(move |voter| {
-        voter.is_vouched_for || voter.reachable && follows_leader(facts, voter, leader.as_deref())
+        voter.is_vouched_for
+            || voter.reachable && !voter.fails_clients && follows_leader(facts, voter, leader.as_deref())
     })
 }
 
@@ -319,6 +320,11 @@ fn judge_serving_quorum(seen: &VoterCounts, served: bool) -> (QuorumState, Optio
         };
         let margin = margin.unwrap_or(0);
         return match facts.unlisted.len() {
+            _ if facts.is_called_by_other_cluster() => (
+                QuorumState::AtRisk,
+                Some(margin),
+                format!("{why}, but members of another cluster count it as their peer"),
+            ),
             0 => (QuorumState::Healthy, Some(margin), why),
             // With a vote, they would replace a voter that fails.
             others => (

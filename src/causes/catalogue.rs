@@ -38,6 +38,8 @@ pub struct Cause {
     pub(super) general: bool,
     #[serde(default)]
     pub(super) min_lines: usize,
+    #[serde(default)]
+    enough: Vec<String>,
     pub summary: String,
     #[serde(default)]
     pub fix: String,
@@ -80,6 +82,7 @@ pub(super) enum Meaning {
     Probe,
     AfterProbe,
     Until(usize),
+    Enough(usize),
     Cause(usize, usize),
     With(usize, usize),
 }
@@ -119,6 +122,7 @@ impl Catalogue {
             );
             all.extend(cause.with.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::With(at, n))));
             all.extend(cause.until.iter().map(|pattern| (pattern, Meaning::Until(at))));
+            all.extend(cause.enough.iter().map(|pattern| (pattern, Meaning::Enough(at))));
         }
         let (patterns, meanings): (Vec<_>, Vec<_>) = all.into_iter().unzip();
         (RegexSetBuilder::new(patterns).unicode(false).build().unwrap(), meanings)

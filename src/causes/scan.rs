@@ -122,18 +122,26 @@ impl<'a> Scanner<'a> {
             self.run.hits.retain(|at, _| self.catalogue.causes[*at].effect == Effect::Impaired);
         }
         // In reverse: of two patterns of a cause, the first counts.
-        for meaning in meanings.into_iter().rev() {
+        for meaning in meanings.iter().copied().rev() {
             let hit = |pattern| Hit { position: self.run.lines, pattern, text: line.text.clone(), count: 1 };
             match meaning {
                 Meaning::Cause(cause, pattern) => {
                     let count = self.run.hits.get(&cause).map_or(0, |last| last.count) + 1;
+                    let is_enough = meanings.contains(&Meaning::Enough(cause));
+                    let count =
+                        if is_enough { count.max(self.catalogue.causes[cause].min_lines) } else { count };
                     self.run.hits.insert(cause, Hit { count, ..hit(pattern) });
                 }
                 Meaning::Leaderless => self.run.is_leaderless = true,
                 Meaning::Led => self.run.is_leaderless = false,
                 Meaning::With(cause, pattern) => _ = self.run.with.insert(cause, hit(pattern)),
                 Meaning::Until(cause) => _ = self.run.hits.remove(&cause),
-                Meaning::Mark | Meaning::Begins | Meaning::Serves | Meaning::Probe | Meaning::AfterProbe => {}
+                Meaning::Enough(_)
+                | Meaning::Mark
+                | Meaning::Begins
+                | Meaning::Serves
+                | Meaning::Probe
+                | Meaning::AfterProbe => {}
             }
         }
         self.note_error(line);

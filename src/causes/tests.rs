@@ -174,3 +174,21 @@ fn lines_can_end_with_a_carriage_return_alone() {
     let with_newlines = log.map(|byte| if byte == b'\r' { b'\n' } else { byte });
     assert_eq!(read_log(log, BackendKind::Etcd), read_log(&with_newlines, BackendKind::Etcd));
 }
+
+#[test]
+fn peers_that_refuse_the_names_of_a_certificate_are_told_from_a_client() {
+    let refusal = "rejected connection on peer endpoint: error=remote error: tls: bad certificate";
+    let closed = "prober detected unhealthy status: error=EOF";
+    assert_eq!(name_causes(&[&[closed][..], &[refusal; 30]].concat()), ["certificate-refused"]);
+    assert!(name_causes(&[closed, refusal, refusal]).is_empty());
+    assert!(name_causes(&[refusal; 30]).is_empty(), "its own connections to the peers work");
+    let alert = "prober detected unhealthy status: error=remote error: tls: bad certificate";
+    assert_eq!(name_causes(&[alert]), ["certificate-refused"]);
+}
+
+#[test]
+fn plain_gossip_is_no_other_key() {
+    let log = b"Decrypt packet failed: Unsupported encryption version 12 from=10.0.0.2:8301\n\
+                Decrypt packet failed: No installed keys could decrypt the message from=10.0.0.2:8301";
+    assert_eq!(read_log(log, BackendKind::Consul).causes[0].id, "gossip-encryption-mismatch");
+}

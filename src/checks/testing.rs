@@ -89,6 +89,7 @@ fn etcd_common_member(id: &str) -> Member {
         other_cluster_id: None,
         is_vouched_for: false,
         is_unjudged: false,
+        fails_clients: false,
         peer_troubles: BTreeMap::new(),
         endpoint: Some(format!("https://10.0.0.{id}:2379")),
         trouble: None,

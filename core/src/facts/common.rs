@@ -154,6 +154,9 @@ pub struct Member {
     /// Whether it is hidden from this machine, and no peer could tell whether it takes part.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unjudged: bool,
+    /// Whether it answers and names the leader, but is known to fail the requests of its clients. It may still vote.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub fails_clients: bool,
     /// Failure domain, from the config file.
     pub zone: Option<String>,
     /// Server version, such as `3.6.16`.
@@ -291,7 +294,7 @@ pub struct CommonFacts {
     /// Data directories of the members that the config file marks as local, by member name.
     #[serde(default)]
     pub data_dirs: BTreeMap<String, Observed<DataDir>>,
-    /// The machines of members that do not serve, by their names in the config file. Only `check` looks there.
+    /// The machines of members that do not serve or are in doubt, by their names in the config file. Only `check` looks there.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub machines: BTreeMap<String, Observed<MemberMachine>>,
     /// Drills of this system; `None` where no evidence of any is kept.
@@ -342,6 +345,10 @@ impl CommonFacts {
             Observed::Known(_) => Some("no member reported the membership"),
             Observed::Unknown(why) => Some(why),
         }
+    }
+
+    pub fn is_called_by_other_cluster(&self) -> bool {
+        self.machines.values().filter_map(Observed::known).any(|machine| machine.is_called_by_other_cluster)
     }
 
     /// Members that count in the quorum.

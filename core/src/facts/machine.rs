@@ -22,6 +22,9 @@ pub struct MemberMachine {
     pub settings: Option<String>,
     pub data_dir: Option<String>,
     pub disk: Observed<DiskState>,
+    /// Whether it serves as the only member of its cluster, while members of another cluster send it their messages.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_called_by_other_cluster: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! Members that only this machine cannot reach are judged by what their peers report.
+//! Members that this machine cannot reach, or that fail its read, are judged by what their peers report.
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
@@ -6,18 +6,22 @@ use crate::facts::{
     ZookeeperFacts,
 };
 
+/// A read that was given up sooner may only have been slow: this is the default election timeout of etcd.
+const FAILED_AFTER_MS: f64 = 1000.0;
+
 /// For reports only. A plan must see a member itself before it relies on it: such a report can be some seconds old.
 pub fn mark_vouched_members(facts: &mut Facts) {
     let common = &facts.common;
-    let has_served = |member: &&Member| matches!(member.quorum_read.known(), Some(QuorumRead::Served { .. }));
     let relayed = || common.find_member(common.relayed_leader.as_deref()?);
-    let Some(witness) = common.reachable_members().find(has_served).or_else(relayed) else { return };
+    let Some(witness) = common.reachable_members().find(|member| has_served(member)).or_else(relayed) else {
+        return;
+    };
     let leader = agreed_leader(common);
     let leader = leader.as_deref();
     let ask_peers = |member: &Member| match &facts.native {
         // The read went through the leader.
         _ if leader == Some(&member.id) => Some(true),
-        NativeFacts::Etcd(etcd) => ask_etcd(etcd, member, witness, leader),
+        NativeFacts::Etcd(etcd) => ask_etcd(etcd, common, member, witness, leader),
         NativeFacts::Zookeeper(zookeeper) => ask_zookeeper(zookeeper, common, member, leader),
         NativeFacts::Consul(consul) => {
             let server = consul.health.known()?.servers.get(&member.id)?;
@@ -26,12 +30,45 @@ pub fn mark_vouched_members(facts: &mut Facts) {
     };
     let reports: Vec<Option<Option<bool>>> =
         common.members.iter().map(|member| is_hidden(member).then(|| ask_peers(member))).collect();
+    // Only autopilot judges a member that answers: the other systems report no more than its connections.
+    let is_unhealthy = |member: &Member| match &facts.native {
+        NativeFacts::Consul(consul) if leader != Some(&member.id) => {
+            let server = consul.health.known().and_then(|health| health.servers.get(&member.id));
+            server.is_some_and(|server| !server.healthy) || has_lost_leader_in_gossip(member)
+        }
+        _ => false,
+    };
+    let failing: Vec<bool> = common
+        .members
+        .iter()
+        .map(|member| fails_read_alone(common, member) && is_unhealthy(member))
+        .collect();
     // Then some voter serves that cannot be reached, and silence says nothing about any of them.
     let is_partly_blind = !have_quorum(common, common.reachable_members());
-    for (member, report) in facts.common.members.iter_mut().zip(reports) {
+    for ((member, report), is_failing) in facts.common.members.iter_mut().zip(reports).zip(failing) {
+        member.fails_clients = is_failing;
         member.is_vouched_for = report == Some(Some(true));
         member.is_unjudged = report == Some(None) && is_partly_blind;
     }
+}
+
+fn has_served(member: &Member) -> bool {
+    matches!(member.quorum_read.known(), Some(QuorumRead::Served { .. }))
+}
+
+/// Autopilot can miss that: it sees only whether the leader hears of the server (agent/structs/errors.go, ErrLeaderNotTracked).
+fn has_lost_leader_in_gossip(member: &Member) -> bool {
+    let is_untracked = |why: &str| why.contains("Raft leader not found in server lookup mapping");
+    matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if is_untracked(why))
+}
+
+/// Whether this voter fails a quorum read that another member serves.
+pub fn fails_read_alone(facts: &CommonFacts, member: &Member) -> bool {
+    let Some(QuorumRead::Failed { after_ms, refused, .. }) = member.quorum_read.known() else { return false };
+    member.voter
+        && member.reachable
+        && (*refused || *after_ms >= FAILED_AFTER_MS)
+        && (facts.relayed_leader.is_some() || facts.members.iter().any(has_served))
 }
 
 /// Its machine has shown that it does not run. That settles what its address could not.
@@ -60,14 +97,24 @@ fn is_hidden(member: &Member) -> bool {
 }
 
 /// `None` if no peer can tell.
-fn ask_etcd(etcd: &EtcdFacts, member: &Member, witness: &Member, leader: Option<&str>) -> Option<bool> {
+fn ask_etcd(
+    etcd: &EtcdFacts,
+    common: &CommonFacts,
+    member: &Member,
+    witness: &Member,
+    leader: Option<&str>,
+) -> Option<bool> {
     if let Some(serves) = etcd.serves_unseen.get(&member.id) {
         return Some(*serves);
     }
     let find_metrics = |id: &str| etcd.members.iter().find(|native| native.id == id)?.metrics.known();
-    let metrics = leader.and_then(find_metrics).or_else(|| find_metrics(&witness.id))?;
-    if metrics.active_peers.get(&member.id).is_none_or(|streams| *streams <= 0.0) {
-        return Some(false);
+    let (source, metrics) =
+        leader.into_iter().chain([witness.id.as_str()]).find_map(|id| Some((id, find_metrics(id)?)))?;
+    let is_active = |peer: &Member| metrics.active_peers.get(&peer.id).is_some_and(|streams| *streams > 0.0);
+    if !is_active(member) {
+        // A member that cannot dial counts no peer as active, and serves over the connections that its peers open.
+        let counted = common.voters().filter(|voter| voter.id == source || is_active(voter));
+        return have_quorum(common, counted).then_some(false);
     }
     // Followers send each other nothing, and a stream outlasts a machine that has lost power.
     metrics.heard_from.as_ref().map(|heard| heard.contains(&member.id))

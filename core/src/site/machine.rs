@@ -1,19 +1,23 @@
 //! Looks at the machines of members that do not serve. It only reads, with few commands, and all machines at once.
 
 mod disk;
+mod doubt;
 mod here;
 mod settings;
 
 pub use disk::find_damage;
+pub use doubt::Doubt;
 pub use here::add_members_here;
 
 use crate::facts::{
-    BackendKind, Facts, Member, MemberMachine, Observed, ServerActivity, StartObstacle, TroubleKind,
+    BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartObstacle,
+    TroubleKind,
 };
 use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
 use crate::inventory::find_servers_of;
 use crate::plan::ProcessSpec;
+use crate::quorum::fails_read_alone;
 use crate::service::{Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -27,6 +31,8 @@ pub struct MachineLook {
     pub machine: MemberMachine,
     /// The likeliest one first.
     pub logs: Vec<LogTail>,
+    /// Set if the member is not known to fail. Then the look counts only if the log confirms the doubt.
+    pub doubt: Option<Doubt>,
 }
 
 /// By the member's name in the config file.
@@ -37,29 +43,45 @@ pub async fn look_at_machines(
 ) -> Vec<(String, Result<MachineLook, String>)> {
     let hosts = &Hosts::new(deadline.remaining());
     let looks = target.members.iter().filter_map(|(name, member)| {
-        let at = member.host.as_ref().filter(|_| needs_look(name, member, target, facts))?;
+        let at = member.host.as_ref()?;
+        let doubt = match needs_look(name, member, target, &facts.common) {
+            true => None,
+            false if *at == HostSpec::Local => Some(doubt::find_declared_doubt(name, member, &facts.common)?),
+            false => return None,
+        };
+        let is_certain = doubt.is_none();
         Some(async move {
             let look = async {
                 let host = hosts.open(at).map_err(|error| error.to_string())?;
                 let mut look = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
-                Ok(look)
+                Ok(MachineLook { doubt, ..look })
             };
             let late = || Err(format!("{} did not answer in time: pass a longer --timeout", at.name()));
-            (name.clone(), deadline.run(look).await.unwrap_or_else(late))
+            let look = deadline.run(look).await.unwrap_or_else(late);
+            (is_certain || look.is_ok()).then(|| (name.clone(), look))
         })
     });
-    join_all(looks).await
+    join_all(looks).await.into_iter().flatten().collect()
 }
 
-fn needs_look(name: &str, declared: &DeclaredMember, target: &Target, facts: &Facts) -> bool {
-    let common = &facts.common;
-    let is_it = |member: &&Member| {
+/// The members with its name or its address. They are two if a server has taken the name of another.
+fn find_declared<'a>(
+    name: &'a str,
+    declared: &'a DeclaredMember,
+    members: &'a [Member],
+) -> impl Iterator<Item = &'a Member> {
+    members.iter().filter(move |member| {
         member.name == name || declared.endpoint.is_some() && member.endpoint == declared.endpoint
-    };
-    match common.members.iter().find(is_it) {
-        Some(member) => !may_serve(member),
-        None if common.unlisted.iter().any(|server| is_it(&server) && may_serve(server)) => false,
+    })
+}
+
+fn needs_look(name: &str, declared: &DeclaredMember, target: &Target, common: &CommonFacts) -> bool {
+    let is_serving = |member: &Member| may_serve(common, member);
+    let listed = || find_declared(name, declared, &common.members);
+    match listed().next() {
+        Some(_) => !listed().all(is_serving),
+        None if find_declared(name, declared, &common.unlisted).any(is_serving) => false,
         // The config file can have a machine that is no member yet, or not any more.
         None => {
             let is_nameless = |member: &Member| member.name.is_empty() && !member.reachable;
@@ -69,9 +91,9 @@ fn needs_look(name: &str, declared: &DeclaredMember, target: &Target, facts: &Fa
 }
 
 /// A server that refuses quorate's login has started. So has one whose peers report that it follows them.
-fn may_serve(member: &Member) -> bool {
+fn may_serve(facts: &CommonFacts, member: &Member) -> bool {
     let Some(trouble) = member.trouble.as_ref().filter(|_| !member.reachable) else {
-        return member.leader != Observed::Known(None);
+        return member.leader != Observed::Known(None) && !fails_read_alone(facts, member);
     };
     trouble.is_defragmenting()
         || member.is_vouched_for
@@ -136,11 +158,12 @@ async fn look_at_machine(
         service,
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
+        is_called_by_other_cluster: false,
     };
     if let Some(service) = &mut machine.service {
         service.obstacle = service.obstacle.take().or(obstacle);
     }
-    Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect() })
+    Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect(), doubt: None })
 }
 
 fn to_text(path: &Path) -> String {

@@ -1,6 +1,6 @@
 //! Voters that this machine cannot reach.
 
-use crate::checks::testing::{TestFacts, etcd_cluster, zookeeper_ensemble};
+use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
 use crate::facts::{NativeFacts, Observed, QuorumRead, Role, TroubleKind};
 use crate::finding::Status;
@@ -69,4 +69,35 @@ fn the_machine_of_the_only_voter_shows_that_the_quorum_is_lost() {
     assert_eq!(quorum::assess_quorum(&facts).state, QuorumState::Unknown);
     quorum::mark_stopped_member(&mut facts, "n1");
     assert_eq!(quorum::assess_quorum(&facts).state, QuorumState::Lost);
+}
+
+#[test]
+fn a_member_of_etcd_that_cannot_dial_speaks_for_no_peer() {
+    let with_active = |active: &[&str]| {
+        let hide = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::DnsFailure);
+        let mut sample = hide(hide(etcd_cluster(3), "n1"), "n3");
+        sample.member_mut("n2").leader = Observed::Known(Some("1".into()));
+        sample.metrics_mut("n2").active_peers = active.iter().map(|id| ((*id).to_owned(), 1.0)).collect();
+        judge(sample)
+    };
+    assert_eq!(with_active(&[]), SERVES, "it does not even count the leader that has served its read");
+    assert_eq!(with_active(&["1"]), AT_RISK);
+}
+
+#[test]
+fn a_consul_server_that_fails_its_read_and_is_unhealthy_does_not_serve() {
+    let with = |why: &str, after_ms, is_healthy| {
+        let mut sample = consul_cluster(3);
+        let member = sample.member_mut("n3");
+        member.quorum_read =
+            Observed::Known(QuorumRead::Failed { why: why.into(), after_ms, refused: false });
+        let id = member.id.clone();
+        let Observed::Known(health) = &mut sample.consul_facts_mut().health else { unreachable!("a sample") };
+        health.servers.entry(id).or_default().healthy = is_healthy;
+        judge(sample)
+    };
+    assert_eq!(with("no answer", 5000.0, false), AT_RISK);
+    assert_eq!(with("Raft leader not found in server lookup mapping", 5000.0, true), AT_RISK);
+    assert_eq!(with("no answer", 5000.0, true), HEALTHY);
+    assert_eq!(with("no answer", 200.0, false), HEALTHY, "the read may only have been slow");
 }

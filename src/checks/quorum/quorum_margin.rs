@@ -44,6 +44,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             None if m.leader == Observed::Known(None) => {
                 Some(format!("{} (cut off from the leader)", m.label()))
             }
+            None if m.fails_clients => Some(format!("{} (fails reads that the others serve)", m.label())),
             None if quorum.leader.is_some() && m.leader.known().is_some_and(|own| *own != quorum.leader) => {
                 Some(format!("{} (has another leader)", m.label()))
             }
@@ -55,6 +56,11 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let is_only_hidden =
         !missing.is_empty() && silent.iter().filter(|voter| voter.is_unjudged).count() == missing.len();
     let message = match (quorum.state, quorum.failures_until_stuck) {
+        (QuorumState::AtRisk, _) if facts.is_called_by_other_cluster() => {
+            return Outcome::NotApplicable(
+                "another cluster counts its voter as a peer: see start-failure".into(),
+            );
+        }
         (QuorumState::AtRisk, _) if quorum.serving == quorum.voters => {
             return Outcome::NotApplicable(
                 "all voters serve, but other servers have no vote: see membership-drift".into(),
@@ -97,7 +103,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             problem
         });
     }
-    let cut_off = facts.voters().filter(|voter| voter.leader == Observed::Known(None));
+    let cut_off = facts.voters().filter(|voter| voter.fails_clients || voter.leader == Observed::Known(None));
     let hazards = cut_off.map(|voter| Hazard::Removal(voter.id.clone()));
     Outcome::from_problem(problem.with_remedy(MISSING_VOTER_RUNS).with_hazards(hazards))
 }

@@ -3,13 +3,11 @@ mod diagnosis;
 mod tests;
 
 use crate::causes::LastStep;
-use crate::facts::{BackendKind, CommonFacts, Member, MemberMachine, Observed, ServerActivity};
+use crate::facts::{BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
-use crate::policy::Policy;
 use crate::quorum::{self, QuorumState};
 use crate::quote::command_line;
-use diagnosis::{Diagnosis, diagnose, has_lost_data};
-use jiff::Timestamp;
+use diagnosis::{Diagnosis, diagnose, diagnose_datacenter, has_lost_data};
 
 pub(in crate::checks) const CHECK: Check = Check {
     slug: "start-failure",
@@ -20,14 +18,21 @@ pub(in crate::checks) const CHECK: Check = Check {
     runbook: Some("member-does-not-start"),
     thresholds: &[],
     sources: &["the servers' sources: src/causes/ has each cause with the place where the server reports it"],
-    rules: &[Rule::Common {
-        judge,
-        remedy: Remedy::same("Apply the fix that the finding gives for its cause, then start the server."),
-    }],
+    rules: &[
+        Rule::Consul { judge: |consul, facts, _| judge(facts, Some(consul)), remedy: REMEDY },
+        Rule::Common { judge: |facts, _, _| judge(facts, None), remedy: Remedy::same(REMEDY) },
+    ],
 };
+
+const REMEDY: &str = "Apply the fix that the finding gives for its cause, then start the server.";
 
 /// The remedy of what only follows from the causes.
 pub(in crate::checks) const FOLLOWS: &str = "This follows from start-failure: apply its fix.";
+
+/// It may also be the restored cluster, and the others its old members.
+const SERVES_ALONE: &str = "Decide which cluster has the data that you want to keep: run quorate on the machines of the other \
+    members too. If it is theirs, save a snapshot of this member, stop it, and replace it from there. If it is this one, stop the \
+    other members, and keep their data.";
 
 /// A longer command of the user would fill the screen.
 const LONGEST_COMMAND: usize = 200;
@@ -36,7 +41,7 @@ const LONGEST_COMMAND: usize = 200;
 const CONSEQUENCES: [&str; 5] =
     ["quorum-lost", "quorum-margin", "unstarted-member", "leader-agreement", "linearizable-read"];
 
-fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
+fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if facts.machines.is_empty() {
         return match quorum.state {
@@ -57,7 +62,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                 gaps.push(Gap::new(Some(name.clone()), format!("its machine: {why}"), Severity::Warning))
             }
             Observed::Known(machine) => {
-                let found = diagnose(facts, name, machine);
+                let severity = if machine.is_called_by_other_cluster { Severity::Critical } else { severity };
+                let found = diagnose(facts, name, machine)
+                    .or_else(|| diagnose_datacenter(consul?, facts, name, machine));
                 problems.extend(found.map(|found| describe(found, name, machine, facts, severity)));
             }
         }
@@ -89,6 +96,11 @@ fn describe(
     };
     if found.id == "cluster-id-mismatch" && facts.members.iter().any(is_stranger) {
         super::unstarted_member::LEAVE_OTHER_CLUSTER.clone_into(&mut found.fix);
+    }
+    if machine.is_called_by_other_cluster {
+        "It takes writes as a cluster of its own, while members of another cluster count it as their peer."
+            .clone_into(&mut found.summary);
+        SERVES_ALONE.clone_into(&mut found.fix);
     }
     let last_step = match found.then {
         LastStep::Start => describe_start(machine, found.fix.is_empty()),
@@ -160,6 +172,8 @@ fn describe_replacement(name: &str, facts: &CommonFacts) -> String {
             let nameless: Vec<&Member> = facts.members.iter().filter(|member| member.name.is_empty()).collect();
             let command = match (member, nameless.as_slice()) {
                 (None, [only]) => command_line(&command_line("quorate member replace --name", &[name]), &[&only.id]),
+                // ZooKeeper and Consul answer although they cannot join.
+                (Some(member), _) if member.reachable => command_line("quorate member replace --even-if-alive", &[name]),
                 _ => command_line("quorate member replace", &[name]),
             };
             format!("Give it new data from the other members: `{command}`. Its old data is kept.")

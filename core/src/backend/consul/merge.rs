@@ -259,6 +259,7 @@ impl MemberMerger<'_> {
             other_cluster_id: None,
             is_vouched_for: false,
             is_unjudged: false,
+            fails_clients: false,
             peer_troubles: BTreeMap::new(),
             endpoint: tried
                 .map(|status| status.address.url())

@@ -236,6 +236,7 @@ impl MemberMerger<'_> {
             other_cluster_id: None,
             is_vouched_for: false,
             is_unjudged: false,
+            fails_clients: false,
             endpoint: answered
                 .or(tried)
                 .map(|status| status.address.url())

@@ -137,6 +137,7 @@ impl MemberMerger<'_> {
             other_cluster_id: None,
             is_vouched_for: false,
             is_unjudged: false,
+            fails_clients: false,
             trouble: match found.or(occupant) {
                 _ if server.is_some() => None,
                 Some(other) if other.state.is_ok() => Some(Trouble::new(

@@ -1,5 +1,6 @@
 //! The members of a cluster that are installed on this machine, where the user has only given addresses.
 
+use super::doubt::find_doubt;
 use super::may_serve;
 use crate::address::Address;
 use crate::facts::{CommonFacts, Member};
@@ -9,12 +10,13 @@ use crate::inventory::{InstalledServer, find_servers_of};
 use crate::target::Target;
 use crate::transport::Deadline;
 
-/// Adds those that may not serve. The machine is searched only if the cluster has such a member at one of its addresses.
+/// Adds those that may not serve, or are in doubt. The machine is searched only if the cluster has such a member at one of its addresses.
 pub async fn add_members_here(target: &mut Target, facts: &CommonFacts, deadline: Deadline) {
     if target.members.values().any(|member| member.host == Some(HostSpec::Local)) {
         return;
     }
-    let troubled = facts.members.iter().chain(&facts.unlisted).filter(|member| !may_serve(member));
+    let is_troubled = |member: &&Member| !may_serve(facts, member) || find_doubt(facts, member).is_some();
+    let troubled = facts.members.iter().chain(&facts.unlisted).filter(is_troubled);
     let mut suspects: Vec<(Option<&Member>, &String)> = troubled
         .flat_map(|member| {
             member.endpoint.iter().chain(&member.peer_urls).map(move |url| (Some(member), url))

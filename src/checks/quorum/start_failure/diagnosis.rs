@@ -4,8 +4,8 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    BackendKind, CommonFacts, Endpoint, Member, MemberMachine, RunEnding, ServerActivity, StartObstacle,
-    TroubleKind,
+    BackendKind, CommonFacts, ConsulFacts, Endpoint, Member, MemberMachine, Role, RunEnding, ServerActivity,
+    StartObstacle, TroubleKind,
 };
 use crate::finding::format_bytes;
 use crate::quote::command_line;
@@ -56,6 +56,27 @@ fn diagnose_address(facts: &CommonFacts, machine: &MemberMachine) -> Option<Diag
             format!("It runs, but was asked at a wrong address. By its settings, it listens at {own}.");
         let fix = "Give clients that address. Without a target, quorate finds it, and the certificates too.";
         Diagnosis::new("listens-elsewhere", summary, fix.to_owned(), LastStep::Nothing)
+    })
+}
+
+/// Only the peers log this, if the server's `retry_join` has its own address too.
+pub(super) fn diagnose_datacenter(
+    consul: &ConsulFacts,
+    facts: &CommonFacts,
+    name: &str,
+    machine: &MemberMachine,
+) -> Option<Diagnosis> {
+    let find_datacenter = |member: &Member| {
+        let native = consul.members.iter().find(|native| native.id == member.id)?;
+        Some(&native.settings.known()?.datacenter).filter(|datacenter| !datacenter.is_empty())
+    };
+    let own = find_datacenter(facts.members.iter().find(|member| member.name == name)?)?;
+    let leaders = find_datacenter(facts.members.iter().find(|member| member.role == Role::Leader)?)?;
+    (own != leaders).then(|| {
+        let summary = format!("It is in the datacenter {own}, and its leader is in {leaders}.");
+        let fix =
+            format!("Correct `datacenter` in {}.", machine.settings.as_deref().unwrap_or("its settings"));
+        Diagnosis::new("datacenter-mismatch", summary, fix, LastStep::Start)
     })
 }
 

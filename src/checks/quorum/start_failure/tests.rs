@@ -3,6 +3,7 @@ use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_
 use crate::checks::{Selection, evaluate_checks};
 use crate::facts::{DiskState, Reachability, RunEnding, ServiceRuns, StartObstacle, Trouble, TroubleKind};
 use crate::finding::fill_template;
+use crate::policy::Policy;
 
 const PORT: &str = r#"{"level":"fatal","msg":"discovery failed","error":"listen tcp 10.0.0.1:2380: bind: address already in use"}"#;
 
@@ -170,4 +171,35 @@ fn the_disk_tells_apart_what_the_log_of_zookeeper_does_not() {
     assert_says(&with(unwritable, read_only), "start-failure", &["mounted read-only"]);
     let alias = DiskState { is_log_dir_alias: true, ..whole };
     assert_says(&with("Log directory has snapshot files", alias), "start-failure", &["Move no file"]);
+}
+
+#[test]
+fn a_member_that_serves_alone_beside_its_old_cluster_is_not_healthy() {
+    let mut sample = etcd_cluster(1);
+    let machine = MemberMachine {
+        activity: Observed::Known(ServerActivity::Running),
+        is_called_by_other_cluster: true,
+        ..stopped_machine("request cluster ID mismatch")
+    };
+    sample.0.common.machines.insert("n1".into(), Observed::Known(machine));
+    assert_eq!(quorum::assess_quorum(&sample.0.common).state, QuorumState::AtRisk);
+    assert_says(&sample, "start-failure", &["a cluster of its own", "Decide which cluster"]);
+}
+
+#[test]
+fn the_replacement_of_a_server_that_answers_is_a_whole_command() {
+    let command = describe_replacement("n2", &zookeeper_ensemble(3).0.common);
+    assert!(command.contains("`quorate member replace --even-if-alive n2`"), "{command}");
+}
+
+#[test]
+fn a_consul_server_in_another_datacenter_is_named_without_a_line_of_its_log() {
+    let mut sample = consul_cluster(3);
+    let Observed::Known(settings) = &mut sample.consul_facts_mut().members[2].settings else {
+        unreachable!("a sample")
+    };
+    settings.datacenter = "dc2".into();
+    let machine = MemberMachine { activity: Observed::Known(ServerActivity::Running), ..stopped_machine("") };
+    sample.0.common.machines.insert("n3".into(), Observed::Known(machine));
+    assert_says(&sample, "start-failure", &["datacenter dc2, and its leader is in dc1"]);
 }
