@@ -92,7 +92,7 @@ FAULTS = {
     "sasl-refused": looks_for_leader(files="sed -i /Learner/s/right/wrong/ ../jaas.conf", only=PEER_SASL),
     "peer-without-sasl": looks_for_leader(REQUIRE_SASL | OWN_JAAS | {"fips-mode": "false"}, write_jaas, never=PEER_SASL + PEER_TLS, number=1),
     # It needs new data.
-    "epoch-ahead": runs("Leaders epoch", files="printf 1000 >version-2/acceptedEpoch", needs_config=True),
+    "epoch-ahead": runs("Leaders epoch", files="printf 1000 >version-2/acceptedEpoch", needs_config=True, before_fix="./stop"),
     "epoch-file-invalid": exits(files=": >version-2/currentEpoch"),
     "epoch-mismatch": exits(files="printf 0 >version-2/currentEpoch"),
     "snapshot-damaged": exits(files="LC_ALL=C sed -i s/quota/Quota/ version-2/snapshot.*"),

@@ -104,7 +104,7 @@ fn describe(
     }
     let last_step = match found.then {
         LastStep::Start => describe_start(machine, found.fix.is_empty()),
-        LastStep::Replace => describe_replacement(name, facts),
+        LastStep::Replace => describe_replacement(name, machine, facts),
         LastStep::Nothing => String::new(),
     };
     let is_on_machine = !found.fix.is_empty() || found.then == LastStep::Start;
@@ -163,8 +163,17 @@ fn describe_start(machine: &MemberMachine, is_only_step: bool) -> String {
     }
 }
 
+fn describe_stop(machine: &MemberMachine) -> String {
+    match machine.service.as_ref().and_then(|service| service.stop_line.as_ref()) {
+        Some(line) if line.len() <= LONGEST_COMMAND && !line.contains('`') => {
+            format!("Stop it with `{line}`.")
+        }
+        _ => "Stop it.".to_owned(),
+    }
+}
+
 /// Only the other members can give it new data.
-fn describe_replacement(name: &str, facts: &CommonFacts) -> String {
+fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> String {
     let is_listed = facts.members.iter().any(|member| member.name == name || member.name.is_empty());
     match quorum::assess_quorum(facts).state {
         state if state.is_serving() && is_listed => {
@@ -172,11 +181,14 @@ fn describe_replacement(name: &str, facts: &CommonFacts) -> String {
             let nameless: Vec<&Member> = facts.members.iter().filter(|member| member.name.is_empty()).collect();
             let command = match (member, nameless.as_slice()) {
                 (None, [only]) => command_line(&command_line("quorate member replace --name", &[name]), &[&only.id]),
-                // ZooKeeper and Consul answer although they cannot join.
-                (Some(member), _) if member.reachable => command_line("quorate member replace --even-if-alive", &[name]),
                 _ => command_line("quorate member replace", &[name]),
             };
-            format!("Give it new data from the other members: `{command}`. Its old data is kept.")
+            // The command refuses a member that answers.
+            let give = match member {
+                Some(member) if member.reachable => format!("{} Then give", describe_stop(machine)),
+                _ => "Give".to_owned(),
+            };
+            format!("{give} it new data from the other members: `{command}`. Its old data is kept.")
         }
         state if state.is_serving() => format!("It is not a member of the cluster that serves. To add it with new data: `quorate runbook show {}-replace-member`.", facts.backend.name()),
 QuorumState::Lost => format!(

@@ -187,9 +187,9 @@ fn a_member_that_serves_alone_beside_its_old_cluster_is_not_healthy() {
 }
 
 #[test]
-fn the_replacement_of_a_server_that_answers_is_a_whole_command() {
-    let command = describe_replacement("n2", &zookeeper_ensemble(3).0.common);
-    assert!(command.contains("`quorate member replace --even-if-alive n2`"), "{command}");
+fn a_server_that_answers_is_stopped_before_it_is_replaced() {
+    let advice = describe_replacement("n2", &stopped_machine(""), &zookeeper_ensemble(3).0.common);
+    assert!(advice.starts_with("Stop it. Then give it new data"), "{advice}");
 }
 
 #[test]
