@@ -186,9 +186,10 @@ fn tls_files_that_cannot_be_used() {
         "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nAAAA\n-----END RSA PRIVATE KEY-----\n",
     );
     let absent = dir.join("absent.pem").to_str().expect("UTF-8").to_owned();
+    let empty = tempfile::tempdir().expect("a directory");
     let cases: [(&[&str], &str, &str); 8] = [
         (&["--cacert", &absent], "absent.pem", "check the path"),
-        (&["--cacert", path(dir)], path(dir), "check the path"),
+        (&["--cacert", path(empty.path())], "is a directory without one", "PEM"),
         (&["--cacert", &text], "holds no certificate", "PEM"),
         (&["--cert", &cert], "go together", "--key"),
         (&["--cert", &cert, "--key", &foreign], "f.pem does not belong", "made with"),
