@@ -215,7 +215,7 @@ fn bad_configuration_names_file_key_and_cure() {
             &["bad.toml:4", "clusters.c.endpoints", "twice"],
         ),
         ("missing CA", cluster("tls = { ca = \"no-ca.pem\" }"), &["no-ca.pem", "hint: check the path"]),
-        ("half a pair", cluster("tls = { cert = \"c.pem\" }"), &["go together", "tls.key"]),
+        ("half a pair", cluster("tls = { key = \"k.pem\" }"), &["go together", "tls.key"]),
         (
             "waiver of nothing",
             cluster("[[waivers]]\ncheck = \"quorum-margn\"\nuntil = 2999-01-31\nreason = \"x\""),

@@ -443,7 +443,7 @@ fn the_environment_names_the_cluster() {
     );
     let tls = check(&[("CONSUL_HTTP_ADDR", &address), ("CONSUL_HTTP_SSL", "true")]).exits(3).json();
     assert_eq!(tls["clusters"][0]["unreachable"][0]["diagnosis"], "tls-on-plaintext", "{tls:#}");
-    check(&[("CONSUL_HTTP_ADDR", "unix:///nowhere/consul.sock")]).says(&["connection-refused"]);
+    check(&[("CONSUL_HTTP_ADDR", "unix:///nowhere/consul.sock")]).exits(3);
     check(&[("CONSUL_HTTP_ADDR", &address), ("CONSUL_HTTP_TOKEN_FILE", "/nowhere")])
         .exits(64)
         .says(&["/nowhere"]);

@@ -64,7 +64,9 @@ fn other_user(cluster: &Cluster, name: &str) {
     std::fs::set_permissions(open.path(), mode(0o755)).expect("a mode");
     std::fs::write(open.path().join("state.bin"), "secrets").expect("a file");
     std::fs::set_permissions(open.path().join("state.bin"), mode(0o644)).expect("a mode");
-    std::fs::write(open.path().join("old.snap"), b"\x1f\x8b\x08").expect("a file");
+    let saved = cluster.home.path("saved.snap");
+    cluster.run(&["snapshot", "save", &saved.display().to_string()]).exits(0);
+    std::fs::copy(saved, open.path().join("old.snap")).expect("a file");
     let config = std::fs::read_to_string(cluster.config()).expect("a config");
     let own = cluster.lab["members"][0]["data_dir"].as_str().expect("a directory");
     let dir = open.path().display().to_string();

@@ -398,7 +398,7 @@ fn what_is_no_zookeeper_is_named() {
     let report = Home::new().run(&["check", &mute, "-o", "json"]).exits(3).json();
     assert_eq!(report["clusters"][0]["unreachable"], serde_json::json!([]), "{report:#}");
     Home::new().run(&["check", "zk://a:0"]).exits(64).says(&["port"]);
-    Home::new().run(&["check", "zk://a/chroot"]).exits(64).says(&["chroot"]);
+    Home::new().run(&["check", "zk://a/chroot//b"]).exits(64).says(&["chroot"]);
 }
 
 /// Recorded from a 3.9.5 ensemble: whole, and after two of three were killed.
