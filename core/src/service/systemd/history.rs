@@ -71,15 +71,18 @@ fn parse_runs(unit: &str, shown: &str) -> ServiceRuns {
     };
     // With `Type=notify`, systemctl would wait until there is a quorum.
     let restart = systemctl("restart --no-block");
+    // A unit that has failed too often is not started until that is forgotten. One in a restart loop gets there before the
+    // command is typed.
+    let has_failed = matches!(value("ActiveState"), Some("failed" | "activating"))
+        || value("NRestarts").is_some_and(|count| count != "0");
     ServiceRuns {
         name: format!("the unit {unit}"),
         restarts: value("NRestarts").and_then(|count| count.parse().ok()),
         ending,
         obstacle,
-        // A unit that has failed too often is not started until that is forgotten.
-        start_line: Some(match value("ActiveState") {
-            Some("failed") => format!("{} && {restart}", systemctl("reset-failed")),
-            _ => restart,
+        start_line: Some(match has_failed {
+            true => format!("{} && {restart}", systemctl("reset-failed")),
+            false => restart,
         }),
         stop_line: None,
         // systemd gives the files to a dynamic user at each start.
@@ -87,5 +90,23 @@ fn parse_runs(unit: &str, shown: &str) -> ServiceRuns {
             .filter(|user| !matches!(*user, "root" | "0") && value("DynamicUser") != Some("yes"))
             .map(str::to_owned),
         definition: value("FragmentPath").map(str::to_owned),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_in_a_restart_loop_is_reset_before_its_start() {
+        for (shown, is_reset) in [
+            ("ActiveState=failed", true),
+            ("ActiveState=activating\nNRestarts=0", true),
+            ("ActiveState=active\nNRestarts=3", true),
+            ("ActiveState=inactive\nNRestarts=0", false),
+        ] {
+            let line = parse_runs("etcd", shown).start_line.expect("a command");
+            assert_eq!(line.starts_with("systemctl reset-failed etcd && "), is_reset, "{shown}");
+        }
     }
 }
