@@ -156,7 +156,7 @@ fn a_survivor_whose_space_is_used_up_becomes_a_cluster_that_takes_writes(version
     });
     assert!(written.is_ok(), "{version}: {written:?}");
     for member in 0..3 {
-        let found = Ctl::new(&cluster, member).keys("written/").len();
+        let found = Ctl::new(&cluster, member).keys("w/").len();
         assert_eq!(found, 20, "{version}: member {member}");
     }
 }
