@@ -187,6 +187,30 @@ fn peers_that_refuse_the_names_of_a_certificate_are_told_from_a_client() {
 }
 
 #[test]
+fn only_a_connection_during_the_election_is_in_its_way() {
+    let name = |lines: &[&str]| {
+        let log = format!("{}\nNotification time out: 400 ms", lines.join("\n"));
+        read_log(log.as_bytes(), BackendKind::Zookeeper).causes.first().map(|cause| cause.id.clone())
+    };
+    let looking = "12:00 - INFO  [QuorumPeer:QuorumPeer@906] - Peer state changed: looking";
+    let no_sasl = "javax.security.sasl.SaslException: Learner not trying to authenticate and authentication is required";
+    for (line, id) in [
+        (
+            "12:00 - WARN  [RecvWorker] - Connection broken for id 1586114798574174209, my id = 3",
+            "peer-uses-tls",
+        ),
+        (no_sasl, "peer-without-sasl"),
+    ] {
+        assert_eq!(name(&[looking, line]).as_deref(), Some(id));
+        assert_eq!(name(&[line, looking]), None);
+    }
+    let probed =
+        "12:00 - ERROR [LearnerCnxAcceptorHandler-/10.0.0.2:2888:S@1] - Failed to authenticate using SASL";
+    let log = read_log(format!("{probed}\n{no_sasl}").as_bytes(), BackendKind::Zookeeper);
+    assert!(log.errors.is_empty() && log.causes.is_empty());
+}
+
+#[test]
 fn plain_gossip_is_no_other_key() {
     let log = b"Decrypt packet failed: Unsupported encryption version 12 from=10.0.0.2:8301\n\
                 Decrypt packet failed: No installed keys could decrypt the message from=10.0.0.2:8301";

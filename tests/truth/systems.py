@@ -277,6 +277,9 @@ class Zookeeper(System):
     def wait_until_settled(self, running, ignored=()):
         synced = f"zk_synced_followers\t{len(running) - 1}\n"
         wait("the leader's followers", lambda: any(self.succeeds(self.reports, machine, synced) for machine in running))
+        for machine in self.machines:
+            if machine not in (*running, *ignored):
+                wait("the follower's own timeout", lambda: not self.succeeds(self.reports, machine, "zk_server_state\tfollower"))
 
     def call(self, machine, *requests):
         """Returns whether the last request succeeded."""
