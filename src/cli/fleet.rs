@@ -5,7 +5,7 @@ use crate::backend::fleet::{max_observations, observe_fleet};
 use crate::backend::{Backend, ObserveOptions};
 use crate::facts::Facts;
 use crate::failure::{Failure, FailureKind};
-use crate::quorum::mark_vouched_members;
+use crate::quorum::{QuorumState, assess_quorum, mark_vouched_members};
 use crate::survey;
 use crate::target::Target;
 use futures_util::future::join_all;
@@ -28,7 +28,7 @@ pub(super) fn observe_each_cluster(
     backends: Vec<(Box<dyn Backend>, Duration)>,
     options: &ObserveOptions,
     machines_of: Vec<Option<Target>>,
-    mut on_facts: impl FnMut(usize, Facts) -> Result<(), Failure>,
+    on_facts: impl FnMut(usize, Facts) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let clusters = backends.len();
     let mut by_timeout = BTreeMap::<Duration, (Vec<usize>, Vec<Box<dyn Backend>>)>::new();
@@ -52,10 +52,13 @@ pub(super) fn observe_each_cluster(
             let complete = async |(index, mut facts): (usize, Facts)| {
                 mark_vouched_members(&mut facts);
                 if let Some(Some(target)) = machines_of.get(index) {
+                    if assess_quorum(&facts.common).state != QuorumState::Healthy {
+                        let _ = sender.send(Ok((index, Observation::Servers(facts.clone()))));
+                    }
                     survey::add_machines(target, &mut facts, options).await;
                 }
                 // After the limit, nothing receives.
-                let _ = sender.send(Ok((index, facts)));
+                let _ = sender.send(Ok((index, Observation::Complete(facts))));
             };
             let observed = stream::poll_fn(|context| unsent.poll_recv(context));
             tokio::join!(observe, observed.for_each_concurrent(MAX_LOOKS, &complete));
@@ -64,21 +67,76 @@ pub(super) fn observe_each_cluster(
             let _ = sender.send(Err(failure));
         }
     })?;
-    for _ in 0..clusters {
-        let (index, facts) = observed.recv_timeout(limit).unwrap_or_else(|_| {
-            let limit = humantime::format_duration(limit);
-            Err(Failure {
-                kind: FailureKind::Undecided,
-                message: format!("the answers of the servers could not be read within {limit}"),
-                hints: vec![
-                    "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
-                ],
-            })
-        })?;
-        on_facts(index, facts)?;
+    receive_all(&observed, clusters, limit, on_facts)
+}
+
+enum Observation<T> {
+    /// Without the machines. A look at a machine whose disk hangs may never end.
+    Servers(T),
+    Complete(T),
+}
+
+fn receive_all<T>(
+    observed: &mpsc::Receiver<Result<(usize, Observation<T>), Failure>>,
+    mut missing: usize,
+    limit: Duration,
+    mut on_facts: impl FnMut(usize, T) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let mut incomplete = BTreeMap::new();
+    while missing > 0 {
+        match observed.recv_timeout(limit) {
+            Ok(message) => match message? {
+                (index, Observation::Servers(facts)) => _ = incomplete.insert(index, facts),
+                (index, Observation::Complete(facts)) => {
+                    incomplete.remove(&index);
+                    missing -= 1;
+                    on_facts(index, facts)?;
+                }
+            },
+            Err(mpsc::RecvTimeoutError::Timeout) if incomplete.len() == missing => {
+                return incomplete.into_iter().try_for_each(|(index, facts)| on_facts(index, facts));
+            }
+            Err(_) => {
+                let limit = humantime::format_duration(limit);
+                return Err(Failure {
+                    kind: FailureKind::Undecided,
+                    message: format!("the answers of the servers could not be read within {limit}"),
+                    hints: vec![
+                        "query fewer servers at once: give the endpoint of one that you trust".to_owned(),
+                    ],
+                });
+            }
+        }
     }
     Ok(())
 }
 
 /// The stack that a main thread has on Linux.
 const MAIN_STACK_BYTES: usize = 8 << 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_look_at_a_machine_that_never_ends_does_not_cost_the_answers_of_the_servers() {
+        let receive = |clusters| {
+            let (sender, observed) = mpsc::channel();
+            for message in [
+                (0, Observation::Servers("0 early")),
+                (1, Observation::Servers("1 early")),
+                (0, Observation::Complete("0 whole")),
+            ] {
+                assert!(sender.send(Ok(message)).is_ok());
+            }
+            let mut received = Vec::new();
+            let keep = |_, facts| {
+                received.push(facts);
+                Ok(())
+            };
+            receive_all(&observed, clusters, Duration::ZERO, keep).ok().map(|()| received)
+        };
+        assert_eq!(receive(2), Some(vec!["0 whole", "1 early"]));
+        assert_eq!(receive(3), None);
+    }
+}
