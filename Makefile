@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes bench dist static lint completions
+.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes test-pods bench dist static lint completions
 
 host = $(shell rustc -vV | sed -n 's/^host: //p')
 
@@ -37,6 +37,12 @@ test-kubernetes:
 	@scripts/setup all
 	cargo build
 	@scripts/test-kubernetes
+
+# clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and 20 minutes.
+test-pods:
+	@scripts/setup all
+	cargo build
+	@scripts/test-pods
 
 # the numbers against etcdctl and fio, side by side
 bench:

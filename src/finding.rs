@@ -51,6 +51,8 @@ pub enum Family {
     AtRest,
     /// How the servers were started.
     Configuration,
+    /// StatefulSets and containers.
+    Pods,
     Backup,
 }
 
@@ -68,6 +70,7 @@ impl Family {
             Family::Access => "access",
             Family::AtRest => "at-rest",
             Family::Configuration => "configuration",
+            Family::Pods => "pods",
             Family::Backup => "backup",
         }
     }
@@ -80,6 +83,7 @@ impl Family {
             Family::Disk => "full-disk",
             Family::Versions => "rolling-upgrade",
             Family::Membership => "membership-drift",
+            Family::Pods => "pods",
             Family::Backup => "take-snapshots",
             Family::Transport | Family::Access | Family::AtRest | Family::Configuration => "hardening",
         }

@@ -6,9 +6,9 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 pub use quorate_core::{
-    address, backend, consent, dialer, facts, failure, files, format, host, input, interrupt, inventory, lab,
-    listener, lock, maintain, membership, offline, plan, policy, private, probe, quorum, quote, recover,
-    service, site, snapshot, stored, suggest, target, text, transport, trust, value,
+    address, backend, consent, dialer, facts, failure, files, format, host, input, interrupt, inventory,
+    kubernetes, lab, listener, lock, maintain, membership, offline, plan, platform, policy, private, probe,
+    quorum, quote, recover, service, site, snapshot, stored, suggest, target, text, transport, trust, value,
 };
 
 pub mod runbook;

@@ -48,6 +48,7 @@ pages![
     "consul-replace-member",
     "consul-membership-drift",
     "consul-hardening",
+    "pods",
     "slow-cluster",
     "full-disk",
     "rolling-upgrade",

@@ -19,6 +19,10 @@ pub fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
     if target.found_here {
         return (Vec::new(), None);
     }
+    if let Some(containers) = &target.containers {
+        let options = containers.options.iter().map(|option| quote::shell_join(std::slice::from_ref(option)));
+        return (options.collect(), Some(target.name.clone()));
+    }
     if target.name != ad_hoc_name(&target.endpoints) {
         return (Vec::new(), Some(target.name.clone()));
     }
@@ -28,7 +32,7 @@ pub fn name_target(target: &Target) -> (Vec<String>, Option<String>) {
 }
 
 /// Without a secret: only the file that has it is named.
-fn connection_options(target: &Target) -> Vec<String> {
+pub fn connection_options(target: &Target) -> Vec<String> {
     let tls = &target.tls;
     let (user, secret) = match &target.auth {
         Some(Auth::Password { user, file, .. }) => {

@@ -1,11 +1,18 @@
 //! A cluster with the credentials for it. `cli::settings` builds it from flags, environment and config file.
 
+use crate::consent::Consent;
+use crate::deadline::Deadline;
 use crate::dialer::Dialer;
-use crate::facts::{BackendKind, ListedMember};
-use crate::host::HostSpec;
-use crate::service::ServiceManager;
+use crate::facts::{BackendKind, ListedMember, MemberMachine, Workload};
+use crate::host::{CommandOutput, HostSpec};
+use crate::service::{LogTail, ServiceManager};
+use async_trait::async_trait;
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::fmt::Debug;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
 #[derive(Debug, Clone)]
 pub struct Target {
@@ -28,6 +35,89 @@ pub struct Target {
     /// Whether it is the server of this machine: commands find it again without a TARGET.
     pub found_here: bool,
     pub dialer: Dialer,
+    /// Set if it is named by its StatefulSet or its containers.
+    pub containers: Option<Containers>,
+}
+
+#[derive(Debug, Clone)]
+pub struct Containers {
+    pub platform: Arc<dyn Platform>,
+    /// Such as `k8s://milvus/etcd`.
+    pub url: String,
+    /// The options with which the user has named it, each as one word.
+    pub options: Vec<String>,
+}
+
+/// What runs the containers of one cluster. `container` is the name of a pod, or of a container of Docker.
+#[async_trait]
+pub trait Platform: Debug + Send + Sync {
+    /// As it was when a connection was last opened.
+    fn describe(&self) -> Workload;
+
+    /// The `ETCD_` variables of a server, if no script can have changed them.
+    fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>>;
+
+    /// Its state, and the logs that are still to be read: the likeliest one first.
+    async fn look(
+        &self,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<(MemberMachine, Vec<LogTail>), String>;
+
+    /// Runs a program of the server's image beside the server. The caller guarantees that it changes nothing. With `into`, its output
+    /// goes there, whatever its length.
+    async fn run_read_only(
+        &self,
+        container: &str,
+        argv: &[&str],
+        into: Option<&File>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, String>;
+
+    /// Read now.
+    async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String>;
+
+    /// Whether a restart would be accepted. The error says why not.
+    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), String>;
+
+    /// Ends this instance, and lets a new one start with the same volumes. It may return sooner. Another instance is left alone.
+    async fn restart(
+        &self,
+        consent: &Consent,
+        container: &str,
+        instance: &str,
+        deadline: Deadline,
+    ) -> Result<(), String>;
+
+    /// What a person would type for that.
+    fn restart_command(&self, container: &str) -> Vec<String>;
+}
+
+/// One life of a pod, or one run of a container of Docker.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ContainerInstance {
+    /// Empty if there is none now.
+    pub id: String,
+    /// Whether its server runs.
+    pub is_running: bool,
+    /// Whether it is known that its server does not start.
+    pub has_failed: bool,
+    /// In the platform's word, such as `CrashLoopBackOff`.
+    pub state: String,
+}
+
+/// Each port-forward takes four round trips to the API server, and a query opens several, one after the other.
+const CONTAINER_ALLOWANCE: Duration = Duration::from_secs(3);
+
+impl Target {
+    /// A default time limit for a query of all members.
+    pub fn extend_timeout(&self, usual: Duration) -> Duration {
+        if self.containers.is_some() { usual + CONTAINER_ALLOWANCE } else { usual }
+    }
+
+    pub fn describe_workload(&self) -> Option<Workload> {
+        Some(self.containers.as_ref()?.platform.describe())
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -45,10 +135,39 @@ pub struct TlsFiles {
     pub server_name: Option<String>,
     /// Accept any server certificate; problems with it are still reported.
     pub insecure_skip_verify: bool,
+    /// The content of those files above that are not on this machine.
+    pub in_memory: MemoryFiles,
+}
+
+/// Content of a kubeconfig, a Secret or a container, by the name that errors give it. It is never printed or written.
+#[derive(Clone, Default, PartialEq)]
+pub struct MemoryFiles(BTreeMap<PathBuf, Arc<[u8]>>);
+
+impl MemoryFiles {
+    /// Returns the name.
+    pub fn insert(&mut self, name: impl Into<PathBuf>, content: &[u8]) -> PathBuf {
+        let name = name.into();
+        self.0.insert(name.clone(), content.into());
+        name
+    }
+
+    pub fn get(&self, name: &Path) -> Option<&[u8]> {
+        self.0.get(name).map(|content| &**content)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&Path, &[u8])> {
+        self.0.iter().map(|(name, content)| (name.as_path(), &**content))
+    }
+}
+
+impl std::fmt::Debug for MemoryFiles {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.0.keys()).finish()
+    }
 }
 
 impl TlsFiles {
-    /// Each file that is given, with its key in the config file and its option.
+    /// Each file of this machine that is given, with its key in the config file and its option.
     pub fn list_files(&self) -> impl Iterator<Item = (&'static str, &'static str, &PathBuf)> {
         let files = [
             ("ca", "--cacert", &self.ca),
@@ -57,7 +176,8 @@ impl TlsFiles {
             ("keystore_password_file", "--keystore-password-file", &self.keystore_password),
             ("truststore_password_file", "--truststore-password-file", &self.truststore_password),
         ];
-        files.into_iter().filter_map(|(key, option, file)| Some((key, option, file.as_ref()?)))
+        let given = files.into_iter().filter_map(|(key, option, file)| Some((key, option, file.as_ref()?)));
+        given.filter(|(.., file)| self.in_memory.get(file).is_none())
     }
 
     /// Takes from `other` what is not given here.
@@ -71,6 +191,7 @@ impl TlsFiles {
             truststore_password: self.truststore_password.or_else(|| other.truststore_password.clone()),
             server_name: self.server_name.or_else(|| other.server_name.clone()),
             insecure_skip_verify: self.insecure_skip_verify || other.insecure_skip_verify,
+            in_memory: MemoryFiles(other.in_memory.0.clone().into_iter().chain(self.in_memory.0).collect()),
         }
     }
 }

@@ -17,9 +17,11 @@ const EXCEPTIONS: &[(&str, Concern)] = &[
     ("autopurge", Concern::Data),
     ("certificate-expiry", Concern::Availability),
     ("certificate-names", Concern::Availability),
+    ("claim-retention", Concern::Data),
     ("data-divergence", Concern::Data),
     ("data-placement", Concern::Data),
     ("empty-start", Concern::Data),
+    ("ephemeral-data", Concern::Data),
     ("four-letter-words", Concern::Hardening),
     ("mesh-ca", Concern::Availability),
     ("raft-snapshots", Concern::Data),
@@ -52,6 +54,7 @@ pub fn find_concern(check: &Check) -> Concern {
         | Family::Resources
         | Family::Versions
         | Family::Membership
+        | Family::Pods
         | Family::Configuration => Concern::Availability,
         Family::Backup => Concern::Data,
         Family::Transport | Family::Access | Family::AtRest => Concern::Hardening,

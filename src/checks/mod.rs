@@ -13,6 +13,7 @@ mod consul_snapshot;
 mod disk;
 mod hazards;
 mod membership;
+mod pods;
 mod quorum;
 mod remedies_without_quorum;
 mod replication;
@@ -55,6 +56,7 @@ const FAMILIES: &[&[&Check]] = &[
     access::CHECKS,
     at_rest::CHECKS,
     configuration::CHECKS,
+    pods::CHECKS,
     backup::CHECKS,
 ];
 
@@ -122,6 +124,7 @@ pub fn evaluate_checks(
         .collect();
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
     quorum::start_failure::mark_consequences(&mut findings, &facts.common);
+    pods::remedies::fit_remedies(&mut findings, &facts.common);
     let quorum = assess_quorum(&facts.common);
     // A cluster is also at risk if it is too small beside unlisted servers: then there is no voter to bring back first.
     if quorum.state.is_serving() && quorum.serving == quorum.voters {

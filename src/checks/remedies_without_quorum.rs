@@ -4,7 +4,7 @@
 use crate::quorum::QuorumState;
 
 /// Checks whose remedy brings voters back, changes no member, or says itself which steps need a quorum.
-const VALID_WITHOUT_QUORUM: [&str; 24] = [
+const VALID_WITHOUT_QUORUM: [&str; 25] = [
     "advertised-urls",
     "before-restart",
     "bootstrap-expect",
@@ -13,6 +13,7 @@ const VALID_WITHOUT_QUORUM: [&str; 24] = [
     "data-dir-permissions",
     "disk-space",
     "duplicate-identity",
+    "empty-members",
     "encryption-at-rest",
     "gossip-encryption",
     "gossip-membership",
@@ -57,10 +58,15 @@ const FIRST_UNKNOWN: (&str, &str) = (
 
 /// The check whose remedy comes before this one.
 pub fn comes_after(remedy: &str) -> Option<&'static str> {
-    let first =
-        [("start-failure", super::quorum::start_failure::FOLLOWS), FIRST_AT_RISK, FIRST_LOST, FIRST_UNKNOWN]
-            .into_iter()
-            .find(|(_, text)| *text == remedy);
+    let first = [
+        ("start-failure", super::quorum::start_failure::FOLLOWS),
+        ("empty-members", super::pods::remedies::SAVE_FIRST),
+        FIRST_AT_RISK,
+        FIRST_LOST,
+        FIRST_UNKNOWN,
+    ]
+    .into_iter()
+    .find(|(_, text)| *text == remedy);
     first.map(|(slug, _)| slug)
 }
 

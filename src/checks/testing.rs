@@ -50,6 +50,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         votes: VoteRule::Majority,
         forming: None,
         relayed_leader: None,
+        workload: None,
         drills: None,
         unlisted: Vec::new(),
         members,

@@ -87,9 +87,9 @@ pub(super) struct CheckArgs {
     /// skipped.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     skip: Vec<String>,
-    /// Time limit for everything [default: 2s]
+    /// Time limit [default: 2s; containers: 5s]
     ///
-    /// A look at the machines of members that do not serve can take as long again.
+    /// A look at the machines of members that do not serve can take as long again, and so can the search for pods.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     timeout: Option<Duration>,
     /// Query twice, with this interval, to measure rates [default: compare with the previous run]
@@ -168,10 +168,11 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
 
 fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let (args, context) = (run.args, run.context);
-    let (config, opened) = if args.target.all {
-        open_all_clusters(&args.target, context)?
+    let named = TargetArgs { search_timeout: args.timeout, ..args.target.clone() };
+    let (config, opened) = if named.all {
+        open_all_clusters(&named, context)?
     } else {
-        let settings = load_settings(&args.target, context)?;
+        let settings = load_settings(&named, context)?;
         let backends = settings.open_backends()?;
         (settings.config, settings.targets.into_iter().zip(backends).map(Ok).collect())
     };
@@ -187,9 +188,12 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
                 let gate = Gate::new(args, &config, Some(&target.name))?;
                 let asks_why = args.before_restart.is_none() && checks::needs_machines(&gate.selection);
                 // Of a fleet, only the machines in the config file count.
-                let has_machines = is_alone || target.members.values().any(|member| member.host.is_some());
+                let has_machines = is_alone
+                    || target.containers.is_some()
+                    || target.members.values().any(|member| member.host.is_some());
                 machines_of.push((asks_why && has_machines).then(|| target.clone()));
-                backends.push((backend, gate.timeout));
+                backends
+                    .push((backend, gate.timeout.unwrap_or(target.extend_timeout(gate::DEFAULT_TIMEOUT))));
                 targets.push(target);
                 places.push(place);
             }
@@ -215,7 +219,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let options = ObserveOptions {
         timeout: gate::DEFAULT_TIMEOUT,
         deep: args.deep,
-        keyring: true,
+        for_checks: true,
         window: args.window,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -18,9 +18,13 @@ use std::path::PathBuf;
 pub struct Context {
     /// Options that every command has.
     pub options: GlobalArgs,
+    /// Set if it runs as a plugin of kubectl.
+    pub kubectl: Option<super::plugin::PluginOptions>,
     /// Environment variables that are valid UTF-8.
     pub env: BTreeMap<String, String>,
     pub cwd: PathBuf,
+    /// Whether stdin is a terminal.
+    pub stdin_terminal: bool,
     /// Whether stdout is a terminal.
     pub stdout_terminal: bool,
     /// Whether stderr is a terminal.
@@ -36,10 +40,12 @@ impl Context {
         let stdout_terminal = io::stdout().is_terminal();
         Context {
             options: GlobalArgs::default(),
+            kubectl: None,
             env: std::env::vars_os()
                 .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
                 .collect(),
             cwd: std::env::current_dir().unwrap_or_default(),
+            stdin_terminal: io::stdin().is_terminal(),
             stdout_terminal,
             stderr_terminal: io::stderr().is_terminal(),
             width: if stdout_terminal {
@@ -135,7 +141,7 @@ impl Context {
 
     /// Asks a question on stderr and reads one line; `None` without a terminal.
     pub fn prompt(&self, question: &str) -> io::Result<Option<String>> {
-        if !io::stdin().is_terminal() {
+        if !self.stdin_terminal {
             return Ok(None);
         }
         let mut err = io::stderr().lock();

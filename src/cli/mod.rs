@@ -20,6 +20,7 @@ mod man;
 mod member;
 
 mod observed;
+mod plugin;
 mod probe;
 mod recover;
 mod restart;
@@ -147,7 +148,7 @@ enum Command {
 
 /// Parses, runs, and returns the exit code.
 pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
-    let args: Vec<OsString> = args.into_iter().collect();
+    let mut args: Vec<OsString> = args.into_iter().collect();
     if let [_, only] = args.as_slice()
         && (only == "--version" || only == "-V")
     {
@@ -159,6 +160,10 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     if let Some(code) = crate::lab::run_sandbox_stage(&args) {
         return code;
     }
+    let kubectl = match plugin::take_plugin_options(&mut args) {
+        Ok(options) => options,
+        Err(failure) => return report_failure(&failure, context),
+    };
     let plugin = check::is_plugin_run(&args);
     let passes_code_on = lock::passes_code_on(&args);
     let app = match parse_arguments(&args, context) {
@@ -172,7 +177,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
         }
         Err(error) => return report_clap_error(&error, context),
     };
-    let context = &Context { options: app.global, ..context.clone() };
+    let context = &Context { options: app.global, kubectl, ..context.clone() };
     match dispatch(&app.command, context) {
         Ok(code) => code,
         Err(failure) if plugin => print_plugin_unknown(&failure.message, context),

@@ -39,7 +39,9 @@ impl ObservedCluster {
         }
         let Some(target) = targets.pop() else { return Err(Failure::usage("no target")) };
         let backend = backend::open_backend(&target)?;
-        let facts = block_on(backend.observe(&observe_options(context)))?;
+        let options =
+            ObserveOptions { timeout: target.extend_timeout(OBSERVE_TIMEOUT), ..observe_options(context) };
+        let facts = block_on(backend.observe(&options))?;
         let policy = config.find_policy(&target.name).clone();
         Ok(ObservedCluster { target, backend, facts, policy })
     }
@@ -117,7 +119,7 @@ pub(super) fn observe_options(context: &Context) -> ObserveOptions {
     ObserveOptions {
         timeout: OBSERVE_TIMEOUT,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),
@@ -130,7 +132,10 @@ pub(super) fn add_local_members(target: &mut Target) -> Result<(), Failure> {
     let is_complete = |member: &DeclaredMember| {
         member.host.is_some() && member.data_dir.is_some() && member.service.is_some()
     };
-    if target.found_here || !target.members.is_empty() && target.members.values().all(is_complete) {
+    if target.found_here
+        || target.containers.is_some()
+        || !target.members.is_empty() && target.members.values().all(is_complete)
+    {
         return Ok(());
     }
     let search = inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));

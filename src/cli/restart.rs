@@ -11,11 +11,14 @@ use crate::guards::{self, UPGRADE_GATE};
 use crate::host::Hosts;
 use crate::maintain::observe::{find_sites, read_member_files};
 use crate::maintain::restart::{RestartOptions, choose_members, plan_restart};
+use crate::maintain::restart_containers;
+use crate::plan::Plan;
 use crate::plan::Purpose;
 use crate::plan::executor::CheckResult;
 use crate::site::Site;
 use crate::site::gather::FileReading;
 use crate::suggest::suggest_command;
+use crate::transport::Deadline;
 use crate::value::{format_count, version_numbers};
 use crate::{checks, quote};
 use clap::Args;
@@ -28,8 +31,8 @@ const GATE_READINGS: usize = 2;
 /// Restart or upgrade one member at a time
 ///
 /// The leader is last, and hands over first where the system can. A member stops only if all others serve and `quorate check
-/// --before-restart` allows it, and the next one only when it has caught up. The run stops at the first surprise. The config
-/// file must have `host`, `data_dir` and `service` of each member.
+/// --before-restart` allows it, and the next one only when it has caught up. The run stops at the first surprise. Except
+/// for pods and containers, the config file must have `host`, `data_dir` and `service` of each member.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
@@ -86,18 +89,25 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
     let limits = args.machines.timeouts(args.how.timeout);
     let run = UpkeepRun::begin(&subject, Purpose::Restart, args.how.is_dry_run(), limits, context)?;
     let members = choose_members(&run.upkeep, &options).map_err(|refusal| run.refuse(&refusal))?;
-    let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
-    let hosts = || Hosts::new(args.machines.host_timeout);
-    let sites = block_on(async { find_sites(&subject.target, &names, &hosts(), FileReading::None).await })?;
-    let plan = plan_restart(&run.upkeep, &options, &sites).map_err(|refusal| run.refuse(&refusal))?;
-    if args.run.is_some() && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
-        let needs_gate = |member: &&&Member| {
-            member.version.known().is_some_and(|v| version_numbers(v).starts_with(&[3, 5]))
-        };
-        for member in members.iter().filter(needs_gate).filter(|_| subject.facts.native.etcd().is_some()) {
-            check_upgrade(member, &sites[&member.name], &subject, &run, &hosts, context)?;
+    let plan = match &subject.target.containers {
+        Some(_) if args.run.is_some() => {
+            return Err(Failure::usage("--run: a pod or a container has no machine on which it could run")
+                .hint("to upgrade pods, set `updateStrategy: OnDelete`, change the image, then run this without --run"));
         }
-    }
+        Some(containers) => {
+            let deadline = Deadline::after(args.machines.host_timeout);
+            let found = block_on(restart_containers::find_containers(
+                &run.upkeep,
+                &members,
+                containers.platform.as_ref(),
+                deadline,
+            ))?;
+            let plan =
+                found.and_then(|found| restart_containers::plan_restart(&run.upkeep, &options, &found));
+            plan.map_err(|refusal| run.refuse(&refusal))?
+        }
+        None => plan_on_machines(args, &options, &members, &subject, &run, context)?,
+    };
     // A run that cannot restart its last member is not begun. One that is down changes the answers when it is back.
     for member in
         members.iter().take(if members.iter().all(|member| member.reachable) { usize::MAX } else { 1 })
@@ -114,6 +124,29 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
         advise: &|_| "find the problem: `quorate check`".to_owned(),
     };
     run.show_and_run(plan, &args.how, &words)
+}
+
+fn plan_on_machines(
+    args: &RestartArgs,
+    options: &RestartOptions,
+    members: &[&Member],
+    subject: &ObservedCluster,
+    run: &UpkeepRun<'_>,
+    context: &Context,
+) -> Result<Plan, Failure> {
+    let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
+    let hosts = || Hosts::new(args.machines.host_timeout);
+    let sites = block_on(async { find_sites(&subject.target, &names, &hosts(), FileReading::None).await })?;
+    let plan = plan_restart(&run.upkeep, options, &sites).map_err(|refusal| run.refuse(&refusal))?;
+    if args.run.is_some() && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
+        let needs_gate = |member: &&&Member| {
+            member.version.known().is_some_and(|v| version_numbers(v).starts_with(&[3, 5]))
+        };
+        for member in members.iter().filter(needs_gate).filter(|_| subject.facts.native.etcd().is_some()) {
+            check_upgrade(member, &sites[&member.name], subject, run, &hosts, context)?;
+        }
+    }
+    Ok(plan)
 }
 
 fn check_gate(

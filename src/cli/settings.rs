@@ -1,24 +1,30 @@
 //! Chooses targets and their credentials: flag over environment over file over default.
 
 mod ad_hoc;
+mod containers;
 mod credentials;
 mod jaas;
 mod local;
 mod tunnels;
+
+pub(super) use containers::open_api_server;
 
 use super::Context;
 use crate::address::redact_credentials;
 use crate::backend::{self, Backend, OpenError};
 use crate::config::{self, ClusterConfig, Config};
 use crate::facts::BackendKind;
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureKind};
+use crate::kubernetes::ApiAccess;
 use crate::lock::{self, LockService};
 use crate::nearest::closest_match;
+use crate::platform::PlatformUrl;
 use crate::quote;
 use crate::target::{Target, TlsFiles};
 use crate::transport::tls_files::{self, TlsFileError};
 use clap::builder::Resettable;
 use clap::{Arg, Args};
+use containers::ContainerSearch;
 use std::path::{Path, PathBuf};
 
 /// Heading of the options that most people set in the config file.
@@ -30,7 +36,8 @@ pub struct TargetArgs {
     /// Name in the config file, or URL such as etcd://HOST:2379
     ///
     /// Separate the endpoints of a cluster with commas: etcd://HOST:PORT,HOST:PORT. With TLS:
-    /// etcd+https://HOST:PORT. Without TARGET: the only cluster in the config file, else the endpoints in
+    /// etcd+https://HOST:PORT. In pods: k8s://NAMESPACE/STATEFULSET, k8s://NAMESPACE or k8s://. In containers: docker://PROJECT or
+    /// docker://CONTAINER. Without TARGET: the only cluster in the config file, else the endpoints in
     /// $ETCDCTL_ENDPOINTS or $CONSUL_HTTP_ADDR, else the server that runs on this machine.
     #[arg(value_name = "TARGET")]
     pub targets: Vec<String>,
@@ -76,9 +83,25 @@ pub struct TargetArgs {
     /// File that contains the Consul token, or - for stdin
     #[arg(long, value_name = "FILE", conflicts_with = "user", hide_short_help = true, help_heading = CONNECTION)]
     pub token_file: Option<PathBuf>,
+    /// Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod's own account]
+    #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = CONNECTION)]
+    pub kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig [default: its current one]
+    #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = CONNECTION)]
+    pub context: Option<String>,
+    /// The command's own time limit, if the user has set one.
+    #[arg(skip)]
+    pub search_timeout: Option<std::time::Duration>,
 }
 
 impl TargetArgs {
+    pub(super) fn api_access(&self, context: &Context) -> ApiAccess {
+        match &context.kubectl {
+            Some(kubectl) => kubectl.access.clone(),
+            None => ApiAccess { kubeconfig: self.kubeconfig.clone(), context: self.context.clone() },
+        }
+    }
+
     fn list_tls_files(&self) -> TlsFiles {
         TlsFiles {
             ca: self.cacert.clone(),
@@ -88,6 +111,7 @@ impl TargetArgs {
             truststore_password: self.truststore_password_file.clone(),
             server_name: self.server_name.clone(),
             insecure_skip_verify: self.insecure_skip_tls_verify,
+            ..TlsFiles::default()
         }
     }
 }
@@ -224,10 +248,11 @@ pub(super) fn open_all_clusters(
 ) -> Result<(Config, Vec<OpenedCluster>), Failure> {
     let settings = Settings { config: load_config(context)?, targets: Vec::new() };
     check_has_clusters(&settings.config)?;
-    let open = |name: &str, cluster: &ClusterConfig, args: &TargetArgs| {
-        let target = declared_target(name, cluster, args)?;
+    let mut search = ContainerSearch::new(args, context);
+    let mut open = |name: &str, cluster: &ClusterConfig, args: &TargetArgs| {
+        let target = search.complete_declared(declared_target(name, cluster, args)?, cluster)?;
         let backend = settings.open_backend(&target)?;
-        Ok((target, backend))
+        Ok::<_, Failure>((target, backend))
     };
     let mut opened = Vec::new();
     for (name, cluster) in &settings.config.clusters {
@@ -236,6 +261,7 @@ pub(super) fn open_all_clusters(
                 credentials::warn_if_exposed(&target, context);
                 Ok((target, backend))
             }
+            Err(failure) if failure.kind == FailureKind::Failed => Err(failure),
             Err(failure) => match open(name, cluster, &TargetArgs::default()) {
                 Err(own) if own.message == failure.message => Err(own),
                 Ok(_) | Err(Failure { .. }) => return Err(failure),
@@ -265,9 +291,13 @@ pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<
 }
 
 fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Result<Vec<Target>, Failure> {
+    let search = &mut ContainerSearch::new(args, context);
+    let mut declared = |(name, cluster): (&String, &ClusterConfig)| {
+        search.complete_declared(declared_target(name, cluster, args)?, cluster)
+    };
     if args.all {
         check_has_clusters(config)?;
-        return config.clusters.iter().map(|(name, cluster)| declared_target(name, cluster, args)).collect();
+        return config.clusters.iter().map(declared).collect();
     }
     if !args.endpoints.is_empty() {
         let backend = args.backend.as_deref().map(parse_backend).transpose()?;
@@ -275,10 +305,14 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
     }
     if !args.targets.is_empty() {
         let texts = ad_hoc::join_split_lists(&args.targets);
-        return texts.iter().map(|text| parse_target(text, args, config, context)).collect();
+        let targets = texts.iter().map(|text| parse_target(text, args, config, context, search));
+        return Ok(targets.collect::<Result<Vec<_>, _>>()?.concat());
     }
-    if config.clusters.len() == 1 {
-        return config.clusters.iter().map(|(name, cluster)| declared_target(name, cluster, args)).collect();
+    if let Some(kubectl) = &context.kubectl {
+        return parse_target(&kubectl.namespace.to_url(), args, config, context, search);
+    }
+    if let Some(only) = config.clusters.iter().next().filter(|_| config.clusters.len() == 1) {
+        return Ok(vec![declared(only)?]);
     }
     if let Some(endpoints) = context.var("ETCDCTL_ENDPOINTS") {
         return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Etcd), endpoints, args, context)?]);
@@ -287,7 +321,9 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
         return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Consul), &endpoint, args, context)?]);
     }
     let names: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
-    let Some(first) = names.first() else { return Ok(vec![local::find_local_target(args, context)?]) };
+    let Some(first) = names.first() else {
+        return Ok(vec![local::find_local_target(args, context, search)?]);
+    };
     Err(Failure::usage(format!("no target, and the config file has several clusters: {}", names.join(", ")))
         .hint(format!(
             "name one, such as `{}`, or all with --all",
@@ -296,8 +332,8 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
 }
 
 fn no_target_hint() -> &'static str {
-    "name a cluster in the config file, give a URL such as etcd://HOST:2379, zk://HOST:2181 or consul://HOST:8500 (also of a \
-     client agent), or start a temporary cluster with \
+    "name a cluster in the config file, give a URL such as etcd://HOST:2379, zk://HOST:2181, consul://HOST:8500 (also of a \
+     client agent) or k8s://NAMESPACE, or start a temporary cluster with \
      `quorate lab up etcd`. For a server that does not start: `quorate inspect LOGFILE`"
 }
 
@@ -316,12 +352,23 @@ fn parse_target(
     args: &TargetArgs,
     config: &Config,
     context: &Context,
-) -> Result<Target, Failure> {
-    if let Some(cluster) = config.clusters.get(text) {
-        return declared_target(text, cluster, args);
+    search: &mut ContainerSearch<'_>,
+) -> Result<Vec<Target>, Failure> {
+    let in_namespace =
+        context.kubectl.as_ref().map(|kubectl| &kubectl.namespace).filter(|_| !text.contains(':'));
+    if let Some(cluster) = config.clusters.get(text).filter(|_| in_namespace.is_none()) {
+        return Ok(vec![search.complete_declared(declared_target(text, cluster, args)?, cluster)?]);
+    }
+    let text =
+        &in_namespace.map_or_else(|| Ok(text.to_owned()), |namespace| namespace.name_stateful_set(text))?;
+    if let Some(url) = PlatformUrl::parse(text) {
+        let url = url.map_err(|hint| {
+            Failure::usage(format!("`{}` is not a target", redact_credentials(text))).hint(hint)
+        })?;
+        return search.find_targets(text, &url);
     }
     if text.contains(':') {
-        return ad_hoc::parse_target(text, args, context);
+        return Ok(vec![ad_hoc::parse_target(text, args, context)?]);
     }
     let known: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
     let file =
@@ -347,6 +394,7 @@ fn declared_target(name: &str, cluster: &ClusterConfig, args: &TargetArgs) -> Re
         snapshots: cluster.snapshots.clone(),
         members: cluster.members.clone(),
         found_here: false,
+        containers: None,
         dialer: tunnels::open_tunnels(cluster)?,
     })
 }

@@ -32,9 +32,9 @@ pub(super) struct StatusArgs {
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
-    /// Time limit for each update
-    #[arg(long, default_value = "2s", value_parser = duration, value_name = "DURATION")]
-    timeout: Duration,
+    /// Time limit for each update [default: 2s; containers: 5s]
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    timeout: Option<Duration>,
     /// Repeat at this interval [2s if omitted]
     ///
     /// With -o json, each update is one line.
@@ -49,13 +49,19 @@ pub(super) struct StatusArgs {
 /// Shorter intervals would be a load test of the servers.
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
 
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
+
 fn interval(text: &str) -> Result<Duration, String> {
     let too_short = humantime::parse_duration(text).is_ok_and(|interval| interval < MIN_INTERVAL);
     if too_short { Err("write 100ms or more".to_owned()) } else { duration(text) }
 }
 
 pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
-    let backends = load_settings(&args.target, context)?.open_backends()?;
+    let settings =
+        load_settings(&TargetArgs { search_timeout: args.timeout, ..args.target.clone() }, context)?;
+    let backends = settings.open_backends()?;
+    let usual = settings.targets.iter().map(|target| target.extend_timeout(DEFAULT_TIMEOUT)).max();
+    let args = &StatusArgs { timeout: args.timeout.or(usual), target: args.target.clone(), ..*args };
     let style = context.style();
     let Some(interval) = args.watch else {
         let options = observe_options(args, context);
@@ -82,9 +88,9 @@ pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
 
 fn observe_options(args: &StatusArgs, context: &Context) -> ObserveOptions {
     ObserveOptions {
-        timeout: args.timeout,
+        timeout: args.timeout.unwrap_or(DEFAULT_TIMEOUT),
         deep: false,
-        keyring: true,
+        for_checks: true,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -1,5 +1,6 @@
 //! The config file: read, checked and explained. Every error names the file, the line, the key, and what to write.
 
+mod containers;
 pub mod endpoints;
 mod gate;
 pub mod values;
@@ -20,6 +21,7 @@ use crate::service::ServiceManager;
 use crate::stored::StoredFormat;
 use crate::target::{DeclaredMember, LockScope, TlsFiles};
 use crate::trust::{self, ConfigError, ForeignWriter};
+pub use containers::ContainerPlace;
 pub use gate::{ClusterGate, parse_bytes};
 use raw::{RawCluster, RawConfig, RawMember, RawService, RawWaiver};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +30,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 4);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 5);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -55,6 +57,8 @@ pub struct ClusterConfig {
     pub line: usize,
     pub backend: BackendKind,
     pub endpoints: Vec<String>,
+    /// Set if its endpoint is the URL of a StatefulSet or of containers.
+    pub containers: Option<ContainerPlace>,
     /// TLS files, absolute or relative to the current directory.
     pub tls: TlsFiles,
     pub user: Option<String>,
@@ -197,7 +201,10 @@ impl ConfigSource<'_> {
                     .hint("write \"etcd\", \"zookeeper\" or \"consul\""));
             }
         };
-        let mut endpoints: Vec<String> = Vec::new();
+        let containers = self.parse_containers(name, &raw)?;
+        let (addresses, urls) =
+            raw.endpoints.split_at(if containers.is_some() { 0 } else { raw.endpoints.len() });
+        let mut endpoints: Vec<String> = urls.iter().map(|url| url.get_ref().clone()).collect();
         let mut listed = BTreeSet::new();
         let mut chroot = None;
         // A password may contain a comma, and must not be shown in parts.
@@ -206,7 +213,7 @@ impl ConfigSource<'_> {
             false => endpoints::split_list(list).collect(),
         };
         for (span, mut endpoint) in
-            raw.endpoints.iter().flat_map(|list| std::iter::repeat(list.span()).zip(split(list.get_ref())))
+            addresses.iter().flat_map(|list| std::iter::repeat(list.span()).zip(split(list.get_ref())))
         {
             if backend == BackendKind::Zookeeper {
                 endpoints::take_chroot(&mut endpoint, &mut chroot).map_err(|why| {
@@ -263,6 +270,7 @@ impl ConfigSource<'_> {
             places,
             backend,
             endpoints,
+            containers,
             tls: TlsFiles {
                 ca: raw.tls.ca.map(|p| self.resolve_path(p.get_ref())),
                 cert: raw.tls.cert.map(|p| self.resolve_path(p.get_ref())),
@@ -271,6 +279,7 @@ impl ConfigSource<'_> {
                 truststore_password: raw.tls.truststore_password_file.map(|p| self.resolve_path(p.get_ref())),
                 server_name: raw.tls.server_name,
                 insecure_skip_verify: raw.tls.insecure_skip_verify,
+                ..TlsFiles::default()
             },
             user: raw.auth.user.map(Spanned::into_inner),
             password_file: raw.auth.password_file.map(|p| self.resolve_path(p.get_ref())),

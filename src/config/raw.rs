@@ -33,9 +33,19 @@ pub(super) struct RawCluster {
     /// `etcd`, `zookeeper` or `consul`
     #[schemars(with = "String")]
     pub(super) backend: Spanned<String>,
-    /// Client addresses, such as `https://10.0.0.1:2379`; for ZooKeeper `HOST:2181`, with TLS `zk+tls://HOST:2281`
+    /// Client addresses, such as `https://10.0.0.1:2379`; for ZooKeeper `HOST:2181`, with TLS `zk+tls://HOST:2281`. Or one
+    /// `k8s://NAMESPACE/STATEFULSET`, `docker://PROJECT` or `docker://CONTAINER`
     #[schemars(with = "Vec<String>")]
     pub(super) endpoints: Vec<Spanned<String>>,
+    /// Kubeconfig for `k8s://`; default: that of kubectl
+    #[schemars(with = "Option<PathBuf>")]
+    pub(super) kubeconfig: Option<Spanned<PathBuf>>,
+    /// Context in the kubeconfig; default: its current one
+    #[schemars(with = "Option<String>")]
+    pub(super) context: Option<Spanned<String>>,
+    /// Machine of `docker://`, such as `ssh://root@10.0.0.1`; default: `$DOCKER_HOST`, else this one
+    #[schemars(with = "Option<String>")]
+    pub(super) docker_host: Option<Spanned<String>>,
     /// Certificates for the connections
     #[serde(default)]
     pub(super) tls: RawTls,

@@ -29,6 +29,7 @@ fn observe_by_route(cluster: &Cluster, backend: BackendKind, host: &str) -> Fact
         snapshots: None,
         members: Default::default(),
         found_here: false,
+        containers: None,
         lock_scope: Default::default(),
         proxy_login: None,
         dialer: Dialer::default().with_route(host, CLOSED_PORT, through),

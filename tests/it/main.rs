@@ -55,6 +55,7 @@ mod needs;
 mod packaging;
 mod packed_backups;
 mod newer_formats;
+mod pods;
 mod probe;
 mod readers;
 mod recover;

@@ -181,6 +181,7 @@ impl Connection {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            workload: None,
         }
     }
 
@@ -201,8 +202,11 @@ impl Connection {
         options: &ObserveOptions,
         duration_ms: f64,
         mut common: CommonFacts,
-        native: NativeFacts,
+        mut native: NativeFacts,
     ) -> Facts {
+        if let Some(containers) = &self.target.containers {
+            super::workload::add_workload(containers.platform.as_ref(), &mut common, &mut native);
+        }
         // By name: ids may be hashes, whose order differs from cluster to cluster.
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         Facts {

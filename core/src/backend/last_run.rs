@@ -49,7 +49,11 @@ impl LastRun {
 }
 
 pub(super) fn state_key(target: &Target) -> String {
-    format!("{}-{}", target.backend.name(), target.name)
+    let key = format!("{}-{}", target.backend.name(), target.name);
+    match target.describe_workload() {
+        Some(workload) => format!("{key}-{}", workload.place),
+        None => key,
+    }
 }
 
 /// The file of this cluster, if a newer quorate wrote it. It is then neither used nor replaced.

@@ -12,6 +12,7 @@ pub mod membership;
 mod quorum_read;
 mod refused_connection;
 pub mod snapshots;
+mod workload;
 pub mod zookeeper;
 
 pub(crate) use connection::DECLARED_PREFIX;
@@ -36,8 +37,9 @@ pub struct ObserveOptions {
     pub timeout: Duration,
     /// Also run queries that are expensive for the servers: hashes, every stored object, legacy TLS.
     pub deep: bool,
-    /// Ask every agent of Consul for its gossip keys, which takes up to 300 ms. Only checks use them.
-    pub keyring: bool,
+    /// Also read what only checks use: the gossip keys of Consul, which takes up to 300 ms, and the hashes of etcd members that may
+    /// have started on empty volumes.
+    pub for_checks: bool,
     /// Time between two readings of the metrics; `None` for one reading.
     pub window: Option<Duration>,
     /// Directory for the last run; `None` saves nothing.

@@ -3,9 +3,13 @@
 //! An address stays the member's identity: certificates are verified for it, and it decides who receives credentials. A route
 //! only says where its connections go, such as to the local end of a tunnel.
 
+mod network;
 mod unix_socket;
 
+pub use network::{FarEnd, Network, connect_directly, describe_failure, reset_connection};
+
 use crate::address::Address;
+use crate::deadline::Deadline;
 use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -13,6 +17,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 
@@ -32,6 +37,8 @@ const PROBE_PORT_TRIES: usize = 16;
 pub struct Dialer {
     /// By host in lower case, and port.
     routes: Arc<BTreeMap<(String, u16), Arc<dyn Route>>>,
+    /// If it is set, nothing is dialled directly.
+    network: Option<Arc<network::NetworkRoutes>>,
 }
 
 #[async_trait]
@@ -66,11 +73,37 @@ pub(crate) fn start_runtime() -> io::Result<Handle> {
     Ok(RUNTIME.get_or_init(|| handle).clone())
 }
 
+/// Runs work on that runtime, with the connections and processes that it opens. The work ends when its caller stops waiting.
+pub(crate) async fn run_shared<T: Send + 'static>(
+    work: impl Future<Output = T> + Send + 'static,
+) -> io::Result<T> {
+    let mut task = tokio::task::JoinSet::new();
+    task.spawn_on(work, &start_runtime()?);
+    Ok(task.join_next().await.ok_or(io::ErrorKind::Interrupted)??)
+}
+
 impl Dialer {
     #[must_use]
     pub fn with_route(mut self, host: &str, port: u16, route: impl Route + 'static) -> Dialer {
         Arc::make_mut(&mut self.routes).insert((host.to_ascii_lowercase(), port), Arc::new(route));
         self
+    }
+
+    /// All addresses are those of this network: from our own, they would lead nowhere, or to a stranger.
+    pub fn in_network(network: Arc<dyn Network>) -> Dialer {
+        Dialer { network: Some(Arc::new(network::NetworkRoutes::new(network))), ..Dialer::default() }
+    }
+
+    /// See [`Network::closes_late`].
+    pub fn closes_late(&self) -> bool {
+        self.network.as_ref().is_some_and(|routes| routes.network.closes_late())
+    }
+
+    /// The deadline of a probe that gets `limit` on a direct connection. Into a network, each connection is set up by several
+    /// servers first.
+    pub fn limit_probe(&self, deadline: Deadline, limit: Duration) -> Deadline {
+        const NETWORK_FACTOR: u32 = 4;
+        deadline.limited_to(if self.network.is_some() { limit * NETWORK_FACTOR } else { limit })
     }
 
     /// Only for a Unix socket that the user names: one that a member reports is on that member's machine.
@@ -93,30 +126,45 @@ impl Dialer {
 
     /// For libraries that open their own sockets. `None` if the address is dialled directly.
     pub fn find_route(&self, address: &Address) -> Option<SocketAddr> {
-        self.routes.get(&(address.host.to_ascii_lowercase(), address.port)).map(|route| route.socket())
+        let key = (address.host.to_ascii_lowercase(), address.port);
+        match (self.routes.get(&key), &self.network) {
+            (Some(route), _) => Some(route.socket()),
+            (None, Some(network)) if !address.is_socket() => Some(network.open_route(key).socket()),
+            (None, _) => None,
+        }
     }
 
     /// Such a library must ask this before it connects to the socket of a route.
     pub async fn check_route(&self, through: SocketAddr) -> io::Result<()> {
-        match self.routes.values().find(|route| route.socket() == through) {
+        let fixed = self.routes.values().find(|route| route.socket() == through).cloned();
+        match fixed.or_else(|| self.network.as_ref()?.find_route(through)) {
             Some(route) => route.check().await,
             None => Ok(()),
         }
     }
 
-    /// Each address with a route, with and without TLS.
-    pub fn list_routes(&self) -> impl Iterator<Item = (Address, SocketAddr)> {
-        self.routes.iter().flat_map(|((host, port), through)| {
-            [false, true].map(|tls| (Address { tls, host: host.clone(), port: *port }, through.socket()))
-        })
+    /// The Unix sockets that have a route, with and without TLS.
+    pub fn list_sockets(&self) -> impl Iterator<Item = Address> {
+        let addresses = self.routes.keys().flat_map(|(host, port)| {
+            [false, true].map(|tls| Address { tls, host: host.clone(), port: *port })
+        });
+        addresses.filter(Address::is_socket)
+    }
+
+    /// The addresses that a name has where the members are.
+    pub async fn find_ips(&self, host: &str) -> io::Result<Vec<IpAddr>> {
+        match &self.network {
+            Some(routes) => Ok(routes.network.find_ip(host.trim_matches(['[', ']'])).into_iter().collect()),
+            None => Ok(self.resolve(host, 0).await?.iter().map(SocketAddr::ip).collect()),
+        }
     }
 
     /// Where connections to this host and port go.
     #[expect(clippy::disallowed_methods, reason = "this is the one place")]
     pub async fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         let host = host.trim_matches(['[', ']']);
-        match self.routes.get(&(host.to_ascii_lowercase(), port)) {
-            Some(through) => Ok(vec![through.socket()]),
+        match self.find_route(&Address { tls: false, host: host.to_owned(), port }) {
+            Some(through) => Ok(vec![through]),
             None => Ok(tokio::net::lookup_host((host, port)).await?.collect()),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{
     Backups, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine, Observed, OwnCertificate,
-    Reachability, SyncLatency, Trouble,
+    Reachability, SyncLatency, Trouble, Workload,
 };
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -157,7 +157,7 @@ pub struct Member {
     /// Whether it answers and names the leader, but is known to fail the requests of its clients. It may still vote.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fails_clients: bool,
-    /// Failure domain, from the config file.
+    /// Failure domain, from the config file or from the node of its pod.
     pub zone: Option<String>,
     /// Server version, such as `3.6.16`.
     pub version: Observed<String>,
@@ -309,6 +309,9 @@ pub struct CommonFacts {
     /// Id of the leader, if it has served a quorum read that an endpoint which is no member passed on: a client agent of Consul.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub relayed_leader: Option<String>,
+    /// Set if the cluster was named by its StatefulSet or its containers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub workload: Option<Workload>,
 }
 
 /// Which sets of voters are a quorum.

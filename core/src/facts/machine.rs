@@ -25,6 +25,42 @@ pub struct MemberMachine {
     /// Whether it serves as the only member of its cluster, while members of another cluster send it their messages.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_called_by_other_cluster: bool,
+    /// Set if it is a pod or a container.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub container: Option<ContainerLook>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ContainerLook {
+    pub name: String,
+    /// With the words of Kubernetes, which are not yet escaped.
+    pub obstacle: Option<(PodObstacle, String)>,
+    /// A command that shows its state and events.
+    pub describe_command: String,
+}
+
+/// What keeps a server from running, outside of the server itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PodObstacle {
+    NotCreated,
+    /// With OrderedReady, an earlier pod is not ready.
+    WaitsForTurn,
+    Gated,
+    Unschedulable,
+    NodeLost,
+    Terminating,
+    Evicted,
+    Volume,
+    Image,
+    /// The container cannot be made: a Secret, a ConfigMap or its program is missing.
+    Settings,
+    InitContainer,
+    /// The kubelet has killed it because a probe failed.
+    Probe,
+    Starting,
+    Paused,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

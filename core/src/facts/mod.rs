@@ -15,6 +15,7 @@ mod forming;
 mod latency;
 mod machine;
 mod trouble;
+mod workload;
 mod zookeeper;
 
 pub use backups::*;
@@ -29,6 +30,7 @@ pub use forming::*;
 pub use latency::*;
 pub use machine::*;
 pub use trouble::*;
+pub use workload::*;
 pub use zookeeper::*;
 
 use jiff::Timestamp;

@@ -12,6 +12,11 @@ pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
+/// Go's decoder skips line breaks.
+pub fn decode_folded_base64(text: &str) -> Option<Vec<u8>> {
+    decode_base64(&text.split_ascii_whitespace().collect::<String>())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

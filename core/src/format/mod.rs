@@ -4,6 +4,7 @@ pub mod base64;
 pub mod consul;
 pub mod java;
 pub mod kubernetes;
+pub mod probes;
 pub mod prometheus;
 pub mod source;
 pub mod bbolt;

@@ -29,6 +29,12 @@ pub(super) enum OutputSink {
     File(File),
 }
 
+impl OutputSink {
+    pub(super) fn choose(into: Option<&File>) -> io::Result<OutputSink> {
+        into.map_or(Ok(OutputSink::Kept(OUTPUT_LIMIT)), |file| file.try_clone().map(OutputSink::File))
+    }
+}
+
 /// Waits until the command exits. Dropping the future kills its process group.
 pub(super) async fn run_child(
     mut command: Command,
@@ -69,7 +75,11 @@ pub(super) async fn run_child(
 }
 
 /// Runs a command on this machine. If it cannot be started, the exit code is as in a shell.
-pub(super) async fn run_local(command: Command, input: ChildInput) -> io::Result<CommandOutput> {
+pub(super) async fn run_local(
+    command: Command,
+    input: ChildInput,
+    sink: OutputSink,
+) -> io::Result<CommandOutput> {
     let failed = |code, error: io::Error| {
         Ok(CommandOutput {
             code,
@@ -78,7 +88,7 @@ pub(super) async fn run_local(command: Command, input: ChildInput) -> io::Result
             truncated: false,
         })
     };
-    match run_child(command, input, OutputSink::Kept(OUTPUT_LIMIT)).await {
+    match run_child(command, input, sink).await {
         Err(error) if error.kind() == io::ErrorKind::NotFound => failed(127, error),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => failed(126, error),
         other => other,
@@ -219,9 +229,15 @@ mod tests {
 
     #[tokio::test]
     async fn a_missing_command_ends_as_in_a_shell() {
-        let output = run_local(Command::new("/nowhere/x"), ChildInput::Nothing).await.expect("an output");
+        let output =
+            run_local(Command::new("/nowhere/x"), ChildInput::Nothing, OutputSink::Kept(OUTPUT_LIMIT))
+                .await
+                .expect("an output");
         assert_eq!(output.code, 127);
-        let output = run_local(Command::new("/etc/passwd"), ChildInput::Nothing).await.expect("an output");
+        let output =
+            run_local(Command::new("/etc/passwd"), ChildInput::Nothing, OutputSink::Kept(OUTPUT_LIMIT))
+                .await
+                .expect("an output");
         assert_eq!(output.code, 126);
     }
 }

@@ -41,7 +41,16 @@ impl Host for LocalHost {
     }
 
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
-        run_command(argv, ChildInput::Nothing, deadline).await
+        run_command(argv, ChildInput::Nothing, None, deadline).await
+    }
+
+    async fn run_into(
+        &self,
+        argv: &[OsString],
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, HostError> {
+        run_command(argv, ChildInput::Nothing, Some(into), deadline).await
     }
 
     async fn run(
@@ -52,7 +61,7 @@ impl Host for LocalHost {
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        run_command(argv, input, deadline).await
+        run_command(argv, input, None, deadline).await
     }
 
     async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {
@@ -183,6 +192,7 @@ impl Host for LocalHost {
 async fn run_command(
     argv: &[OsString],
     input: ChildInput,
+    into: Option<&File>,
     deadline: Deadline,
 ) -> Result<CommandOutput, HostError> {
     let (program, arguments) = argv
@@ -195,7 +205,8 @@ async fn run_command(
     let mut command = trust::async_command(program);
     command.args(arguments);
     let limit = TimeLimit::until_deadline(deadline);
-    match deadline.run(child::run_local(command, input)).await {
+    let sink = child::OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;
+    match deadline.run(child::run_local(command, input, sink)).await {
         None => Err(limit.timeout_error(operation)),
         Some(output) => output.map_err(|error| operation.error_from(error.into())),
     }

@@ -48,6 +48,14 @@ pub trait Host: Send + Sync {
     /// check [`CommandOutput::code`].
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError>;
 
+    /// The same with its output, of any length, in an empty file on this machine.
+    async fn run_into(
+        &self,
+        argv: &[OsString],
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, HostError>;
+
     /// Runs a command that can change something. At the deadline, its process group is killed.
     async fn run(
         &self,

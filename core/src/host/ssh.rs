@@ -11,13 +11,13 @@ mod shell;
 mod transport;
 mod tunnel;
 
-pub use tunnel::add_tunnels;
+pub use tunnel::{add_tunnels, open_tunnel};
 
 use super::child::{ChildInput, OutputSink};
 use super::local::{TimeLimit, check_path, two_path_operation};
 use super::{
-    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, OUTPUT_LIMIT, Owner,
-    Process, ProcessId, Signal, parent_dir,
+    CommandOutput, Consent, FileContent, FileStat, Host, HostError, HostOperation, Owner, Process, ProcessId,
+    Signal, parent_dir,
 };
 use async_trait::async_trait;
 
@@ -138,6 +138,7 @@ impl SshHost {
         &self,
         argv: &[OsString],
         input: ChildInput,
+        into: Option<&File>,
         may_start_daemon: bool,
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
@@ -148,8 +149,8 @@ impl SshHost {
         }
         let shell = ["sh", "-c", script::RUN, "quorate"].map(OsStr::new);
         let words: Vec<&OsStr> = shell.into_iter().chain(argv.iter().map(OsString::as_os_str)).collect();
-        let command =
-            RemoteCommand { words: &words, input, sink: OutputSink::Kept(OUTPUT_LIMIT), may_start_daemon };
+        let sink = OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;
+        let command = RemoteCommand { words: &words, input, sink, may_start_daemon };
         self.run_remote(&operation, command, deadline).await
     }
 
@@ -180,7 +181,16 @@ impl Host for SshHost {
     }
 
     async fn run_read_only(&self, argv: &[OsString], deadline: Deadline) -> Result<CommandOutput, HostError> {
-        self.run_command(argv, ChildInput::Nothing, false, deadline).await
+        self.run_command(argv, ChildInput::Nothing, None, false, deadline).await
+    }
+
+    async fn run_into(
+        &self,
+        argv: &[OsString],
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, HostError> {
+        self.run_command(argv, ChildInput::Nothing, Some(into), false, deadline).await
     }
 
     async fn run(
@@ -191,7 +201,7 @@ impl Host for SshHost {
         deadline: Deadline,
     ) -> Result<CommandOutput, HostError> {
         let input = stdin.map_or(ChildInput::Nothing, |bytes| ChildInput::Bytes(bytes.to_vec()));
-        self.run_command(argv, input, true, deadline).await
+        self.run_command(argv, input, None, true, deadline).await
     }
 
     async fn stat(&self, path: &Path, deadline: Deadline) -> Result<Option<FileStat>, HostError> {

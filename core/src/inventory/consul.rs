@@ -34,7 +34,7 @@ pub(super) fn is_server(command: &LaunchCommand) -> bool {
 }
 
 /// Every setting that it was started with, later ones over earlier ones.
-struct Settings(BTreeMap<String, String>);
+pub(super) struct Settings(pub(super) BTreeMap<String, String>);
 
 impl Settings {
     async fn read(server: &LaunchedServer, host: &dyn Host, deadline: Deadline) -> Result<Settings, String> {
@@ -46,15 +46,15 @@ impl Settings {
         Ok(Settings(settings))
     }
 
-    fn text(&self, path: &str) -> Option<String> {
+    pub(super) fn text(&self, path: &str) -> Option<String> {
         self.0.get(path).filter(|text| !text.is_empty()).cloned()
     }
 
-    fn number(&self, path: &str) -> Option<i64> {
+    pub(super) fn number(&self, path: &str) -> Option<i64> {
         self.0.get(path)?.parse().ok()
     }
 
-    fn is_true(&self, path: &str) -> bool {
+    pub(super) fn is_true(&self, path: &str) -> bool {
         self.0.get(path).is_some_and(|value| value == "true")
     }
 }
@@ -174,7 +174,7 @@ fn guess_peers(command: &LaunchCommand, settings: &Settings, endpoint: &str) -> 
 }
 
 /// HTTP if it is on, else HTTPS.
-fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> Result<String, String> {
+pub(super) fn choose_endpoint(command: &LaunchCommand, settings: &Settings) -> Result<String, String> {
     let given = command.flag("http-port").and_then(|port| port.parse().ok());
     let http = given.or_else(|| settings.number("ports.http")).unwrap_or(DEFAULT_HTTP_PORT);
     let https = settings.number("ports.https").unwrap_or(-1);

@@ -5,7 +5,7 @@ use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observ
 use crate::host::local::{list_stats, read_process};
 use crate::host::{Process, ProcessStat};
 use crate::target::Target;
-use crate::trust::{self, redact_arguments};
+use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
 use std::io;
 use std::thread::JoinHandle;
@@ -46,7 +46,7 @@ impl LocalEnvironments {
 
     /// Adds the variables of each member that runs here.
     pub fn observe(&mut self, facts: &mut Facts) {
-        let NativeFacts::Etcd(etcd) = &mut facts.native else { return };
+        let (NativeFacts::Etcd(etcd), None) = (&mut facts.native, &facts.common.workload) else { return };
         if let Some(listing) = self.listing.take() {
             self.list = listing.join().unwrap_or_default();
         }
@@ -96,8 +96,7 @@ fn find_environment(
     match process.map(|process| process.env.as_ref()) {
         Some(Some(variables)) => {
             let text = |word: &std::ffi::OsString| word.to_string_lossy().into_owned();
-            let flags = variables.iter().filter_map(|(name, value)| to_flag(&text(name), text(value)));
-            Observed::Known(flags.collect())
+            Observed::Known(redact_variables(variables.iter().map(|(name, value)| (text(name), text(value)))))
         }
         Some(None) => Observed::unknown("only root and the user that runs the server can read them"),
         None => Observed::unknown("run quorate on the machine of each member to read them"),
@@ -111,14 +110,6 @@ fn shows_arguments(process: &Process, cmdline: &[String]) -> bool {
         [title] if title.contains(' ') => cmdline.join(" ").starts_with(title),
         _ => redact_arguments(shown) == cmdline,
     }
-}
-
-/// etcd ignores empty variables (pkg/flags/flag.go `setFlagFromEnv`).
-fn to_flag(name: &str, value: String) -> Option<(String, String)> {
-    let flag = name.strip_prefix(PREFIX)?.to_ascii_lowercase().replace('_', "-");
-    let argument = redact_arguments(vec![format!("--{flag}={value}")]).pop()?;
-    let (_, value) = argument.split_once('=').filter(|(_, value)| !value.is_empty())?;
-    Some((flag, value.to_owned()))
 }
 
 #[cfg(test)]

@@ -50,10 +50,10 @@ async fn find_k3s_settings(server: &LaunchedServer, host: &dyn Host, deadline: D
     find_data_dir(host, "k3s", &command, deadline).await.join(K3S_SETTINGS)
 }
 
-struct Settings<'a> {
-    command: &'a LaunchCommand,
+pub(super) struct Settings<'a> {
+    pub(super) command: &'a LaunchCommand,
     /// With a file of settings etcd ignores every flag and variable.
-    file: Option<Value>,
+    pub(super) file: Option<Value>,
 }
 
 impl<'a> Settings<'a> {
@@ -75,10 +75,10 @@ impl<'a> Settings<'a> {
     }
 
     /// In the file, the settings of a listener's TLS are in a section and have shorter names.
-    fn get(&self, flag: &str) -> Option<String> {
+    pub(super) fn get(&self, flag: &str) -> Option<String> {
         let Some(file) = &self.file else { return self.command.etcd_setting(flag).map(str::to_owned) };
         let value = match flag {
-            "cert-file" | "trusted-ca-file" => &file["client-transport-security"][flag],
+            "cert-file" | "key-file" | "trusted-ca-file" => &file["client-transport-security"][flag],
             _ => &file[flag],
         };
         let text = match value {
@@ -89,7 +89,7 @@ impl<'a> Settings<'a> {
         Some(text).filter(|text| !text.is_empty())
     }
 
-    fn urls(&self, flag: &str) -> Vec<String> {
+    pub(super) fn urls(&self, flag: &str) -> Vec<String> {
         self.get(flag)
             .map(|urls| urls.split(',').map(|url| url.trim().to_owned()).collect())
             .unwrap_or_default()
@@ -97,7 +97,7 @@ impl<'a> Settings<'a> {
 }
 
 /// Where the metrics are, if not at the client port. The first address has the other pages too.
-const PAGE_ADDRESSES: [&str; 2] = ["listen-client-http-urls", "listen-metrics-urls"];
+pub(super) const PAGE_ADDRESSES: [&str; 2] = ["listen-client-http-urls", "listen-metrics-urls"];
 
 pub(super) async fn describe_server(
     server: &LaunchedServer,

@@ -69,8 +69,8 @@ impl LaunchedServer {
         path: &Path,
         deadline: Deadline,
     ) -> Result<String, String> {
-        let bytes = host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())?;
-        String::from_utf8(bytes).map_err(|_| format!("{} is not a text file", path.display()))
+        String::from_utf8(read_bytes(host, path, deadline).await?)
+            .map_err(|_| format!("{} is not a text file", path.display()))
     }
 
     pub(super) async fn read_properties(
@@ -79,9 +79,12 @@ impl LaunchedServer {
         path: &Path,
         deadline: Deadline,
     ) -> Result<String, String> {
-        let bytes = host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())?;
-        Ok(crate::format::java::properties::decode_properties(&bytes))
+        Ok(crate::format::java::properties::decode_properties(&read_bytes(host, path, deadline).await?))
     }
+}
+
+async fn read_bytes(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<Vec<u8>, String> {
+    host.read_file(path, FILE_LIMIT, deadline).await.map_err(|error| error.to_string())
 }
 
 /// `etcd` of `etcd.service`.

@@ -6,6 +6,7 @@
 
 mod certificates;
 mod consul;
+pub mod contained;
 pub mod environment;
 pub mod data_dir;
 mod disk_writers;

@@ -33,13 +33,13 @@ fn class_position(command: &LaunchCommand) -> Option<usize> {
     command.argv.iter().position(|word| SERVER_CLASSES.contains(&word.as_str()))
 }
 
-fn read_properties(command: &LaunchCommand) -> BTreeMap<String, String> {
+pub(super) fn read_properties(command: &LaunchCommand) -> BTreeMap<String, String> {
     let properties = command.argv.iter().filter_map(|word| word.strip_prefix("-D")?.split_once('='));
     properties.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
 /// Where its `zoo.cfg` may be. The class has it as its argument; `zkServer.sh start` has a default.
-fn config_paths(command: &LaunchCommand) -> Vec<PathBuf> {
+pub(super) fn config_paths(command: &LaunchCommand) -> Vec<PathBuf> {
     if let Some(class) = class_position(command) {
         return command.argv.get(class + 1).map(|path| command.resolve(path)).into_iter().collect();
     }

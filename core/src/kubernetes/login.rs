@@ -1,116 +1,293 @@
-//! How to reach an API server: from a kubeconfig, or as a pod.
+//! Which API server, and as whom: from a kubeconfig, or as a pod.
 
-use super::kubeconfig::{ClusterEntry, CurrentContext, UserEntry, join_paths, read_current_context};
-use crate::format::base64::decode_base64;
+use super::ApiServer;
+use super::connect::Connector;
+use super::kubeconfig::{ChosenContext, ClusterEntry, Setting, UserEntry, join_paths, read_context};
+use crate::address::{Address, redact_credentials};
+use crate::dialer::start_runtime;
+use crate::facts::{Trouble, TroubleKind};
+use crate::format::base64::{decode_folded_base64, encode_base64};
 use crate::input::{InputPurpose, read_input};
-use crate::target::{Secret, TlsFiles};
-use crate::transport::http::HttpClient;
-use crate::transport::tls::TlsMaterial;
-use crate::transport::tls_files::read_tls_file;
+use crate::target::{MemoryFiles, TlsFiles};
+use crate::transport::tls::{TlsMaterial, install_provider};
 use crate::trust;
+use http::header::{AUTHORIZATION, HeaderValue, USER_AGENT};
+use http::{Request, Uri};
+use hyper_util::client::proxy::matcher::{Intercept, Matcher};
+use hyper_util::rt::{TokioExecutor, TokioTimer};
+use kube::client::{AuthError, Body, ConfigExt};
+use kube::config::{AuthInfo, ExecAuthCluster, ExecConfig, ExecInteractiveMode};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tower::{BoxError, ServiceBuilder};
 
 /// Where the kubelet puts the credentials of a pod.
 const SERVICE_ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/// An API server, with credentials for it.
-pub struct KubernetesAccess {
-    pub(super) http: HttpClient,
-    /// URL without a slash at the end.
-    pub(super) server: String,
-    pub(super) token: Option<ApiToken>,
-    pub namespace: String,
+/// What the user has chosen; kubectl's defaults stand for the rest.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ApiAccess {
+    pub kubeconfig: Option<PathBuf>,
+    pub context: Option<String>,
 }
 
-pub(super) enum ApiToken {
-    Fixed(Secret),
+#[derive(Debug, Clone, Copy)]
+pub struct Surroundings<'a> {
+    pub env: &'a BTreeMap<String, String>,
+    /// The user who called `sudo`, whose files are trusted too.
+    pub sudo_uid: Option<u32>,
+    /// Whether a login program may read standard input.
+    pub has_terminal: bool,
+}
+
+impl Surroundings<'_> {
+    fn var(&self, name: &str) -> Option<&str> {
+        self.env.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    }
+
+    /// As kubectl, it skips files that do not exist. If no file of $KUBECONFIG exists, they are returned for the error.
+    fn find_kubeconfigs(&self) -> Vec<PathBuf> {
+        let named = self.var("KUBECONFIG").unwrap_or_default().split(':').filter(|path| !path.is_empty());
+        let (found, missing): (Vec<_>, Vec<_>) = named.map(PathBuf::from).partition(|path| path.exists());
+        if !found.is_empty() {
+            return found;
+        }
+        if !missing.is_empty() {
+            return missing;
+        }
+        let own = self.var("HOME").map(|home| Path::new(home).join(".kube/config"));
+        own.into_iter().filter(|path| path.exists()).collect()
+    }
+}
+
+impl ApiServer {
+    /// Runs the login program, if there is one, but does not connect. The error says what is wrong.
+    pub fn open(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, String> {
+        let files = access.kubeconfig.clone().map_or_else(|| around.find_kubeconfigs(), |file| vec![file]);
+        if !files.is_empty() {
+            let context = read_context(&files, access.context.as_deref(), around.sudo_uid)?;
+            return log_in(&context, around).map_err(|why| format!("{}: {why}", join_paths(&files)));
+        }
+        let own = around.var("KUBERNETES_SERVICE_HOST").zip(around.var("KUBERNETES_SERVICE_PORT"));
+        match (own, &access.context) {
+            (_, Some(context)) => Err(format!("there is no kubeconfig with the context `{context}`")),
+            (None, None) => Err("there is no kubeconfig, and this is not a pod".to_owned()),
+            (Some((host, port)), None) => {
+                // A proxy in the variables of a pod is for its way out of the cluster.
+                let around = Surroundings { env: &BTreeMap::new(), ..around };
+                Ok(ApiServer { is_own_cluster: true, ..log_in(&describe_own_pod(host, port)?, around)? })
+            }
+        }
+    }
+}
+
+fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, String> {
+    let file = |name: &str| Setting(Some(format!("{SERVICE_ACCOUNT}/{name}")));
+    let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+    let namespace = trust::read_text(Path::new(SERVICE_ACCOUNT).join("namespace"));
+    let namespace = match namespace {
+        Ok(namespace) => namespace.trim().to_owned(),
+        Err(_) if Path::new(SERVICE_ACCOUNT).is_dir() => "default".to_owned(),
+        Err(error) => return Err(format!("{SERVICE_ACCOUNT}: {error}")),
+    };
+    Ok(ChosenContext {
+        cluster: ClusterEntry {
+            server: Setting(Some(format!("https://{host}:{port}"))),
+            certificate_authority: file("ca.crt"),
+            ..ClusterEntry::default()
+        },
+        user: UserEntry { token_file: file("token"), ..UserEntry::default() },
+        namespace,
+    })
+}
+
+fn log_in(context: &ChosenContext, around: Surroundings<'_>) -> Result<ApiServer, String> {
+    install_provider();
+    let ChosenContext { cluster, user, namespace } = context;
+    let files = list_tls_files(cluster, user)?;
+    let url = complete_url(cluster.server.0.as_deref().ok_or("its cluster has no `server`")?, &files);
+    let uri: Uri = url.parse().map_err(|_| format!("`{}` is not a URL", redact_credentials(&url)))?;
+    let token = ApiToken::choose(user);
+    let mut config = kube::Config::new(uri.clone());
+    config.auth_info = describe_user(context, &files, token.is_some(), around)?;
+    let AuthInfo { exec, auth_provider, password, .. } = &config.auth_info;
+    if uri.scheme_str() != Some("https")
+        && (token.is_some() || exec.is_some() || auth_provider.is_some() || password.is_some())
+    {
+        return Err(format!("no token is sent to {url}: it is not encrypted"));
+    }
+    config
+        .headers
+        .push((USER_AGENT, HeaderValue::from_static(concat!("quorate/", env!("CARGO_PKG_VERSION")))));
+    let explain = |error| explain_failed_login(error, exec.as_ref());
+    let login = config.auth_layer().map_err(explain)?;
+    let material = TlsMaterial::load(&files).map_err(|error| error.to_string())?;
+    let mut tls = material.client_config(&["http/1.1"]);
+    if exec.is_some() && login.is_none() {
+        // The program has given a certificate instead of a token.
+        let own = config.rustls_client_config().map_err(explain)?;
+        Arc::make_mut(&mut tls).client_auth_cert_resolver = own.client_auth_cert_resolver;
+    }
+    let proxy = match choose_proxy(cluster, &uri, around)? {
+        Some(proxy) => Some((proxy, load_proxy_tls(&files)?)),
+        None => None,
+    };
+    let connector = Connector { tls, server_name: files.server_name, proxy };
+    let mut http = hyper_util::client::legacy::Client::builder(TokioExecutor::new());
+    let http = http.pool_timer(TokioTimer::new()).build::<_, Body>(connector.into_service());
+    let with_token = tower::service_fn(move |mut request: Request<Body>| {
+        let sent = ApiToken::add_header(token.as_ref(), &mut request).map(|()| http.request(request));
+        async move { Ok::<_, BoxError>(sent?.await?) }
+    });
+    let service = ServiceBuilder::new()
+        .layer(config.base_uri_layer())
+        .option_layer(login)
+        .layer(config.extra_headers_layer().map_err(|_| "the user or group in `as` is not valid")?)
+        .service(with_token);
+    let runtime = start_runtime().map_err(|error| error.to_string())?;
+    let client = {
+        let _entered = runtime.enter();
+        kube::Client::new(service, namespace)
+    };
+    Ok(ApiServer { client, url, namespace: namespace.clone(), is_own_cluster: false })
+}
+
+/// kubectl takes an address without a scheme.
+fn complete_url(server: &str, files: &TlsFiles) -> String {
+    let scheme = match server.contains("://") {
+        true => "",
+        false if files.ca.is_some() || files.cert.is_some() || files.insecure_skip_verify => "https://",
+        false => "http://",
+    };
+    format!("{scheme}{}", server.trim_end_matches('/'))
+}
+
+#[derive(Clone)]
+enum ApiToken {
+    Fixed(String),
     /// The kubelet replaces it before it expires.
     File(PathBuf),
 }
 
 impl ApiToken {
-    /// The value of the Authorization header.
-    pub(super) fn header(&self) -> std::io::Result<Secret> {
-        let token = match self {
-            ApiToken::Fixed(token) => token.expose().to_owned(),
-            ApiToken::File(path) => {
-                String::from_utf8_lossy(&read_input(path, InputPurpose::Token)?).into_owned()
-            }
+    fn choose(user: &UserEntry) -> Option<ApiToken> {
+        let file = user.token_file.0.clone().map(|path| ApiToken::File(path.into()));
+        file.or_else(|| user.token.0.clone().map(ApiToken::Fixed))
+    }
+
+    fn add_header(token: Option<&ApiToken>, request: &mut Request<Body>) -> Result<(), Trouble> {
+        let unusable = |why: String| Trouble::new(TroubleKind::Unauthenticated, why);
+        let token = match token {
+            None => return Ok(()),
+            Some(ApiToken::Fixed(token)) => token.clone().into_bytes(),
+            Some(ApiToken::File(path)) => read_input(path, InputPurpose::Token)
+                .map_err(|error| unusable(format!("{}: {error}", path.display())))?,
         };
-        Ok(Secret::new(format!("Bearer {}", token.trim())))
+        let mut value = HeaderValue::from_bytes(&[b"Bearer ", token.trim_ascii()].concat())
+            .map_err(|_| unusable("the token is not valid in an HTTP header".into()))?;
+        value.set_sensitive(true);
+        request.headers_mut().insert(AUTHORIZATION, value);
+        Ok(())
     }
 }
 
-impl KubernetesAccess {
-    /// The current context of kubeconfig files. An empty namespace means that of the context. The error says what is wrong.
-    /// `sudo_uid`: the user who called `sudo`, whose files are trusted too.
-    pub fn from_kubeconfig(
-        paths: &[PathBuf],
-        namespace: &str,
-        sudo_uid: Option<u32>,
-    ) -> Result<KubernetesAccess, String> {
-        let wrong = |why: &str| format!("{}: {why}", join_paths(paths));
-        let CurrentContext { cluster, user, namespace: default } = read_current_context(paths, sudo_uid)?;
-        if user.exec.is_some() || user.auth_provider.is_some() {
-            return Err(wrong(
-                "its user logs in with another program, which quorate does not run: use a kubeconfig with a client \
-                 certificate or a token that lasts as long as the job (`kubectl create token --duration`)",
-            ));
+/// What kube does for the user. As with kubectl, a login program runs only if the user has no other credentials.
+fn describe_user(
+    context: &ChosenContext,
+    files: &TlsFiles,
+    has_token: bool,
+    around: Surroundings<'_>,
+) -> Result<AuthInfo, String> {
+    let user = &context.user;
+    let has_own = has_token || files.cert.is_some() || user.username.0.is_some();
+    let unless = |is_unused: bool, value: &Value| if is_unused { Value::Null } else { value.clone() };
+    let described = json!({
+        "username": user.username.0.as_ref().filter(|_| !has_token),
+        "password": user.password.0.as_ref().filter(|_| !has_token),
+        "exec": unless(has_own, &user.exec),
+        "auth-provider": unless(has_token, &user.auth_provider),
+        "as": user.as_user.0,
+        "as-uid": user.as_uid.0,
+        "as-groups": user.as_groups,
+        "as-user-extra": user.as_user_extra,
+    });
+    // The message of the parser would quote a value.
+    let mut info: AuthInfo = serde_json::from_value(described)
+        .map_err(|_| "`exec`, `auth-provider` or `as-…` of its user has an unexpected value")?;
+    if let Some(exec) = &mut info.exec {
+        exec.drop_env = Some(trust::SECRET_VARIABLES.map(str::to_owned).into());
+        exec.cluster =
+            exec.provide_cluster_info.then(|| describe_cluster(&context.cluster, files)).transpose()?;
+        if !around.has_terminal {
+            if exec.interactive_mode == Some(ExecInteractiveMode::Always) {
+                return Err("its login program needs a terminal (`interactiveMode: Always`)".into());
+            }
+            exec.interactive_mode = Some(ExecInteractiveMode::Never);
         }
-        if user.impersonated.as_ref().is_some_and(|name| !name.is_empty()) {
-            return Err(wrong("its user impersonates another one (`as`), which quorate does not do"));
-        }
-        let tls = load_tls(&cluster, &user).map_err(|why| wrong(&why))?;
-        let token = match (user.token, user.token_file) {
-            (_, Some(file)) => Some(ApiToken::File(file)),
-            (Some(token), None) => Some(ApiToken::Fixed(Secret::new(token))),
-            (None, None) => None,
-        };
-        let namespace = if namespace.is_empty() { default } else { namespace.to_owned() };
-        KubernetesAccess::open(&cluster.server, &tls, token, namespace).map_err(|why| wrong(&why))
     }
+    Ok(info)
+}
 
-    /// As a pod: `host` and `port` are in its environment.
-    pub fn from_pod(host: &str, port: &str, namespace: &str) -> Result<KubernetesAccess, String> {
-        let dir = Path::new(SERVICE_ACCOUNT);
-        let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-        let namespace = match namespace {
-            "" => trust::read_text(dir.join("namespace"))
-                .map_err(|error| format!("{SERVICE_ACCOUNT}: {error}"))?,
-            given => given.to_owned(),
-        };
-        let tls = TlsFiles { ca: Some(dir.join("ca.crt")), ..TlsFiles::default() };
-        let tls = TlsMaterial::load(&tls).map_err(|error| error.to_string())?;
-        let token = Some(ApiToken::File(dir.join("token")));
-        KubernetesAccess::open(&format!("https://{host}:{port}"), &tls, token, namespace.trim().to_owned())
-    }
+/// For a login program with `provideClusterInfo`.
+fn describe_cluster(cluster: &ClusterEntry, files: &TlsFiles) -> Result<ExecAuthCluster, String> {
+    let inline = files.ca.as_ref().and_then(|ca| files.in_memory.get(ca));
+    let described = json!({
+        "server": cluster.server.0,
+        "insecure-skip-tls-verify": cluster.insecure_skip_tls_verify,
+        "certificate-authority": cluster.certificate_authority.0,
+        "certificate-authority-data": inline.map(encode_base64),
+        "proxy-url": cluster.proxy_url.0,
+        "tls-server-name": cluster.tls_server_name.0,
+        "extensions": cluster.extensions,
+    });
+    let cluster: kube::config::Cluster = serde_json::from_value(described)
+        .map_err(|_| "`extensions` of its cluster has an unexpected value")?;
+    ExecAuthCluster::try_from(&cluster).map_err(|error| error.to_string())
+}
 
-    fn open(
-        server: &str,
-        tls: &TlsMaterial,
-        token: Option<ApiToken>,
-        namespace: String,
-    ) -> Result<KubernetesAccess, String> {
-        if token.is_some() && !server.starts_with("https://") {
-            return Err(format!("no token is sent to {server}: it is not encrypted"));
+fn explain_failed_login(error: kube::Error, program: Option<&ExecConfig>) -> String {
+    let kube::Error::Auth(error) = error else { return "the login gave no usable certificate".to_owned() };
+    let why = describe_login_error(&error);
+    match (&error, program) {
+        (AuthError::AuthExecStart(_), Some(ExecConfig { command, install_hint, .. })) => {
+            let hint =
+                install_hint.as_deref().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
+            format!("{why} ({}). {hint}", command.as_deref().unwrap_or_default())
+                .trim_end_matches([' ', '.'])
+                .to_owned()
         }
-        let http = HttpClient::new(tls).map_err(|trouble| trouble.to_string())?;
-        Ok(KubernetesAccess { http, server: server.trim_end_matches('/').to_owned(), token, namespace })
+        _ => why,
+    }
+}
+
+/// Without the program's output, which may have a token.
+pub(super) fn describe_login_error(error: &AuthError) -> String {
+    match error {
+        AuthError::AuthExecStart(error) => format!("its login program cannot be started: {error}"),
+        AuthError::AuthExecRun { cmd, out } => {
+            let errors = String::from_utf8_lossy(&out.stderr);
+            let last =
+                errors.lines().rfind(|line| !line.trim().is_empty()).map(|line| format!(": {}", line.trim()));
+            format!("its login program {cmd} failed ({}){}", out.status, last.unwrap_or_default())
+        }
+        AuthError::AuthExecParse(_) | AuthError::ParseTokenKey(_) | AuthError::ExecPluginFailed => {
+            "its login program did not print an ExecCredential".to_owned()
+        }
+        other => format!("its login failed: {other}"),
     }
 }
 
 /// Certificates and keys in the kubeconfig itself stay in memory. Errors call them by their key.
-fn load_tls(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsMaterial, String> {
-    let mut inline = BTreeMap::new();
-    let mut file = |name: &str, data: &Option<String>, path: &Option<PathBuf>| {
-        let Some(data) = data else { return Ok::<_, String>(path.clone()) };
-        let pem = decode_base64(data).ok_or_else(|| format!("{name} is not base64"))?;
-        let label = PathBuf::from(format!("in {name}"));
-        inline.insert(label.clone(), pem);
-        Ok(Some(label))
+fn list_tls_files(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsFiles, String> {
+    let mut in_memory = MemoryFiles::default();
+    let mut file = |name: &str, data: &Setting, path: &Setting| {
+        let Some(data) = &data.0 else { return Ok::<_, String>(path.0.clone().map(PathBuf::from)) };
+        let pem = decode_folded_base64(data).ok_or_else(|| format!("{name} is not base64"))?;
+        Ok(Some(in_memory.insert(format!("in {name}"), &pem)))
     };
-    let files = TlsFiles {
+    Ok(TlsFiles {
         ca: file(
             "certificate-authority-data",
             &cluster.certificate_authority_data,
@@ -118,68 +295,44 @@ fn load_tls(cluster: &ClusterEntry, user: &UserEntry) -> Result<TlsMaterial, Str
         )?,
         cert: file("client-certificate-data", &user.client_certificate_data, &user.client_certificate)?,
         key: file("client-key-data", &user.client_key_data, &user.client_key)?,
-        server_name: cluster.tls_server_name.clone(),
-        insecure_skip_verify: cluster.insecure_skip_tls_verify,
+        server_name: cluster.tls_server_name.0.clone(),
+        insecure_skip_verify: cluster.insecure_skip_tls_verify.unwrap_or_default(),
+        in_memory,
         ..TlsFiles::default()
-    };
-    let read = |what, path: &Path| inline.get(path).cloned().map_or_else(|| read_tls_file(what, path), Ok);
-    TlsMaterial::load_through(&files, read).map_err(|error| error.to_string())
+    })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// client-go verifies a proxy as it verifies the server. The proxy gets no client certificate.
+fn load_proxy_tls(files: &TlsFiles) -> Result<Arc<rustls::ClientConfig>, String> {
+    let material = TlsMaterial::load(&TlsFiles { cert: None, key: None, ..files.clone() });
+    Ok(material.map_err(|error| error.to_string())?.client_config(&["http/1.1"]))
+}
 
-    fn open(user: &str, server: &str) -> Result<KubernetesAccess, String> {
-        crate::transport::tls::install_provider();
-        let dir = tempfile::tempdir().expect("a directory");
-        let path = dir.path().join("config");
-        let text = format!(
-            "apiVersion: v1\nkind: Config\ncurrent-context: c\npreferences: {{}}\n\
-             contexts: [{{name: c, context: {{cluster: k, user: u, namespace: jobs}}}}]\n\
-             clusters: [{{name: k, cluster: {{server: '{server}', insecure-skip-tls-verify: true}}}}]\n\
-             users: [{{name: u, user: {user}}}]\n"
-        );
-        std::fs::write(&path, text).expect("written");
-        KubernetesAccess::from_kubeconfig(&[path], "", None)
-    }
-
-    #[test]
-    fn the_current_context_decides() {
-        let access = open("{token: t}", "https://k:6443/").expect("a server");
-        assert_eq!((access.server.as_str(), access.namespace.as_str()), ("https://k:6443", "jobs"));
-        assert_eq!(access.token.expect("a token").header().expect("readable").expose(), "Bearer t");
-    }
-
-    #[test]
-    fn other_programs_and_plain_connections_get_no_login() {
-        let refused = |user, server| open(user, server).err().expect("refused");
-        assert!(refused("{exec: {command: aws}}", "https://k").contains("kubectl create token"));
-        assert!(refused("{token: t}", "http://k").contains("not encrypted"));
-        assert!(refused("{token: t, as: viewer}", "https://k").contains("impersonates"));
-    }
-
-    #[test]
-    fn an_error_quotes_nothing_from_the_file() {
-        for user in ["canary", "{token: canary, token: canary}", "{token: [canary]}", "{token: canary"] {
-            let why = open(user, "https://k").err().expect("refused");
-            assert!(why.contains("at line") && !why.contains("canary"), "{why}");
+/// `proxy-url` counts for every server. The variables do not count for loopback, as in Go.
+fn choose_proxy(
+    cluster: &ClusterEntry,
+    server: &Uri,
+    around: Surroundings<'_>,
+) -> Result<Option<Intercept>, String> {
+    let either = |name: &str| around.var(name).or_else(|| around.var(&name.to_ascii_lowercase()));
+    let (proxy, exceptions) = match &cluster.proxy_url.0 {
+        Some(proxy) => (proxy.as_str(), ""),
+        None if Address::parse(&server.to_string(), false, 443).is_ok_and(|at| at.is_loopback()) => {
+            return Ok(None);
         }
+        None => match either(if server.scheme_str() == Some("https") { "HTTPS_PROXY" } else { "HTTP_PROXY" })
+        {
+            Some(proxy) => (proxy, either("NO_PROXY").unwrap_or_default()),
+            None => return Ok(None),
+        },
+    };
+    let is_supported =
+        |found: &Intercept| found.uri().scheme_str().is_some_and(|scheme| !scheme.starts_with("socks4"));
+    if !Matcher::builder().all(proxy).build().intercept(server).as_ref().is_some_and(is_supported) {
+        return Err(format!(
+            "the proxy `{}` is not a URL with http, https or socks5",
+            redact_credentials(proxy)
+        ));
     }
-
-    #[test]
-    fn several_files_are_merged() {
-        let dir = tempfile::tempdir().expect("a directory");
-        let texts = [
-            "",
-            "current-context: c\nclusters: null\nusers: [{name: other}, {name: u, user: {tokenFile: token}}]",
-            "current-context: d\ncontexts: [{name: c, context: {cluster: k, user: u}}]\n\
-             clusters: [{name: k, cluster: {server: 'https://k'}}]\nusers: [{name: u, user: null}]",
-        ];
-        let paths = ["a", "b", "c"].map(|name| dir.path().join(name));
-        paths.iter().zip(texts).for_each(|(path, text)| std::fs::write(path, text).expect("written"));
-        let context = read_current_context(&paths, None).expect("a context");
-        assert_eq!(context.cluster.server, "https://k");
-        assert_eq!(context.user.token_file, Some(dir.path().join("token")));
-    }
+    Ok(Matcher::builder().all(proxy).no(exceptions).build().intercept(server))
 }

@@ -61,7 +61,7 @@ pub async fn probe_socket(
 /// A plaintext answer settles the matter: TLS is then not tried. `deep` also asks for protocol versions older than
 /// TLS 1.2, which costs three more connections.
 async fn probe_listener(dialer: &Dialer, socket: &Socket, deep: bool, deadline: Deadline) -> Listener {
-    let connecting = deadline.limited_to(CONNECT_TIMEOUT);
+    let connecting = dialer.limit_probe(deadline, CONNECT_TIMEOUT);
     let plain = probe_plaintext(dialer, &socket.address, socket.path, connecting, deadline).await;
     if let PlaintextReply::Answered { anonymous } = plain {
         return plaintext_listener(socket, anonymous);
@@ -139,7 +139,7 @@ pub async fn probe_plaintext(
         Ok(stream) => stream,
         Err(trouble) => return PlaintextReply::Unreachable(trouble),
     };
-    match request_page(&mut stream, address, path, deadline.limited_to(PLAINTEXT_TIMEOUT)).await {
+    match request_page(&mut stream, address, path, dialer.limit_probe(deadline, PLAINTEXT_TIMEOUT)).await {
         Reply::Http { status, .. } => PlaintextReply::Answered { anonymous: !matches!(status, 401 | 403) },
         Reply::WantsTls | Reply::Other(_) | Reply::Closed(_) => PlaintextReply::Refused,
         Reply::Silent => PlaintextReply::Silent,

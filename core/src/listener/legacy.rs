@@ -78,7 +78,7 @@ async fn probe_version(
     version: LegacyVersion,
     deadline: Deadline,
 ) -> Result<bool, TroubleKind> {
-    let deadline = deadline.limited_to(ANSWER_TIMEOUT);
+    let deadline = dialer.limit_probe(deadline, ANSWER_TIMEOUT);
     let mut stream = connect_probe(dialer, address, deadline).await.map_err(|trouble| trouble.kind)?;
     let mut reply = Vec::new();
     let exchange = async {

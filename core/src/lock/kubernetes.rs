@@ -1,13 +1,9 @@
 //! Kubernetes: a Lease, as controllers use it for their elections. The resourceVersion of the write that took it is the token. There is no
 //! queue: those who wait look again and again, and take a Lease whose holder has not changed it for its duration, by their own clocks.
 
-mod access;
-mod kubeconfig;
 mod requests;
 #[cfg(test)]
 mod tests;
-
-pub use access::KubernetesAccess;
 
 use super::clock::boot_time;
 use super::deadline::{BootTime, Renewal};
@@ -15,6 +11,7 @@ use super::repeat::repeat_until_answered;
 use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEntry, Succession};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
+use crate::kubernetes::ApiServer;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -34,7 +31,8 @@ const TOKEN_NOTE: &str = "quorate.lock/token";
 const RECORD_NOTE: &str = "quorate.lock/last-run";
 
 pub struct KubernetesLocks {
-    access: KubernetesAccess,
+    api: ApiServer,
+    namespace: String,
     /// The same moment by the wall clock and by ours.
     opened: (Timestamp, BootTime),
 }
@@ -47,8 +45,8 @@ enum WriteResult {
 
 impl KubernetesLocks {
     /// Does not connect.
-    pub fn new(access: KubernetesAccess, now: Timestamp) -> KubernetesLocks {
-        KubernetesLocks { access, opened: (now, boot_time()) }
+    pub fn new(api: ApiServer, namespace: String, now: Timestamp) -> KubernetesLocks {
+        KubernetesLocks { api, namespace, opened: (now, boot_time()) }
     }
 
     /// For people, and for how long a client waits. It never decides who holds a Lease.
@@ -331,7 +329,7 @@ impl<'a> KubernetesEntry<'a> {
 #[async_trait(?Send)]
 impl LockSession for KubernetesEntry<'_> {
     fn key(&self) -> String {
-        format!("{}/{}", self.locks.access.namespace, self.name())
+        format!("{}/{}", self.locks.namespace, self.name())
     }
 
     fn id(&self) -> String {

@@ -6,6 +6,7 @@ mod live_files;
 pub mod members;
 pub mod observe;
 pub mod restart;
+pub mod restart_containers;
 
 use crate::facts::{Facts, Member, Role};
 use crate::plan::refusal::{Refusal, RefusalRule};

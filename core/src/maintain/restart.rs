@@ -70,13 +70,22 @@ pub fn plan_restart(
     for (member, site) in &turns {
         list.restart_member(member, site);
     }
+    Ok(finish_plan(upkeep, options, &members, list.steps).with_hash())
+}
+
+/// A plan without its hash.
+pub(super) fn finish_plan(
+    upkeep: &Upkeep<'_>,
+    options: &RestartOptions,
+    members: &[&Member],
+    steps: StepList,
+) -> Plan {
     let outcome = |member: &Member| match members.iter().any(|chosen| chosen.label() == member.label()) {
         true => MemberOutcome::Restarts,
         false => MemberOutcome::Unchanged,
     };
-    let plan = upkeep.new_plan(Purpose::Restart, list.steps, outcome);
-    Ok(Plan { notes: list_notes(upkeep, options), statements: state_skipped(&options.skipped), ..plan }
-        .with_hash())
+    let plan = upkeep.new_plan(Purpose::Restart, steps, outcome);
+    Plan { notes: list_notes(upkeep, options), statements: state_skipped(&options.skipped), ..plan }
 }
 
 fn find_turns<'a>(

@@ -39,7 +39,8 @@ pub struct ClusterTraits {
     pub peers: BTreeSet<String>,
     /// `HOST:PORT` at which quorate reached the members.
     pub endpoints: BTreeSet<String>,
-    /// Host name of the machine that ran quorate. Loopback endpoints are those of this machine.
+    /// Host name of the machine that ran quorate. Loopback endpoints are those of this machine. For pods and
+    /// containers, the URL of their API server or engine: all their addresses are its own.
     pub machine: Option<String>,
 }
 
@@ -64,7 +65,7 @@ impl ClusterOrigin {
         let mut traits = ClusterTraits {
             peers: collect_peers(common.members.iter().filter_map(|member| member.peer_urls.first())),
             endpoints: collect_endpoints(given.map(|endpoint| &endpoint.url).chain(tried)),
-            machine: Some(machine.to_owned()),
+            machine: Some(common.workload.as_ref().map_or(machine, |workload| &workload.place).to_owned()),
             ..ClusterTraits::default()
         };
         if let Some(consul) = facts.native.consul() {
@@ -82,7 +83,9 @@ impl ClusterOrigin {
         let members = target.members.values().filter_map(|member| member.endpoint.as_ref());
         let traits = ClusterTraits {
             endpoints: collect_endpoints(target.endpoints.iter().chain(members)),
-            machine: Some(machine.to_owned()),
+            machine: Some(
+                target.describe_workload().map_or_else(|| machine.to_owned(), |workload| workload.place),
+            ),
             ..ClusterTraits::default()
         };
         ClusterOrigin { backend: target.backend, name: target.name.clone(), id: None, traits }
@@ -131,6 +134,10 @@ impl ClusterOrigin {
             return OriginMatch::Same;
         }
         match self.compare_addresses(other) {
+            // One chart gives the same names, and the same id, in every Kubernetes cluster.
+            OriginMatch::Same if let Some(why) = self.describe_other_platform(other) => {
+                OriginMatch::Unknown(why)
+            }
             // All members can be replaced or moved in time.
             OriginMatch::Different(why) if self.shares_id(other) => {
                 OriginMatch::Unknown(format!("the cluster id is the same, but {why}"))
@@ -161,6 +168,12 @@ impl ClusterOrigin {
         }
         let name = if self.name.is_empty() { "a cluster of unknown name" } else { &self.name };
         format!("{name} ({})", parts.join(", "))
+    }
+
+    fn describe_other_platform(&self, other: &ClusterOrigin) -> Option<String> {
+        let (own, theirs) = self.traits.machine.as_ref().zip(other.traits.machine.as_ref())?;
+        let are_platforms = own.contains("://") && theirs.contains("://");
+        (are_platforms && own != theirs).then(|| format!("the containers are at {own}, not at {theirs}"))
     }
 
     fn find_contradiction(&self, other: &ClusterOrigin) -> Option<String> {

@@ -150,7 +150,7 @@ impl LiveDriver {
     /// Upkeep can take hours, and certificates expire meanwhile.
     pub(super) fn observe_options(&self) -> ObserveOptions {
         let now = self.supervisor.as_ref().map_or(self.look.now, |supervisor| supervisor.now());
-        ObserveOptions { timeout: QUORUM_TIMEOUT, now, ..self.look.clone() }
+        ObserveOptions { timeout: self.target.extend_timeout(QUORUM_TIMEOUT), now, ..self.look.clone() }
     }
 
     pub(super) fn etcd(&self) -> Result<&Etcd, String> {

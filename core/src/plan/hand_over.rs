@@ -5,11 +5,29 @@ use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::supervisor::Delay;
 use crate::backend::membership::{MemberChangeError, ProposedChange};
 use crate::consent::Consent;
-use crate::facts::{Facts, Member, Role};
+use crate::facts::{BackendKind, Facts, Member, Role};
 use crate::quorum;
 use crate::transport::Deadline;
 
 impl LiveDriver {
+    pub(super) async fn hand_over_before_stop(
+        &self,
+        member: &MemberRef,
+        finished: &[MemberRef],
+        consent: &Consent,
+    ) -> Result<(), String> {
+        match (self.hand_over(member, finished, consent).await, self.backend().kind()) {
+            // etcd lets only root ask for it, and hands over by itself when it is stopped.
+            (Err(why), BackendKind::Etcd)
+                if why.contains("permission-denied") || why.contains("unauthenticated") =>
+            {
+                self.supervisor()?.notify(&format!("{why}; it does so when it stops"));
+                Ok(())
+            }
+            (result, BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) => result,
+        }
+    }
+
     /// Does nothing if the member does not lead, has no successor, or if the system has no request for it. `finished`: members
     /// whose turn is over, so that one handover is enough.
     pub(super) async fn hand_over(

@@ -5,6 +5,7 @@
 
 mod client_writes;
 pub(crate) mod condition;
+mod container_ref;
 mod copies;
 pub mod driver;
 pub mod executor;
@@ -38,6 +39,7 @@ mod verified_snapshots;
 pub(crate) mod model;
 
 pub use condition::*;
+pub use container_ref::ContainerRef;
 pub use copies::{Position, RecoveryStart, SeenCopy};
 pub(crate) use identity::random_hex;
 pub use identity::{identify_cluster, new_run_id};
@@ -56,9 +58,11 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a recovery that unpacks its backup or has a WAL of Consul, and the newest that can be read.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v4";
-/// Upkeep needs nothing of version 4, so an older quorate can continue it.
+/// Schema of a plan that changes pods or containers, and the newest that can be read.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v5";
+/// Of a recovery that unpacks its backup or has a WAL of Consul.
+pub const PACKED_SCHEMA: &str = "quorate.plan/v4";
+/// Other upkeep needs nothing of version 4, so an older quorate can continue it.
 pub const UPKEEP_SCHEMA: &str = "quorate.plan/v3";
 /// Other recoveries need nothing of version 3, so an older quorate can continue them.
 pub const RECOVERY_SCHEMA: &str = "quorate.plan/v2";
@@ -71,8 +75,8 @@ pub const LOCAL_HOST: &str = "localhost";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL, else `quorate.plan/v3`.
-    /// Each has all fields of the versions before it.
+    /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
+    /// `quorate.plan/v5` if it restarts pods or containers. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]

@@ -5,7 +5,7 @@ use super::etcd::GivenSnapshot;
 use super::packed_backup::PackedBackup;
 use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
-use crate::plan::{AnyOperation, DataLoss, PLAN_SCHEMA, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
+use crate::plan::{AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -123,7 +123,7 @@ impl Situation {
         let hosts = self.sites.values().map(|site| (site.host.clone(), site.spec.clone()));
         let unpacks = steps.iter().any(|step| matches!(step.action, AnyOperation::ExtractBackup(_)));
         Plan {
-            schema: if unpacks { PLAN_SCHEMA } else { RECOVERY_SCHEMA }.to_owned(),
+            schema: if unpacks { PACKED_SCHEMA } else { RECOVERY_SCHEMA }.to_owned(),
             purpose: Purpose::Recovery,
             run_id: self.run_id.clone(),
             backend: self.facts.common.backend.name().to_owned(),

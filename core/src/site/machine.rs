@@ -1,5 +1,6 @@
 //! Looks at the machines of members that do not serve. It only reads, with few commands, and all machines at once.
 
+mod containers;
 mod disk;
 mod doubt;
 mod here;
@@ -41,6 +42,15 @@ pub async fn look_at_machines(
     facts: &Facts,
     deadline: Deadline,
 ) -> Vec<(String, Result<MachineLook, String>)> {
+    if let Some((containers, workload)) = target.containers.as_ref().zip(facts.common.workload.as_ref()) {
+        return containers::look_at_containers(
+            containers.platform.as_ref(),
+            workload,
+            &facts.common,
+            deadline,
+        )
+        .await;
+    }
     let hosts = &Hosts::new(deadline.remaining());
     let looks = target.members.iter().filter_map(|(name, member)| {
         let at = member.host.as_ref()?;
@@ -158,7 +168,7 @@ async fn look_at_machine(
         service,
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
-        is_called_by_other_cluster: false,
+        ..MemberMachine::default()
     };
     if let Some(service) = &mut machine.service {
         service.obstacle = service.obstacle.take().or(obstacle);

@@ -81,6 +81,7 @@ fn find_free_name(dir: &Path, begin: &str, ending: &str) -> PathBuf {
 /// What a cluster's name looks like in a file name.
 fn sanitise_name(name: &str) -> String {
     let name: String = name
+        .replacen("://", "-", 1)
         .chars()
         .take(100)
         .map(|c| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' })
@@ -224,6 +225,7 @@ mod tests {
     #[test]
     fn names_are_plain() {
         assert_eq!(sanitise_name("prod-etcd"), "prod-etcd");
+        assert_eq!(sanitise_name("k8s://prod/etcd"), "k8s-prod_etcd");
         assert_eq!(sanitise_name("127.0.0.1:2379+2"), "127.0.0.1_2379_2");
         assert_eq!(
             (sanitise_name("../../x").as_str(), sanitise_name("-rf").as_str(), sanitise_name("").as_str()),

@@ -7,8 +7,9 @@ mod own_files;
 pub use choose::{ChooseError, MemberChoice, SnapshotCandidate, choose_member, rank_candidates};
 
 use super::{
-    SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot, copy_server_files,
-    describe_fall, find_previous, receive_archive, receive_server_snapshot, receive_snapshot,
+    ContainerDisk, HostDisk, SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot,
+    copy_server_files, describe_fall, find_previous, receive_archive, receive_server_snapshot,
+    receive_snapshot,
 };
 use crate::backend::Backend;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
@@ -24,7 +25,7 @@ use crate::transport::Deadline;
 use choose::has_quorum;
 use failures::is_login_trouble;
 use jiff::Timestamp;
-use own_files::{find_server_files, require_snapshot_command};
+use own_files::{find_container, find_server_files, require_snapshot_command};
 use std::path::Path;
 use std::time::Duration;
 
@@ -39,13 +40,14 @@ enum OpenedSource {
         host: Box<dyn Host>,
         files: ServerFiles,
     },
+    Container(ContainerDisk, ServerFiles),
 }
 
 impl OpenedSource {
     fn announced_bytes(&self) -> Option<u64> {
         match self {
             OpenedSource::Stream(stream) => stream.announced_bytes(),
-            OpenedSource::Files { .. } => None,
+            OpenedSource::Files { .. } | OpenedSource::Container(..) => None,
         }
     }
 }
@@ -191,6 +193,12 @@ impl SaveRun<'_> {
 
     async fn open_source(&self, choice: &MemberChoice) -> Result<OpenedSource, Trouble> {
         if self.target.backend == BackendKind::Zookeeper {
+            if let Some((platform, container)) = find_container(self.target, self.facts, &choice.member) {
+                let opened =
+                    ContainerDisk::open(platform, container, Deadline::after(self.options.idle)).await;
+                let (disk, files) = opened.map_err(|why| Trouble::new(TroubleKind::HostUnreachable, why))?;
+                return Ok(OpenedSource::Container(disk, files));
+            }
             if let Some((host, files)) = find_server_files(self.target, self.facts, &choice.member) {
                 let host = open_host(&host)
                     .map_err(|error| Trouble::new(TroubleKind::HostUnreachable, error.to_string()))?;
@@ -221,7 +229,10 @@ impl SaveRun<'_> {
         match (source, self.target.backend) {
             (OpenedSource::Files { host, files }, _) => {
                 let deadline = Deadline::after(COPY_TIMEOUT);
-                copy_server_files(host.as_ref(), files, dir, deadline, progress).await
+                copy_server_files(&HostDisk(host.as_ref()), files, dir, deadline, progress).await
+            }
+            (OpenedSource::Container(disk, files), _) => {
+                copy_server_files(disk, files, dir, Deadline::after(COPY_TIMEOUT), progress).await
             }
             (OpenedSource::Stream(stream), BackendKind::Etcd) => {
                 receive_snapshot(stream.as_mut(), dir, progress).await.map(UnnamedSnapshot::from)

@@ -5,11 +5,11 @@ use super::compare::{KeySource, hash_parts};
 use super::error::{SaveError, file_error};
 use super::placement::UnnamedSnapshot;
 use super::repair_fuzzy::CopiedSnapshot;
+use super::server_disk::{ServerConfig, ServerDisk};
 use super::stream::{RESERVED_FREE_BYTES, check_free_space};
 use super::temporary::{TemporaryDirectory, TemporaryItem};
 use super::trim_log::trim_log;
 use crate::backend::snapshots::SnapshotStream;
-use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_settings};
 use crate::facts::{BackendKind, FilesVerdict, ZookeeperFiles};
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
@@ -17,12 +17,11 @@ use crate::format::source::{Damage, Location};
 use crate::format::zookeeper::{
     FileName, NodeHandler, Zxid, read_log_nodes, read_snapshot_nodes, summarize_snapshot,
 };
-use crate::host::{Host, HostError, Process};
+use crate::host::HostError;
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::offline::{SnapshotContent, SnapshotFile, hash_listing};
 use crate::transport::Deadline;
 use crate::trust;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -46,7 +45,7 @@ pub struct ServerFiles {
 
 /// Copies the files of a server into a new directory in `dir`, and verifies them together.
 pub async fn copy_server_files(
-    host: &dyn Host,
+    disk: &dyn ServerDisk,
     files: &ServerFiles,
     dir: &Path,
     deadline: Deadline,
@@ -54,7 +53,7 @@ pub async fn copy_server_files(
 ) -> Result<UnnamedSnapshot, SaveError> {
     let mut attempt = 1;
     loop {
-        let mut copy = FileCopy::create(host, dir, deadline, progress)?;
+        let mut copy = FileCopy::create(disk, dir, deadline, progress)?;
         match copy.copy_all(files).await {
             Err(SaveError::Host(HostError::NotFound(_))) if attempt < MAX_ATTEMPTS => attempt += 1,
             Err(error) => return Err(error),
@@ -121,7 +120,7 @@ pub(super) fn create_file(path: &Path) -> Result<File, SaveError> {
 }
 
 struct FileCopy<'a> {
-    host: &'a dyn Host,
+    disk: &'a dyn ServerDisk,
     made: TemporaryDirectory,
     deadline: Deadline,
     progress: &'a mut dyn FnMut(u64, Option<u64>),
@@ -130,17 +129,17 @@ struct FileCopy<'a> {
 
 impl<'a> FileCopy<'a> {
     fn create<'p: 'a>(
-        host: &'a dyn Host,
+        disk: &'a dyn ServerDisk,
         dir: &Path,
         deadline: Deadline,
         progress: &'a mut (dyn FnMut(u64, Option<u64>) + 'p),
     ) -> Result<FileCopy<'a>, SaveError> {
         let made = create_directory(dir)?;
-        Ok(FileCopy { host, made, deadline, progress, copied_bytes: 0 })
+        Ok(FileCopy { disk, made, deadline, progress, copied_bytes: 0 })
     }
 
     async fn copy_all(&mut self, files: &ServerFiles) -> Result<(), SaveError> {
-        let config = self.find_config(files).await?;
+        let config = self.disk.find_config(files, self.deadline).await?;
         let is_log_dir_known = files.log_dir.is_some() || config.is_some();
         let log_dir = match (&files.log_dir, &config) {
             (Some(dir), _) => dir.clone(),
@@ -232,7 +231,7 @@ impl<'a> FileCopy<'a> {
         dir: &Path,
         select: impl Fn(FileName) -> Option<Zxid>,
     ) -> Result<Vec<(Zxid, String)>, SaveError> {
-        let names = self.host.list_dir(dir, self.deadline).await.map_err(SaveError::Host)?;
+        let names = self.disk.list_dir(dir, self.deadline).await.map_err(SaveError::Host)?;
         let names = names.into_iter().filter_map(|name| name.into_string().ok());
         let names = names.filter(|name| !FileName::is_temporary(name));
         let mut found: Vec<(Zxid, String)> =
@@ -242,58 +241,20 @@ impl<'a> FileCopy<'a> {
     }
 
     async fn copy_if_exists(&mut self, from: &Path, below: &Path) -> Result<(), SaveError> {
-        let there = self.host.stat(from, self.deadline).await.map_err(SaveError::Host)?;
+        let there = self.disk.find_size(from, self.deadline).await.map_err(SaveError::Host)?;
         if there.is_some() { self.copy_file(from, below).await } else { Ok(()) }
     }
 
     async fn copy_file(&mut self, from: &Path, below: &Path) -> Result<(), SaveError> {
-        let size = self.host.stat(from, self.deadline).await.map_err(SaveError::Host)?;
-        let size = size.map_or(0, |about| about.size);
+        let size = self.disk.find_size(from, self.deadline).await.map_err(SaveError::Host)?;
+        let size = size.unwrap_or(0);
         check_free_space(self.made.path(), size.saturating_add(RESERVED_FREE_BYTES))?;
         let file = create_file(&self.made.path().join(below))?;
-        self.host.fetch_file(from, &file, self.deadline).await.map_err(SaveError::Host)?;
+        self.disk.fetch_file(from, &file, self.deadline).await.map_err(SaveError::Host)?;
         self.copied_bytes += file.metadata().map_err(|error| file_error("read", below, error))?.len();
         (self.progress)(self.copied_bytes, None);
         Ok(())
     }
-
-    async fn is_link_to(&self, one: &Path, other: &Path) -> bool {
-        let real =
-            (self.host.real_path(one, self.deadline).await, self.host.real_path(other, self.deadline).await);
-        matches!(real, (Ok(one), Ok(other)) if one == other)
-    }
-
-    /// The `zoo.cfg` of the process that has this data directory. Only root and the owner of the directory are believed.
-    async fn find_config(&self, files: &ServerFiles) -> Result<Option<ServerConfig>, SaveError> {
-        let about = self.host.stat(&files.data_dir, self.deadline).await.map_err(SaveError::Host)?;
-        let Some(about) = about else {
-            return Err(SaveError::Incomplete(format!("{} does not exist", files.data_dir.display())));
-        };
-        let processes = self.host.list_processes(&[], self.deadline).await.map_err(SaveError::Host)?;
-        for process in processes.iter().filter(|process| [0, about.uid].contains(&process.uid)) {
-            let Some(path) = config_path(process) else { continue };
-            let Ok(text) = self.host.read_file(&path, trust::SETTINGS_LIMIT, self.deadline).await else {
-                continue;
-            };
-            let settings = parse_settings(&crate::format::java::properties::decode_properties(&text));
-            let Some(own) = settings.get("dataDir").map(PathBuf::from) else { continue };
-            if own == files.data_dir || self.is_link_to(&own, &files.data_dir).await {
-                return Ok(Some(ServerConfig { path, settings }));
-            }
-        }
-        Ok(None)
-    }
-}
-
-struct ServerConfig {
-    path: PathBuf,
-    settings: BTreeMap<String, String>,
-}
-
-fn config_path(process: &Process) -> Option<PathBuf> {
-    let class = process.argv.iter().position(|word| SERVER_CLASSES.iter().any(|class| word == class))?;
-    let path = PathBuf::from(process.argv.get(class + 1)?);
-    if path.is_absolute() { Some(path) } else { Some(process.cwd.as_ref()?.join(path)) }
 }
 
 /// Verifies the directory as a server would read it, and makes it durable.
@@ -424,7 +385,8 @@ mod tests {
         let copy = async |log_dir: Option<PathBuf>| {
             let files = ServerFiles { data_dir: data_dir.clone(), log_dir };
             let deadline = Deadline::after(Duration::from_secs(30));
-            copy_server_files(&LocalHost, &files, &to, deadline, &mut |_, _| {}).await
+            copy_server_files(&crate::snapshot::HostDisk(&LocalHost), &files, &to, deadline, &mut |_, _| {})
+                .await
         };
         let Err(SaveError::Incomplete(why)) = copy(None).await else {
             unreachable!("its log may be elsewhere")

@@ -165,6 +165,7 @@ mod tests {
             snapshots: None,
             members: BTreeMap::from([("n2".into(), declared)]),
             found_here: false,
+            containers: None,
             lock_scope: Default::default(),
             proxy_login: None,
             dialer: Default::default(),

@@ -6,11 +6,16 @@ use super::exchange::{RawReply, connect_tcp, connect_tls, request_until_closed};
 use super::tls::TlsMaterial;
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
+use std::time::Duration;
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpStream;
 
 /// `mntr` has about 15 kB. `cons` grows with the number of clients, and is not used.
 const MAX_ANSWER_BYTES: usize = 1 << 20;
 
 const CLIENT_PORT: u16 = 2181;
+
+const NUDGE_INTERVAL: Duration = Duration::from_millis(3);
 
 /// Spellings of an address without TLS, and with it.
 const PLAINTEXT_SCHEMES: [&str; 4] = ["zk", "zookeeper", "tcp", "http"];
@@ -56,10 +61,36 @@ pub async fn ask_word(
         let host = material.server_name().unwrap_or(&address.host);
         let mut stream = connect_tls(material.client_config(&[]), host, stream, deadline).await?;
         request_until_closed(&mut stream, word.as_bytes(), MAX_ANSWER_BYTES, deadline).await
+    } else if dialer.closes_late() {
+        request_with_nudges(stream, word, deadline).await
     } else {
         request_until_closed(&mut stream, word.as_bytes(), MAX_ANSWER_BYTES, deadline).await
     };
     require_complete(reply)
+}
+
+/// Once the answer has begun, the server reads no more. Writes to it then fail when it has closed the connection, and that ends a
+/// port-forward at once.
+async fn request_with_nudges(mut stream: TcpStream, word: &str, deadline: Deadline) -> RawReply {
+    let (mut reader, mut writer) = stream.split();
+    let begun = deadline.run(async {
+        writer.write_all(word.as_bytes()).await?;
+        reader.peek(&mut [0]).await
+    });
+    let has_begun = matches!(begun.await, Some(Ok(1..)));
+    let nudge = async {
+        let began = Deadline::after(Duration::ZERO);
+        while has_begun && writer.write_all(b"\n").await.is_ok() {
+            tokio::time::sleep(began.poll_interval(NUDGE_INTERVAL)).await;
+        }
+        std::future::pending().await
+    };
+    let mut rest = tokio::io::join(reader, tokio::io::sink());
+    tokio::select! {
+        biased;
+        reply = request_until_closed(&mut rest, b"", MAX_ANSWER_BYTES, deadline) => reply,
+        never = nudge => never,
+    }
 }
 
 fn require_complete(reply: RawReply) -> Result<String, Trouble> {

@@ -14,12 +14,14 @@ use crate::target::Secret;
 use futures_util::StreamExt;
 use reqwest::Method;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use tokio::io::AsyncReadExt;
 
 /// So much of a file is sent at a time.
 const FILE_PIECE_BYTES: usize = 1 << 18;
+
+/// For the route of a stream, whose caller limits the whole wait.
+const ROUTE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// An HTTP client of one target. Each answer is limited; only [`Self::for_one_observation`] also limits their sum.
 #[derive(Debug, Clone)]
@@ -27,12 +29,38 @@ pub struct HttpClient {
     client: reqwest::Client,
     /// The addresses that receive the client certificate, and the client for all others.
     others: Option<(Arc<Recipients>, reqwest::Client)>,
-    /// By address with a route, in lower case: where its requests go, and their client.
-    routed: Arc<BTreeMap<Address, (SocketAddr, reqwest::Client)>>,
+    routed: Option<Arc<RoutedClients>>,
     /// `USER:PASSWORD`, and the addresses that receive it.
     proxy_login: Option<(Secret, Arc<Recipients>)>,
     dialer: Dialer,
     budget: Option<Budget>,
+}
+
+/// The URL of a request with a route names the route, so each address needs a client that verifies its own name.
+#[derive(Debug)]
+struct RoutedClients {
+    with_certificate: TlsMaterial,
+    without_certificate: TlsMaterial,
+    recipients: Arc<Recipients>,
+    /// By address in lower case.
+    made: Mutex<BTreeMap<Address, reqwest::Client>>,
+}
+
+impl RoutedClients {
+    fn client_for(&self, address: &Address) -> Result<reqwest::Client, Trouble> {
+        let mut made = self.made.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(client) = made.get(address) {
+            return Ok(client.clone());
+        }
+        let material = if self.recipients.contains(address) {
+            &self.with_certificate
+        } else {
+            &self.without_certificate
+        };
+        let client = build_client(material, Some(&address.host))?;
+        made.insert(address.clone(), client.clone());
+        Ok(client)
+    }
 }
 
 /// An answer of any status.
@@ -63,7 +91,7 @@ impl HttpClient {
             client: build_client(material, None)?,
             others: None,
             proxy_login: None,
-            routed: Arc::default(),
+            routed: None,
             dialer: Dialer::default(),
             budget: None,
         })
@@ -74,16 +102,17 @@ impl HttpClient {
         let (with, without, recipients) = credentials.http_material();
         let proxy_login = credentials.proxy_login.clone().map(|login| (login, recipients.clone()));
         let others = match with.client_certificate() {
-            Some(_) => Some((recipients, build_client(without, None)?)),
+            Some(_) => Some((recipients.clone(), build_client(without, None)?)),
             None => None,
         };
-        let mut routed = BTreeMap::new();
-        for (address, through) in credentials.dialer.list_routes() {
-            let client = build_client(credentials.tls_for(&address), Some(&address.host))?;
-            routed.insert(address, (through, client));
-        }
+        let routed = Some(Arc::new(RoutedClients {
+            with_certificate: with.clone(),
+            without_certificate: without.clone(),
+            recipients,
+            made: Mutex::default(),
+        }));
         let dialer = credentials.dialer.clone();
-        Ok(HttpClient { others, proxy_login, routed: Arc::new(routed), dialer, ..HttpClient::new(with)? })
+        Ok(HttpClient { others, proxy_login, routed, dialer, ..HttpClient::new(with)? })
     }
 
     /// An observation keeps what it reads from many addresses, so all its answers share one limit. The limit is never refilled:
@@ -93,48 +122,56 @@ impl HttpClient {
         Ok(HttpClient { budget, ..HttpClient::with_credentials(credentials)? })
     }
 
-    fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
-        let request = self.route_request(method, url);
+    /// See [`Dialer::limit_probe`].
+    pub fn limit_probe(&self, deadline: Deadline, limit: std::time::Duration) -> Deadline {
+        self.dialer.limit_probe(deadline, limit)
+    }
+
+    fn request(&self, method: Method, url: &str) -> Result<reqwest::RequestBuilder, Trouble> {
+        let request = self.route_request(method, url)?;
         let is_for = |recipients: &Recipients| {
             Address::parse(url, false, 80).is_ok_and(|address| recipients.contains(&address))
         };
         let login = self.proxy_login.as_ref().filter(|(_, recipients)| is_for(recipients));
-        match login.and_then(|(login, _)| login.expose().split_once(':')) {
+        Ok(match login.and_then(|(login, _)| login.expose().split_once(':')) {
             Some((user, password)) => request.basic_auth(user, Some(password)),
             None => request,
-        }
+        })
     }
 
-    fn route_request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+    fn route_request(&self, method: Method, url: &str) -> Result<reqwest::RequestBuilder, Trouble> {
         let address = Address::parse(url, false, 80).ok();
         let address = address.map(|address| Address { host: address.host.to_ascii_lowercase(), ..address });
         // In a URL, nothing marks the end of a socket's path.
-        let is_at = |socket: &&Address| {
-            socket.is_socket() && url.to_ascii_lowercase().starts_with(&(socket.url() + "/"))
-        };
-        let socket = self.routed.keys().find(is_at);
-        if let Some((address, (through, client))) =
-            socket.or(address.as_ref()).and_then(|address| self.routed.get_key_value(address))
+        let socket = self
+            .dialer
+            .list_sockets()
+            .find(|socket| url.to_ascii_lowercase().starts_with(&(socket.url() + "/")));
+        if let Some(address) = socket.as_ref().or(address.as_ref())
+            && let Some((routed, through)) = self.routed.as_ref().zip(self.dialer.find_route(address))
         {
-            let path = match socket {
+            let path = match &socket {
                 Some(socket) => &url[socket.url().len() + 1..],
                 None => url.splitn(4, '/').nth(3).unwrap_or_default(),
             };
-            let url = format!("{}/{path}", address.at_socket(*through).url());
-            return client.request(method, url).header(reqwest::header::HOST, address.http_host());
+            let url = format!("{}/{path}", address.at_socket(through).url());
+            return Ok(routed
+                .client_for(address)?
+                .request(method, url)
+                .header(reqwest::header::HOST, address.http_host()));
         }
-        match &self.others {
+        let client = match &self.others {
             Some((recipients, other)) if address.is_none_or(|address| !recipients.contains(&address)) => {
                 other
             }
             _ => &self.client,
-        }
-        .request(method, url)
+        };
+        Ok(client.request(method, url))
     }
 
     /// No HTTP status is an error.
     pub async fn get(&self, url: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
-        self.send(self.request(Method::GET, url), append, deadline).await
+        self.send(self.request(Method::GET, url)?, append, deadline).await
     }
 
     /// The header may hold a secret. No HTTP status is an error.
@@ -144,14 +181,15 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.request(Method::GET, url), header)?;
+        let request = add_secret_header(self.request(Method::GET, url)?, header)?;
         self.send(request, append, deadline).await
     }
 
     /// For data that goes to disk: its length is not limited here. Ends when the headers have come. The header may hold a secret.
     /// No HTTP status is an error.
     pub async fn open_stream(&self, url: &str, header: Option<(&str, &str)>) -> Result<HttpStream, Trouble> {
-        let request = add_secret_header(self.request(Method::GET, url), header)?;
+        let request = add_secret_header(self.request(Method::GET, url)?, header)?;
+        let request = self.check_route(request, Deadline::after(ROUTE_TIMEOUT)).await?;
         let response = request.send().await.map_err(|error| classify_http_error(&error))?;
         Ok(HttpStream { response, budget: self.budget.clone() })
     }
@@ -164,7 +202,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.request(Method::PUT, url).body(body.to_vec()), header)?;
+        let request = add_secret_header(self.request(Method::PUT, url)?.body(body.to_vec()), header)?;
         self.send(request, append, deadline).await
     }
 
@@ -182,7 +220,7 @@ impl HttpClient {
             piece.truncate(count);
             Ok::<_, std::io::Error>((count > 0).then_some((piece, file)))
         });
-        let request = self.request(Method::PUT, url).body(reqwest::Body::wrap_stream(pieces));
+        let request = self.request(Method::PUT, url)?.body(reqwest::Body::wrap_stream(pieces));
         self.send(add_secret_header(request, header)?, append, deadline).await
     }
 
@@ -194,7 +232,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.request(Method::POST, url).body(body.to_vec()), header)?;
+        let request = add_secret_header(self.request(Method::POST, url)?.body(body.to_vec()), header)?;
         self.send(request, append, deadline).await
     }
 
@@ -205,7 +243,7 @@ impl HttpClient {
         header: Option<(&str, &str)>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = add_secret_header(self.request(Method::DELETE, url), header)?;
+        let request = add_secret_header(self.request(Method::DELETE, url)?, header)?;
         self.send(request, append, deadline).await
     }
 
@@ -219,7 +257,7 @@ impl HttpClient {
     ) -> Result<HttpResponse, Trouble> {
         let mut lines = LineFilter { begun: Vec::new(), wanted };
         let mut answer = self
-            .send(self.request(Method::GET, url), |piece, body| lines.push(piece, body), deadline)
+            .send(self.request(Method::GET, url)?, |piece, body| lines.push(piece, body), deadline)
             .await?;
         lines.finish(&mut answer.body);
         Ok(answer)
@@ -237,7 +275,20 @@ impl HttpClient {
         body: &serde_json::Value,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        self.send(self.request(Method::POST, url).json(body), append, deadline).await
+        self.send(self.request(Method::POST, url)?.json(body), append, deadline).await
+    }
+
+    async fn check_route(
+        &self,
+        request: reqwest::RequestBuilder,
+        deadline: Deadline,
+    ) -> Result<reqwest::RequestBuilder, Trouble> {
+        let (client, request) = request.build_split();
+        let request = request.map_err(|error| classify_http_error(&error))?;
+        if let Ok(socket) = request.url().authority().parse() {
+            await_connection(self.dialer.check_route(socket), deadline).await?;
+        }
+        Ok(reqwest::RequestBuilder::from_parts(client, request))
     }
 
     async fn send(
@@ -246,12 +297,7 @@ impl HttpClient {
         keep: impl FnMut(&[u8], &mut Vec<u8>),
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let (client, request) = request.build_split();
-        let request = request.map_err(|error| classify_http_error(&error))?;
-        if let Ok(socket) = request.url().authority().parse() {
-            await_connection(self.dialer.check_route(socket), deadline).await?;
-        }
-        let request = reqwest::RequestBuilder::from_parts(client, request);
+        let request = self.check_route(request, deadline).await?;
         let answer = deadline.run(fetch_response(request, keep, self.budget.as_ref())).await;
         answer.unwrap_or_else(|| Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")))
     }
@@ -402,71 +448,4 @@ fn classify_http_error(error: &reqwest::Error) -> Trouble {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::facts::BackendKind;
-    use crate::target::Target;
-    use std::io::{Read, Write};
-    use std::time::Duration;
-
-    /// Returns the URL of a server whose answers are as long as one answer may be.
-    fn serve_longest_answers() -> String {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-        let url = format!("http://{}", listener.local_addr().expect("an address"));
-        std::thread::spawn(move || {
-            let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {MAX_BODY_BYTES}\r\n\r\n");
-            let answer = [head.into_bytes(), vec![b' '; MAX_BODY_BYTES]].concat();
-            for mut client in listener.incoming().flatten() {
-                while matches!(client.read(&mut [0; 4096]), Ok(1..)) && client.write_all(&answer).is_ok() {}
-            }
-        });
-        url
-    }
-
-    #[tokio::test]
-    async fn only_the_client_of_an_observation_can_be_used_up() {
-        crate::transport::tls::install_provider();
-        let mut target = Target {
-            name: "test".into(),
-            backend: BackendKind::Consul,
-            endpoints: Vec::new(),
-            tls: Default::default(),
-            auth: None,
-            kubernetes_prefix: None,
-            snapshots: None,
-            members: Default::default(),
-            found_here: false,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
-        };
-        let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");
-        let clients = [
-            (HttpClient::new(&TlsMaterial::anonymous()), true),
-            (HttpClient::with_credentials(&credentials), true),
-            (HttpClient::for_one_observation(&credentials), false),
-        ];
-        for (client, lasts) in clients {
-            let client = client.expect("a client");
-            let url = serve_longest_answers();
-            let deadline = Deadline::after(Duration::from_secs(90));
-            for _ in 0..MAX_TOTAL_BYTES / MAX_BODY_BYTES {
-                client.get(&url, deadline).await.expect("within the limit");
-            }
-            assert_eq!(client.get(&url, deadline).await.is_ok(), lasts);
-        }
-    }
-
-    #[test]
-    fn lines_are_the_same_however_the_answer_is_cut() {
-        let page = b"keep one\ndrop\nkeep two\n\nkeep three";
-        for cut in 0..page.len() {
-            let mut lines = LineFilter { begun: Vec::new(), wanted: |line: &[u8]| line.starts_with(b"keep") };
-            let mut body = Vec::new();
-            lines.push(&page[..cut], &mut body);
-            lines.push(&page[cut..], &mut body);
-            lines.finish(&mut body);
-            assert_eq!(String::from_utf8_lossy(&body), "keep one\nkeep two\nkeep three\n", "cut at {cut}");
-        }
-    }
-}
+mod tests;

@@ -29,6 +29,7 @@ pub(super) fn crypto_provider() -> Arc<CryptoProvider> {
 }
 
 /// TLS material, read once.
+#[derive(Clone)]
 pub struct TlsMaterial {
     roots: Option<Arc<RootCertStore>>,
     trust: Arc<TrustedRoots>,
@@ -57,7 +58,7 @@ impl TlsMaterial {
         TlsMaterial::load_through(files, read_tls_file)
     }
 
-    /// For certificates that are not in files: `read` gets what errors call it, and its name in `files`.
+    /// `read` gets what errors call a file of this machine, and its name in `files`.
     pub fn load_through(
         files: &TlsFiles,
         read: impl Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError>,

@@ -84,14 +84,14 @@ pub(crate) struct TlsReader<'a> {
 impl TlsReader<'_> {
     /// A directory counts with each file in it that holds certificates, as in `CONSUL_CAPATH`.
     pub(super) fn read_roots(&self, path: &Path) -> Result<RootCertStore, TlsFileError> {
-        let contents = match std::fs::read_dir(path) {
-            Ok(entries) => {
+        let contents = match self.files.in_memory.get(path).is_none().then(|| std::fs::read_dir(path)) {
+            Some(Ok(entries)) => {
                 let files = entries.flatten().map(|entry| entry.path()).filter(|file| file.is_file());
                 let found = files.filter_map(|file| self.decode(CA_FILE, &file, false).ok());
                 let certificates = found.flat_map(|found| found.certificates).collect();
                 Contents { certificates, other: Some("is a directory without one".into()), keys: Vec::new() }
             }
-            Err(_) => self.decode(CA_FILE, path, false)?,
+            Some(Err(_)) | None => self.decode(CA_FILE, path, false)?,
         };
         let mut store = RootCertStore::empty();
         match store.add_parsable_certificates(require_certificates(CA_FILE, path, contents)?) {
@@ -147,8 +147,12 @@ impl TlsReader<'_> {
             .or_else(first)
     }
 
+    fn read_file(&self, what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
+        self.files.in_memory.get(path).map_or_else(|| (self.read)(what, path), |content| Ok(content.to_vec()))
+    }
+
     fn decode(&self, what: &'static str, path: &Path, needs_keys: bool) -> Result<Contents, TlsFileError> {
-        let bytes = (self.read)(what, path)?;
+        let bytes = self.read_file(what, path)?;
         let decode = |password: Option<&str>| Decoder { password, needs_keys }.decode(&bytes);
         let has_own = what != CA_FILE || self.files.truststore_password.is_some();
         // Only a file that needs a password makes it read one.
@@ -185,7 +189,7 @@ impl TlsReader<'_> {
             (_, Some(file)) => (KEY_STORE_PASSWORD, file),
             _ => return Ok(None),
         };
-        let bytes = (self.read)(what, file)?;
+        let bytes = self.read_file(what, file)?;
         let wanted = if opens == CA_FILE { "ssl.truststore.password" } else { "ssl.keystore.password" };
         let properties = decode_properties(&bytes);
         let is_wanted =

@@ -12,12 +12,18 @@ pub fn classify_error(error: &(dyn Error + 'static)) -> Option<Trouble> {
     let mut cause = Some(error);
     let mut found = None;
     while let Some(error) = cause {
+        if let Some(trouble) = error.downcast_ref::<Trouble>() {
+            return Some(trouble.clone());
+        }
         if let Some(tls) = error.downcast_ref::<TlsError>() {
             return Some(from_tls_error(tls));
         }
         if let Some(io) = error.downcast_ref::<io::Error>() {
             // An io::Error does not return the TLS error inside it as its source().
             if let Some(inner) = io.get_ref() {
+                if let Some(trouble) = inner.downcast_ref::<Trouble>() {
+                    return Some(trouble.clone());
+                }
                 if let Some(tls) = inner.downcast_ref::<TlsError>() {
                     return Some(from_tls_error(tls));
                 }

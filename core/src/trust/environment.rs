@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::process::Command;
 
 /// Variables in which quorate and the clients of etcd and Consul are given secrets.
-const SECRET_VARIABLES: [&str; 4] =
+pub const SECRET_VARIABLES: [&str; 4] =
     ["ETCDCTL_USER", "ETCDCTL_PASSWORD", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"];
 
 /// A command with the environment of this process, but without the secrets in it.

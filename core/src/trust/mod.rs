@@ -12,10 +12,10 @@ mod secrets;
 pub use config::{ConfigError, SystemAccounts, find_foreign_writer, may_run, read_config};
 pub use connections::is_own_connection;
 pub use destination::Destination;
-pub use environment::{async_command, command};
+pub use environment::{SECRET_VARIABLES, async_command, command};
 pub use files::{
     RECORD_LIMIT, SETTINGS_LIMIT, open_directory, open_regular, parse_utf8, read_given, read_limited,
     read_properties, read_record, read_text, read_to_limit,
 };
 pub use ownership::{ForeignWriter, PathEntry, TrustedUsers};
-pub use secrets::redact_arguments;
+pub use secrets::{redact_arguments, redact_variables};

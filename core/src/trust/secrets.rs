@@ -38,6 +38,20 @@ fn is_secret_flag(flag: &str) -> bool {
     name != "auth-token" && ends.iter().any(|end| name.ends_with(end))
 }
 
+/// The `ETCD_` variables by the flag that each one sets, without secrets. etcd ignores empty ones (pkg/flags/flag.go
+/// `setFlagFromEnv`).
+pub fn redact_variables(
+    variables: impl IntoIterator<Item = (String, String)>,
+) -> std::collections::BTreeMap<String, String> {
+    let to_flag = |(name, value): (String, String)| {
+        let flag = name.strip_prefix("ETCD_")?.to_ascii_lowercase().replace('_', "-");
+        let argument = redact_arguments(vec![format!("--{flag}={value}")]).pop()?;
+        let (_, value) = argument.split_once('=').filter(|(_, value)| !value.is_empty())?;
+        Some((flag, value.to_owned()))
+    };
+    variables.into_iter().filter_map(to_flag).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

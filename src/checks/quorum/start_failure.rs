@@ -1,4 +1,5 @@
 mod diagnosis;
+mod obstacles;
 #[cfg(test)]
 mod tests;
 
@@ -157,6 +158,9 @@ fn describe_start(machine: &MemberMachine, is_only_step: bool) -> String {
                     None => format!("{start}: `{line}`."),
                 }
             }
+            None if machine.container.is_some() => format!(
+                "{start}: its pod has no volume that lasts, or a hook, so see `quorate runbook show pods` first."
+            ),
             None => "Its service starts it again within 5 minutes.".to_owned(),
         },
         None => format!("{start}."),
@@ -176,6 +180,10 @@ fn describe_stop(machine: &MemberMachine) -> String {
 fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts) -> String {
     let is_listed = facts.members.iter().any(|member| member.name == name || member.name.is_empty());
     match quorum::assess_quorum(facts).state {
+        state if machine.container.is_some() && !state.is_serving() => {
+            "Keep all volumes, and do not scale to 0: `quorate runbook show pods`.".to_owned()
+        }
+        _ if machine.container.is_some() => "It needs new data from the other members: `quorate runbook show pods`.".to_owned(),
         state if state.is_serving() && is_listed => {
             let member = facts.members.iter().find(|member| member.name == name);
             let nameless: Vec<&Member> = facts.members.iter().filter(|member| member.name.is_empty()).collect();

@@ -30,6 +30,13 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
+    let containers = || facts.workload.iter().flat_map(|workload| &workload.containers);
+    let unread = containers()
+        .filter(|container| container.node.is_some())
+        .find_map(|container| container.zone.reason());
+    if let Some(why) = unread.filter(|_| !facts.zones_declared) {
+        return Outcome::unknown(format!("the zones of the nodes: {why}"), Severity::Warning);
+    }
     if !facts.zones_declared {
         return Outcome::NotApplicable(
             "no zones are declared in the config file: set members.NAME.zone".into(),
@@ -47,6 +54,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let mut zones: BTreeMap<&str, Vec<&Member>> = BTreeMap::new();
     let mut tally = each_member(facts.voters(), Severity::Warning, |member, tally| match &member.zone {
         Some(zone) => zones.entry(zone).or_default().push(member),
+        None if facts.workload.is_some() => {
+            tally.add_gap("its pod is on no node with a zone", Severity::Warning)
+        }
         None => tally.add_gap("its zone is not declared in the config file", Severity::Warning),
     });
     let needed = quorum::majority_size(voters);

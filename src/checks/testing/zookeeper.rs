@@ -68,6 +68,7 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            workload: None,
             drills: None,
             unlisted: Vec::new(),
             members,

@@ -11,7 +11,8 @@ pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct Gate {
     pub(super) selection: Selection,
     pub(super) fail_on: FailOn,
-    pub(super) timeout: Duration,
+    /// `None` for the default.
+    pub(super) timeout: Option<Duration>,
 }
 
 impl Gate {
@@ -31,7 +32,7 @@ impl Gate {
             Some(FailOn::Never) if args.before_restart.is_some() => FailOn::Critical,
             fail_on => fail_on.unwrap_or(FailOn::Critical),
         };
-        let timeout = args.timeout.or(declared.and_then(|gate| gate.timeout)).unwrap_or(DEFAULT_TIMEOUT);
+        let timeout = args.timeout.or(declared.and_then(|gate| gate.timeout));
         Ok(Gate { selection, fail_on, timeout })
     }
 }

@@ -114,6 +114,15 @@ fn compare_cluster(
     context: &Context,
 ) -> Result<Vec<ComparedSetting>, Failure> {
     let facts = observe_cluster(settings.open_backend(target)?.as_ref(), context)?;
+    if let Some(containers) = &target.containers {
+        let answering = facts.common.answering_servers().count();
+        return Ok(vec![ComparedSetting {
+            key: format!("clusters.{}.endpoints", target.name),
+            result: if answering > 0 { ComparisonResult::Same } else { ComparisonResult::Unknown },
+            declared: Some(containers.url.clone()),
+            found: Some(format!("{answering} of {} servers answer", target.endpoints.len())),
+        }]);
+    }
     let hosts: BTreeMap<String, HostSpec> = target
         .members
         .iter()

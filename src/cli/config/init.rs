@@ -15,7 +15,7 @@ use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::render::escape;
 use crate::service::ServiceManager;
-use crate::target::{Auth, DeclaredMember, Target};
+use crate::target::{Auth, Containers, DeclaredMember, Target};
 use crate::value::format_count;
 use clap::Args;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,6 +65,10 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
         return Err(Failure::usage("config init writes one cluster at a time").hint("give one target"));
     };
     let mut facts = observe_cluster(settings.open_backend(target)?.as_ref(), context)?;
+    if target.containers.is_some() {
+        // They are found again each time.
+        facts.common.members.clear();
+    }
     replace_loopback_endpoints(target, &mut facts.common.members)?;
     let hosts = choose_hosts(target, &facts, args.ssh.as_deref());
     let machines = inspect_machines(target, &hosts)?;
@@ -144,6 +148,7 @@ fn draw_config(
     let mut listed = BTreeSet::new();
     let mut own: Vec<String> = members.iter().filter_map(|member| client_url(member, target)).collect();
     own.retain(|url| listed.insert(url.clone()));
+    own.extend(target.containers.iter().map(|containers| containers.url.clone()));
     let endpoints = if own.is_empty() { &target.endpoints } else { &own };
     let mut text = format!(
         "# Written by `quorate config init` on {today}. `quorate config check` finds what is no longer true.\n\
@@ -153,7 +158,10 @@ fn draw_config(
         quote_string(target.backend.name()),
         endpoints.iter().map(|url| quote_string(url)).collect::<Vec<_>>().join(", ")
     );
-    text.push_str(&draw_credentials(target));
+    match &target.containers {
+        Some(containers) => text.push_str(&draw_access(containers)),
+        None => text.push_str(&draw_credentials(target)),
+    }
     for member in &members {
         // etcd allows several members with one name. What was found under that name may belong to any of them.
         let is_unique = members.iter().filter(|other| other.label() == member.label()).count() == 1;
@@ -176,6 +184,22 @@ fn client_url(member: &Member, target: &Target) -> Option<String> {
         .chain(&member.client_urls)
         .find(|url| parse_endpoint(target.backend, url).is_ok())
         .cloned()
+}
+
+fn draw_access(containers: &Containers) -> String {
+    let find = |name: &str| containers.options.iter().find_map(|option| option.strip_prefix(name));
+    let kubeconfig = find("--kubeconfig=")
+        .map(|path| format!("kubeconfig = {}\n", quote_path(std::path::Path::new(path))));
+    let context = match find("--context=") {
+        Some(name) => format!("context = {}\n", quote_string(name)),
+        None if containers.url.starts_with("k8s://") => {
+            "# context = \"…\"   # without it, the current context of kubectl counts\n".to_owned()
+        }
+        None => {
+            "# docker_host = \"ssh://USER@HOST\"   # if the containers are on another machine\n".to_owned()
+        }
+    };
+    kubeconfig.unwrap_or_default() + &context
 }
 
 fn draw_credentials(target: &Target) -> String {
@@ -287,6 +311,7 @@ mod tests {
             snapshots: None,
             members: BTreeMap::new(),
             found_here: false,
+            containers: None,
             lock_scope: Default::default(),
             proxy_login: None,
             dialer: Default::default(),

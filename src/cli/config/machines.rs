@@ -29,7 +29,7 @@ pub(super) fn observe_cluster(backend: &dyn Backend, context: &Context) -> Resul
     let options = ObserveOptions {
         timeout: OBSERVE_TIMEOUT,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: context.state_dir(),
         now: context.now(),

@@ -5,7 +5,7 @@ use crate::cli::lock::errors::{describe_error, diagnose_error};
 use crate::cli::lock::session::{
     LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals,
 };
-use crate::cli::lock::{KubernetesArgs, LockCluster, keep_last, lock_operand, open_cluster, parse_name};
+use crate::cli::lock::{LockCluster, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs};
 use crate::config::values::duration;
@@ -45,8 +45,6 @@ pub(in crate::cli) struct RunArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
-    kubernetes: KubernetesArgs,
-    #[command(flatten)]
     lock: LockOptions,
     /// Run COMMAND once in each period, on whichever machine leads
     #[arg(long, value_parser = duration, value_name = "DURATION")]
@@ -69,7 +67,7 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
 fn run_terms(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "name")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
-    let cluster = open_cluster(&target, &args.kubernetes, context)?;
+    let cluster = open_cluster(&target, context)?;
     let candidate = Candidate { args, cluster: &cluster, request: &request, context };
     run_with_signals(context, async |signals| candidate.run(signals).await)
 }

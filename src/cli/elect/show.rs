@@ -2,7 +2,7 @@
 
 use super::record::RunRecord;
 use crate::cli::lock::errors::diagnose_error;
-use crate::cli::lock::{ClientReport, KubernetesArgs, LockCluster, lock_operand, open_cluster, parse_name};
+use crate::cli::lock::{ClientReport, LockCluster, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::Failure;
@@ -29,8 +29,6 @@ use std::time::Duration;
 pub(in crate::cli) struct ShowArgs {
     #[command(flatten)]
     target: TargetArgs,
-    #[command(flatten)]
-    kubernetes: KubernetesArgs,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
@@ -60,7 +58,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) fn run(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "name")?;
     let name = parse_name(&name)?;
-    let cluster = open_cluster(&target, &args.kubernetes, context)?;
+    let cluster = open_cluster(&target, context)?;
     match block_on(read_election(&cluster, &name))? {
         Ok(report) => context.answer(args.output, &report, |page| write_election(&report, page)),
         Err(error) => Err(block_on(diagnose_error(error, &cluster, context))?),

@@ -34,7 +34,7 @@ async fn find_wrong_setting(cluster: &LockCluster, context: &Context) -> Option<
     let options = ObserveOptions {
         timeout: DIAGNOSIS_TIMEOUT,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: None,
         now: context.now(),

@@ -2,7 +2,7 @@
 
 use super::errors::diagnose_error;
 use super::session::{LockOptions, apply_renewal_pause, exit_code, finish, run_command, run_with_signals};
-use super::{KubernetesArgs, LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
+use super::{LockCluster, WAIT_TIMED_OUT, keep_last, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, report_failure};
 use crate::config::values::duration;
@@ -52,8 +52,6 @@ pub(in crate::cli) struct ExecArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
-    kubernetes: KubernetesArgs,
-    #[command(flatten)]
     lock: LockOptions,
     /// Maximum wait for the lock; 0 does not wait [default: no limit]
     ///
@@ -79,7 +77,7 @@ pub(super) fn run(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
 fn run_locked(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "lock")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
-    let cluster = open_cluster(&target, &args.kubernetes, context)?;
+    let cluster = open_cluster(&target, context)?;
     run_with_signals(context, async |signals| run_when_free(args, &cluster, &request, signals, context).await)
 }
 

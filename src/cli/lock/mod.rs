@@ -8,18 +8,17 @@ mod show;
 
 pub(super) use show::{ClientReport, LockShowReport};
 
-use super::settings::load_settings;
+use super::settings::{load_settings, open_api_server};
 use super::{Context, TargetArgs};
 use crate::failure::Failure;
-use crate::lock::kubernetes::{KubernetesAccess, KubernetesLocks};
+use crate::lock::kubernetes::KubernetesLocks;
 use crate::lock::{LockName, LockService};
 use crate::quote;
 use crate::suggest::{check_hint, suggest_command};
 use crate::target::Target;
 use clap::builder::Resettable;
-use clap::{Arg, Args, Subcommand};
+use clap::{Arg, Subcommand};
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
 
 /// The verbs of `quorate lock`.
 #[derive(Debug, Subcommand)]
@@ -59,21 +58,13 @@ pub(super) fn lock_operand(words: Arg) -> Arg {
     words.help("Name of the lock; optionally its cluster first").long_help(Resettable::Reset)
 }
 
-/// For locks in Kubernetes.
-#[derive(Debug, Args)]
-pub(super) struct KubernetesArgs {
-    /// Kubeconfig for TARGET k8s://NAMESPACE [default: $KUBECONFIG, ~/.kube/config, or the pod's own account]
-    #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = "Connection options")]
-    kubeconfig: Option<PathBuf>,
-}
-
 /// The cluster that a command is about.
 pub(super) struct LockCluster {
     pub(super) locks: Box<dyn LockService>,
     pub(super) name: String,
     /// `etcd`, `zookeeper`, `consul`, `kubernetes`.
     pub(super) system: &'static str,
-    /// `None` for Kubernetes, which the other commands do not know.
+    /// `None` for Leases.
     target: Option<Target>,
 }
 
@@ -99,15 +90,17 @@ impl LockCluster {
     }
 }
 
-pub(super) fn open_cluster(
-    args: &TargetArgs,
-    kubernetes: &KubernetesArgs,
-    context: &Context,
-) -> Result<LockCluster, Failure> {
-    if let [target] = args.targets.as_slice()
-        && let Some(namespace) = target.strip_prefix("k8s://")
+pub(super) fn open_cluster(args: &TargetArgs, context: &Context) -> Result<LockCluster, Failure> {
+    let of_plugin = context
+        .kubectl
+        .as_ref()
+        .filter(|_| args.endpoints.is_empty())
+        .map(|kubectl| kubectl.namespace.to_url());
+    if let Some(target) = args.targets.first().or(of_plugin.as_ref()).filter(|_| args.targets.len() <= 1)
+        && let Some(namespace) = target.strip_prefix("k8s://").map(|rest| rest.trim_end_matches('/'))
+        && !namespace.contains('/')
     {
-        return open_kubernetes(namespace.trim_end_matches('/'), kubernetes, context);
+        return open_kubernetes(namespace, args, context);
     }
     let settings = load_settings(args, context)?;
     let [target] = settings.targets.as_slice() else {
@@ -121,44 +114,15 @@ pub(super) fn open_cluster(
     })
 }
 
-fn open_kubernetes(
-    namespace: &str,
-    args: &KubernetesArgs,
-    context: &Context,
-) -> Result<LockCluster, Failure> {
-    crate::transport::tls::install_provider();
-    let files = args.kubeconfig.clone().map_or_else(|| find_kubeconfigs(context), |file| vec![file]);
-    let access = match (
-        files.as_slice(),
-        context.var("KUBERNETES_SERVICE_HOST"),
-        context.var("KUBERNETES_SERVICE_PORT"),
-    ) {
-        ([_, ..], _, _) => KubernetesAccess::from_kubeconfig(&files, namespace, context.sudo_uid()),
-        ([], Some(host), Some(port)) => KubernetesAccess::from_pod(host, port, namespace),
-        _ => Err("there is no kubeconfig, and this is not a pod".to_owned()),
-    };
-    let access =
-        access.map_err(|why| Failure::usage(why).hint("name a kubeconfig with --kubeconfig FILE"))?;
+fn open_kubernetes(namespace: &str, args: &TargetArgs, context: &Context) -> Result<LockCluster, Failure> {
+    let api = open_api_server(&args.api_access(context), context)?;
+    let namespace = if namespace.is_empty() { api.namespace.clone() } else { namespace.to_owned() };
     Ok(LockCluster {
-        name: format!("k8s://{}", access.namespace),
+        name: format!("k8s://{namespace}"),
         system: "kubernetes",
-        locks: Box::new(KubernetesLocks::new(access, context.now())),
+        locks: Box::new(KubernetesLocks::new(api, namespace, context.now())),
         target: None,
     })
-}
-
-/// As kubectl, it skips files that do not exist. If no file of $KUBECONFIG exists, they are returned for the error.
-fn find_kubeconfigs(context: &Context) -> Vec<PathBuf> {
-    let named = context.var("KUBECONFIG").unwrap_or_default().split(':').filter(|path| !path.is_empty());
-    let (found, missing): (Vec<_>, Vec<_>) = named.map(PathBuf::from).partition(|path| path.exists());
-    if !found.is_empty() {
-        return found;
-    }
-    if !missing.is_empty() {
-        return missing;
-    }
-    let own = context.var("HOME").map(|home| Path::new(home).join(".kube/config"));
-    own.into_iter().filter(|path| path.exists()).collect()
 }
 
 pub(super) fn parse_name(name: &str) -> Result<LockName, Failure> {

@@ -1,7 +1,7 @@
 //! `quorate lock release --force`.
 
 use super::errors::{describe_error, diagnose_error};
-use super::{KubernetesArgs, LockCluster, lock_operand, open_cluster, parse_name};
+use super::{LockCluster, lock_operand, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, split_operand};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::consent::{Consent, ConsentRequest};
@@ -29,8 +29,6 @@ use std::time::Duration;
 pub(in crate::cli) struct ReleaseArgs {
     #[command(flatten)]
     target: TargetArgs,
-    #[command(flatten)]
-    kubernetes: KubernetesArgs,
     /// Take the lock from a holder that is still alive
     #[arg(long)]
     force: bool,
@@ -47,7 +45,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) fn run(args: &ReleaseArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_operand(&args.target, "lock")?;
     let name = parse_name(&name)?;
-    let cluster = open_cluster(&target, &args.kubernetes, context)?;
+    let cluster = open_cluster(&target, context)?;
     block_on(release_lock(args, &cluster, &name, context))?
 }
 

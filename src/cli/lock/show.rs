@@ -1,7 +1,7 @@
 //! `quorate lock show`.
 
 use super::errors::diagnose_error;
-use super::{KubernetesArgs, LockCluster, open_cluster, parse_name};
+use super::{LockCluster, open_cluster, parse_name};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument, load_config};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::failure::Failure;
@@ -30,8 +30,6 @@ use std::time::Duration;
 pub(in crate::cli) struct ShowArgs {
     #[command(flatten)]
     target: TargetArgs,
-    #[command(flatten)]
-    kubernetes: KubernetesArgs,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
@@ -106,7 +104,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) fn run(args: &ShowArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_words(&args.target, context)?;
-    let cluster = open_cluster(&target, &args.kubernetes, context)?;
+    let cluster = open_cluster(&target, context)?;
     let name = name.as_deref().map(parse_name).transpose()?;
     match block_on(read_locks(&cluster, name))? {
         Ok(report) => context.answer(args.output, &report, |page| write_locks(&report, page)),

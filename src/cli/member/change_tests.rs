@@ -153,6 +153,7 @@ fn run_changes(
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        containers: None,
         lock_scope: Default::default(),
         proxy_login: None,
         dialer: Default::default(),

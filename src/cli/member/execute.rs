@@ -263,6 +263,7 @@ mod tests {
             snapshots: None,
             members: Default::default(),
             found_here: false,
+            containers: None,
             lock_scope: Default::default(),
             proxy_login: None,
             dialer: Default::default(),

@@ -71,7 +71,7 @@ pub(super) fn run(args: &CommitArgs, context: &Context) -> Result<u8, Failure> {
     let options = ObserveOptions {
         timeout: OBSERVE_TIMEOUT,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: None,
         now: context.now(),

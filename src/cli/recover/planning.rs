@@ -51,6 +51,13 @@ pub(super) fn make_plan(
     purpose: PlanPurpose,
     context: &Context,
 ) -> Result<PlannedRecovery, Failure> {
+    if let Some(containers) = &target.containers {
+        return Err(Failure::refused(format!(
+            "quorate cannot recover {}: its members are in containers",
+            containers.url
+        ))
+        .hint("delete no volume, and do not scale it to 0: `quorate runbook show pods` says what is safe"));
+    }
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     check_options(args, target.backend)?;
     refuse_newer_files(&target, args.snapshot.as_deref(), context)?;

@@ -33,7 +33,7 @@ pub(super) fn open_driver(
     let mut look = planning::observe_options(context.state_dir(), context.now());
     if !is_recovery {
         look = observe_options(context);
-        look.keyring = plan.purpose == crate::plan::Purpose::Restart;
+        look.for_checks = plan.purpose == crate::plan::Purpose::Restart;
     }
     let driver =
         LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;

@@ -181,6 +181,7 @@ fn make_target(
         snapshots: None,
         members: Default::default(),
         found_here: false,
+        containers: None,
         dialer: Default::default(),
     })
 }

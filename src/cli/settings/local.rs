@@ -1,10 +1,12 @@
 //! The target without a target: the server of this machine.
 
+use super::containers::ContainerSearch;
 use super::{TargetArgs, credentials, no_target_hint};
 use crate::cli::{Context, block_on};
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
+use crate::host::path_map::PathMap;
 use crate::inventory::{self, InstalledServer};
 use crate::suggest::{ad_hoc_name, suggest_command};
 use crate::target::{Target, TlsFiles};
@@ -15,10 +17,38 @@ use std::time::Duration;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Finds the server that runs, or is to run, on this machine. Of several clusters, none is chosen.
-pub(super) fn find_local_target(args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
+pub(super) fn find_local_target(
+    args: &TargetArgs,
+    context: &Context,
+    containers: &mut ContainerSearch<'_>,
+) -> Result<Target, Failure> {
     let search =
         inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
     let found = block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?;
+    // A server in a container is found as a process too, if root runs it, but then without its peers and its log.
+    if found
+        .servers
+        .iter()
+        .all(|server| server.member.service.is_none() && server.paths != PathMap::default())
+    {
+        match containers.find_local_targets()?.as_slice() {
+            [] => {}
+            [only] => {
+                context.notify(&format!("this machine has {} in {}", only.backend.name(), only.name));
+                return Ok(only.clone());
+            }
+            several => {
+                let failure = Failure::usage(format!(
+                    "no target, and containers of {} clusters were found here",
+                    several.len()
+                ));
+                let hint = |target: &Target| {
+                    format!("for {}: `{}`", target.backend.name(), suggest_command("check", target, &[]))
+                };
+                return Err(several.iter().map(hint).fold(failure, Failure::hint));
+            }
+        }
+    }
     let mut targets: Vec<(Target, Vec<InstalledServer>)> = Vec::new();
     for servers in group_by_cluster(found.servers) {
         targets.push((make_target(&servers, args, context)?, servers));
@@ -84,6 +114,7 @@ fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context
         snapshots: None,
         members: servers.iter().map(|server| (server.name.clone(), server.member.clone())).collect(),
         found_here: false,
+        containers: None,
         dialer: Default::default(),
     })
 }

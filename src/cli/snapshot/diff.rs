@@ -196,7 +196,7 @@ fn compare_with_cluster(
     let options = ObserveOptions {
         timeout,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: None,
         now: context.now(),

@@ -112,7 +112,7 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
     let options = ObserveOptions {
         timeout: args.timeout,
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: None,
         now: context.now(),

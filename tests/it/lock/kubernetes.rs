@@ -5,7 +5,8 @@ use super::interleavings::interleave;
 use super::{ETCD, exclude_each_other, lock_exec};
 use crate::cluster::{Cluster, CommandResult, wait};
 use quorate::drill::proxy::Proxy;
-use quorate::lock::kubernetes::{KubernetesAccess, KubernetesLocks};
+use quorate::kubernetes::{ApiAccess, ApiServer, Surroundings};
+use quorate::lock::kubernetes::KubernetesLocks;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
@@ -90,9 +91,11 @@ fn a_lease_is_a_lock() {
 
 fn no_update_is_lost_in_any_order() {
     let (_cluster, path) = start_api_server();
-    quorate::transport::tls::install_provider();
-    let access = KubernetesAccess::from_kubeconfig(&[path], "default", None).expect("the lab's kubeconfig");
-    interleave(&KubernetesLocks::new(access, jiff::Timestamp::now()), "kubernetes");
+    let around = Surroundings { env: &Default::default(), sudo_uid: None, has_terminal: false };
+    let api = ApiServer::open(&ApiAccess { kubeconfig: Some(path), context: None }, around);
+    let locks =
+        KubernetesLocks::new(api.expect("the lab's kubeconfig"), "default".into(), jiff::Timestamp::now());
+    interleave(&locks, "kubernetes");
 }
 
 cases!(no_update_is_lost_in_any_order {} matrix { lease() });

@@ -54,6 +54,7 @@ fn open_first_member(cluster: &Cluster, backend: BackendKind) -> Box<dyn LockSer
         snapshots: None,
         members: Default::default(),
         found_here: false,
+        containers: None,
         lock_scope: Default::default(),
         proxy_login: None,
         dialer: Default::default(),

@@ -107,6 +107,7 @@ fn no_ending_of_a_connection_is_an_answer_of_etcd() {
                 snapshots: None,
                 members: Default::default(),
                 found_here: false,
+                containers: None,
                 lock_scope: Default::default(),
                 proxy_login: None,
                 dialer: Default::default(),

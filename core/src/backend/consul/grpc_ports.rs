@@ -40,7 +40,7 @@ pub(super) async fn probe_grpc(
     (address, everywhere): GrpcAddress,
     deadline: Deadline,
 ) -> Option<Listener> {
-    let deadline = deadline.limited_to(PROBE_TIMEOUT);
+    let deadline = dialer.limit_probe(deadline, PROBE_TIMEOUT);
     let mut stream = connect_probe(dialer, &address, deadline).await.ok()?;
     let plaintext = sends_settings(&mut stream, deadline).await;
     let capture = ChainCapture::default();

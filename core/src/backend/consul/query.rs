@@ -269,14 +269,15 @@ async fn query_gossip_pool(
     deadline: Deadline,
 ) -> MemberDetails {
     let mut details = MemberDetails::default();
-    if !options.keyring || status.gossips_in_plaintext() || !shared.is_new_pool(status) {
+    if !options.for_checks || status.gossips_in_plaintext() || !shared.is_new_pool(status) {
         return details;
     }
     if let Some(server) = gossip_keys::find_crash_risk(status, shared).await {
         details.keyring = Some(Observed::unknown(format!("{KEYRING_NOT_ASKED} {server}")));
         return details;
     }
-    let page = api.get_ok("operator/keyring?local-only=true", deadline.limited_to(KEYRING_TIMEOUT)).await;
+    let page =
+        api.get_ok("operator/keyring?local-only=true", api.http.limit_probe(deadline, KEYRING_TIMEOUT)).await;
     record_denial(&mut details.denied, "operator/keyring", page.as_ref().err());
     details.keyring = Some(match page {
         Err(trouble) if trouble.detail.contains("Keyring is empty") => Observed::Known(Vec::new()),

@@ -45,7 +45,7 @@ pub(super) struct RpcPort {
 
 /// Connects without credentials: in plaintext, then in TLS.
 pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: Deadline) -> RpcPort {
-    let deadline = deadline.limited_to(PROBE_TIMEOUT);
+    let deadline = dialer.limit_probe(deadline, PROBE_TIMEOUT);
     let mut listener = unknown_listener(&address, "");
     let (socket, plain) = match connect_probe(dialer, &address, deadline).await {
         Err(trouble) => {

@@ -116,6 +116,7 @@ impl<'a> Collector<'a> {
         let mut half_time = Box::pin(tokio::time::sleep(self.options.timeout / 2));
         let mut silence = Box::pin(tokio::time::sleep(SILENCE.min(self.options.timeout / 4)));
         let mut is_silence_over = false;
+        let wants_hashes = self.wants_hashes();
         loop {
             self.query_new_addresses().await;
             if self.queries.is_empty() && (self.peer_queries.is_empty() || self.has_member_list()) {
@@ -128,7 +129,7 @@ impl<'a> Collector<'a> {
                     is_silence_over = true;
                     self.query_silent_members();
                 }
-                () = &mut half_time, if self.options.deep && !self.hashing => self.start_hashing(),
+                () = &mut half_time, if wants_hashes && !self.hashing => self.start_hashing(),
             }
         }
     }
@@ -333,7 +334,7 @@ impl<'a> Collector<'a> {
         if lacks_quorum(&self.responses.statuses) {
             self.progress.values().for_each(|progress| progress.send_modify(|p| p.hopeless = true));
         }
-        if self.options.deep && !self.hashing {
+        if self.wants_hashes() && !self.hashing {
             self.start_hashing();
         }
     }
@@ -350,6 +351,17 @@ impl<'a> Collector<'a> {
         }
     }
 
+    /// Members that have started on empty volumes can agree with a survivor on everything but the data.
+    fn wants_hashes(&self) -> bool {
+        let has_new_volumes = || {
+            let workload = self.etcd.connection.target.describe_workload().unwrap_or_default();
+            workload
+                .find_new_volumes()
+                .is_some_and(|found| !found.old.is_empty() && found.is_recent(self.options.now))
+        };
+        self.options.deep || self.options.for_checks && has_new_volumes()
+    }
+
     fn start_hashing(&mut self) {
         self.hashing = true;
         let statuses = self.responses.statuses.clone();
@@ -362,7 +374,7 @@ impl<'a> Collector<'a> {
 
     /// Waits a little for the remaining peer ports, then probes those that answer in plaintext.
     async fn finish_peer_ports(&mut self) {
-        let grace = self.deadline.limited_to(PEER_PORT_GRACE);
+        let grace = self.etcd.connection.credentials.dialer.limit_probe(self.deadline, PEER_PORT_GRACE);
         while let Some(Some(response)) = grace.run(self.peer_queries.next()).await {
             self.responses.peers.push(response);
         }

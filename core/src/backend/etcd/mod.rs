@@ -80,6 +80,7 @@ fn open_sample() -> Etcd {
         snapshots: None,
         members: std::collections::BTreeMap::new(),
         found_here: false,
+        containers: None,
         lock_scope: Default::default(),
         proxy_login: None,
         dialer: Default::default(),

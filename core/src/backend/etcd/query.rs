@@ -164,7 +164,7 @@ async fn login_if_auth_enabled(
     if auth::probe_auth(client, deadline).await != Observed::Known(true) {
         return None;
     }
-    let grace = deadline.limited_to(LOGIN_GRACE);
+    let grace = etcd.connection.credentials.dialer.limit_probe(deadline, LOGIN_GRACE);
     Some(connect::connect_with_login(address, &etcd.connection.credentials, grace).await)
 }
 

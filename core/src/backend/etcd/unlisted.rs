@@ -113,7 +113,7 @@ mod tests {
         let options = ObserveOptions {
             timeout: Duration::from_secs(1),
             deep: false,
-            keyring: false,
+            for_checks: false,
             window: None,
             state_dir: None,
             now: jiff::Timestamp::UNIX_EPOCH,

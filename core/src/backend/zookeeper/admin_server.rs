@@ -191,8 +191,11 @@ async fn query_configuration(
     let sent = deadline.elapsed_ms();
     let url = format!("{}/commands/configuration", page.url);
     // A declared page is worth waiting for; the other pages take the rest of the time.
-    let timeout = if page.declared { deadline.remaining().mul_f64(0.8) } else { PROBE_TIMEOUT };
-    let answer = http.get(&url, deadline.limited_to(timeout)).await.map_err(|trouble| trouble.to_string())?;
+    let limited = match page.declared {
+        true => deadline.limited_to(deadline.remaining().mul_f64(0.8)),
+        false => http.limit_probe(deadline, PROBE_TIMEOUT),
+    };
+    let answer = http.get(&url, limited).await.map_err(|trouble| trouble.to_string())?;
     let clock = clock::measure_clock_offset(&answer, options.now, sent, deadline.elapsed_ms());
     let running = match parse::parse_admin_answer(&answer.body) {
         Ok(map) => Ok(parse::parse_configuration(&map)),

@@ -208,8 +208,8 @@ async fn resolve_hosts(dialer: &Dialer, servers: &[ServerResponse], deadline: De
     }
     let lookups = hosts.into_iter().map(|host| async move {
         let deadline = deadline.limited_to(NAME_LOOKUP_TIMEOUT);
-        let ips = match deadline.run(dialer.resolve(&host, 0)).await {
-            Some(Ok(addresses)) => addresses.iter().map(|address| address.ip()).collect(),
+        let ips = match deadline.run(dialer.find_ips(&host)).await {
+            Some(Ok(ips)) => ips,
             Some(Err(_)) | None => Vec::new(),
         };
         (host, ips)

@@ -183,7 +183,7 @@ async fn try_ports(
     deadline: Deadline,
 ) -> (String, PortResults) {
     let dialer = &dialer;
-    let deadline = deadline.limited_to(CONNECT_TIMEOUT);
+    let deadline = dialer.limit_probe(deadline, CONNECT_TIMEOUT);
     let attempts = ports.into_iter().map(|port| async move {
         let outcome = connect_probe(dialer, &port.address, deadline).await.map(drop);
         (port, outcome)

@@ -152,6 +152,7 @@ impl Facts {
                 votes: super::VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                workload: None,
                 drills: None,
                 unlisted: Vec::new(),
             },

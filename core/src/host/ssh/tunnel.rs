@@ -18,9 +18,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Mutex;
 use tokio::task::AbortHandle;
 
-/// Prints the first host at which the port `$2` accepts a connection: loopback, or `$1`. ssh does not tell whether it has connected.
+/// Prints the first host at which the port `$2` accepts a connection: `$3`, or `$1`. ssh does not tell whether it has connected.
 const FIND_LISTENER: &str = r#"
-for host in 127.0.0.1 "$1"; do
+for host in $3 "$1"; do
     why=$(LC_ALL=C timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$host" "$2" 2>&1) && echo "$host" && exit 0
 done
 echo "$why" >&2 && exit 1
@@ -32,16 +32,20 @@ const OPEN_FOR: Duration = Duration::from_secs(1);
 /// Routes these addresses through the machine. It logs in with the first connection.
 pub fn add_tunnels(mut dialer: Dialer, destination: &str, addresses: &[Address]) -> io::Result<Dialer> {
     let host = Arc::new(SshHost::new(destination, SshOptions::default()).map_err(io::Error::other)?);
-    let runtime = start_runtime()?;
     for address in addresses {
-        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        listener.set_nonblocking(true)?;
-        let socket = listener.local_addr()?;
-        let end = Arc::new(FarEnd { host: host.clone(), address: address.clone(), open: Mutex::default() });
-        let task = runtime.spawn(accept_clients(listener, Arc::downgrade(&end))).abort_handle();
-        dialer = dialer.with_route(&address.host, address.port, Tunnel { socket, end, task });
+        dialer = dialer.with_route(&address.host, address.port, open_tunnel(host.clone(), address, true)?);
     }
     Ok(dialer)
+}
+
+/// `is_own`: the address is the machine's, so a server on its loopback is meant too.
+pub fn open_tunnel(host: Arc<SshHost>, address: &Address, is_own: bool) -> io::Result<impl Route + use<>> {
+    let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    listener.set_nonblocking(true)?;
+    let socket = listener.local_addr()?;
+    let end = Arc::new(FarEnd { host, address: address.clone(), is_own, open: Mutex::default() });
+    let task = start_runtime()?.spawn(accept_clients(listener, Arc::downgrade(&end))).abort_handle();
+    Ok(Tunnel { socket, end, task })
 }
 
 #[derive(Debug)]
@@ -73,6 +77,7 @@ impl Route for Tunnel {
 struct FarEnd {
     host: Arc<SshHost>,
     address: Address,
+    is_own: bool,
     /// The host that has accepted a connection, and until when that counts.
     open: Mutex<Option<(String, Deadline)>>,
 }
@@ -84,8 +89,9 @@ impl FarEnd {
             return Ok(host.clone());
         }
         let own = self.address.host.as_str();
-        let argv =
-            ["sh", "-c", FIND_LISTENER, "quorate", own, &self.address.port.to_string()].map(OsString::from);
+        let loopback = if self.is_own { "127.0.0.1" } else { "" };
+        let argv = ["sh", "-c", FIND_LISTENER, "quorate", own, &self.address.port.to_string(), loopback]
+            .map(OsString::from);
         let ran = self.host.run_read_only(&argv, Deadline::after(HOST_TIMEOUT)).await;
         let ran = ran.map_err(|error| io::Error::other(format!("no tunnel: {error}")))?;
         if ran.code != 0 {

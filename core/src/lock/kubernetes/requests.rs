@@ -1,7 +1,8 @@
 //! Requests to the API server. An answer counts only if it is a Lease or a Status object: a gateway can answer with any status.
 
-use super::{KubernetesAccess, KubernetesLocks, LockError};
+use super::{KubernetesLocks, LockError};
 use crate::facts::{Trouble, TroubleKind};
+use crate::kubernetes::{Method, encode};
 use crate::lock::gateway::{RetryAfter, describe_gateway_answer, describe_rate_limit};
 use crate::lock::repeat::repeat;
 use crate::transport::Deadline;
@@ -9,9 +10,8 @@ use crate::transport::http::HttpResponse;
 use serde_json::Value;
 
 impl KubernetesLocks {
-    fn url(&self, name: &str) -> String {
-        let KubernetesAccess { server, namespace, .. } = &self.access;
-        format!("{server}/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases{name}")
+    fn path(&self, name: &str) -> String {
+        format!("/apis/coordination.k8s.io/v1/namespaces/{}/leases{name}", encode(&self.namespace))
     }
 
     /// GETs without a body, POSTs a new Lease, PUTs one that has a version. Returns the status, too.
@@ -36,18 +36,12 @@ impl KubernetesLocks {
         lease: Option<&Value>,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let unreadable =
-            |error: std::io::Error| Trouble::new(TroubleKind::Unauthenticated, error.to_string());
-        let token = self.access.token.as_ref().map(|token| token.header()).transpose().map_err(unreadable)?;
-        let header = token.as_ref().map(|token| ("Authorization", token.expose()));
-        let http = &self.access.http;
-        match lease {
-            None => http.get_with_header(&self.url(name), header, deadline).await,
-            Some(lease) if lease["metadata"]["resourceVersion"].is_string() => {
-                http.put(&self.url(name), lease.to_string().as_bytes(), header, deadline).await
-            }
-            Some(lease) => http.post(&self.url(""), lease.to_string().as_bytes(), header, deadline).await,
-        }
+        let (method, name) = match lease {
+            None => (Method::GET, name),
+            Some(lease) if lease["metadata"]["resourceVersion"].is_string() => (Method::PUT, name),
+            Some(_) => (Method::POST, ""),
+        };
+        self.api.send(method, &self.path(name), lease, deadline).await
     }
 }
 

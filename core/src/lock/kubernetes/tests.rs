@@ -2,8 +2,6 @@
 
 use super::*;
 use crate::lock::held::HeldLock;
-use crate::transport::http::HttpClient;
-use crate::transport::tls::{TlsMaterial, install_provider};
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener};
 use std::thread::{JoinHandle, spawn};
@@ -12,7 +10,6 @@ const TTL: Duration = Duration::from_secs(15);
 
 /// An API server that gives each request the next answer. Returns the methods of the requests.
 fn serve(answers: Vec<(u16, Value)>) -> (KubernetesLocks, JoinHandle<Vec<String>>) {
-    install_provider();
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let server = format!("http://{}", listener.local_addr().expect("an address"));
     let answer = move |(status, lease): (u16, Value)| {
@@ -27,9 +24,8 @@ fn serve(answers: Vec<(u16, Value)>) -> (KubernetesLocks, JoinHandle<Vec<String>
         String::from_utf8_lossy(&request[..count]).split(' ').next().unwrap_or_default().to_owned()
     };
     let requests = spawn(move || answers.into_iter().map(answer).collect());
-    let http = HttpClient::new(&TlsMaterial::anonymous()).expect("a client");
-    let access = KubernetesAccess { http, server, token: None, namespace: "default".into() };
-    (KubernetesLocks::new(access, Timestamp::UNIX_EPOCH), requests)
+    let api = ApiServer::without_login(&server);
+    (KubernetesLocks::new(api, "default".into(), Timestamp::UNIX_EPOCH), requests)
 }
 
 fn lease(holder: &str, version: &str) -> Value {

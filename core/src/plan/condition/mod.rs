@@ -3,6 +3,7 @@
 //! its file, and a variant of [`AnyCondition`].
 
 mod changes_allowed;
+mod container_replaced;
 mod etcd;
 mod file_hash;
 mod free_space;
@@ -34,14 +35,15 @@ mod unmoved;
 mod wal_opened;
 
 pub use self::{
-    changes_allowed::ChangesAllowed, file_hash::FileHash, free_space::FreeSpace, in_gossip::InGossip,
-    in_use::InUse, log_replayable::LogReplayable, may_restart::MayRestart, member_silent::MemberSilent,
-    members_answer::MembersAnswer, members_changed::MembersChanged, members_serve::MembersServe,
-    no_client_write::NoClientWrite, no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing,
-    path_absent::PathAbsent, path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone,
-    quorum_lost::QuorumLost, quorum_serves::QuorumServes, same_node_count::SameNodeCount,
-    server_seeded::ServerSeeded, service_released::ServiceReleased, service_running::ServiceRunning,
-    service_stopped::ServiceStopped, unlocked::Unlocked, unmoved::Unmoved, wal_opened::WalOpened,
+    changes_allowed::ChangesAllowed, container_replaced::ContainerReplaced, file_hash::FileHash,
+    free_space::FreeSpace, in_gossip::InGossip, in_use::InUse, log_replayable::LogReplayable,
+    may_restart::MayRestart, member_silent::MemberSilent, members_answer::MembersAnswer,
+    members_changed::MembersChanged, members_serve::MembersServe, no_client_write::NoClientWrite,
+    no_other_run::NoOtherRun, not_ahead::NotAhead, not_serving::NotServing, path_absent::PathAbsent,
+    path_exists::PathExists, ports_closed::PortsClosed, process_gone::ProcessGone, quorum_lost::QuorumLost,
+    quorum_serves::QuorumServes, same_node_count::SameNodeCount, server_seeded::ServerSeeded,
+    service_released::ServiceReleased, service_running::ServiceRunning, service_stopped::ServiceStopped,
+    unlocked::Unlocked, unmoved::Unmoved, wal_opened::WalOpened,
 };
 pub use etcd::*;
 pub(crate) use ports_closed::find_open_port;
@@ -81,6 +83,7 @@ variants! {
         MemberSilent(MemberSilent),
         ChangesAllowed(ChangesAllowed),
         MembersChanged(MembersChanged),
+        ContainerReplaced(ContainerReplaced),
         /// What only etcd has.
         Etcd(EtcdCondition),
     }

@@ -88,6 +88,7 @@ mod tests {
                 votes: Default::default(),
                 forming: None,
                 relayed_leader: None,
+                workload: None,
             };
             NotServing { endpoint: "n1:2181".into() }.judge(&common)
         };

@@ -2,6 +2,7 @@
 //! person would type, its form in a script, what it works on, how it is carried out, and what it does to the tests' model.
 //! A new one needs its file, and a variant of [`AnyOperation`].
 
+mod await_container;
 mod await_member;
 mod change_members;
 mod copy_raft_dir;
@@ -20,6 +21,7 @@ mod put_files_back;
 mod raise_lock_epoch;
 mod release_service;
 mod rename;
+mod restart_container;
 mod run_command;
 mod save_backup;
 mod seed_server;
@@ -33,6 +35,7 @@ mod verify_quorum;
 mod write_file;
 
 pub use self::{
+    await_container::AwaitContainer,
     await_member::AwaitMember,
     change_members::ChangeMembers,
     copy_raft_dir::CopyRaftDir,
@@ -49,6 +52,7 @@ pub use self::{
     raise_lock_epoch::RaiseLockEpoch,
     release_service::ReleaseService,
     rename::Rename,
+    restart_container::RestartContainer,
     run_command::RunCommand,
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
@@ -99,6 +103,8 @@ variants! {
         ChangeMembers(ChangeMembers),
         PromoteJoiner(PromoteJoiner),
         ExtractBackup(ExtractBackup),
+        RestartContainer(RestartContainer),
+        AwaitContainer(AwaitContainer),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

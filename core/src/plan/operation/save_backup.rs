@@ -2,7 +2,7 @@ use super::verify_quorum::write_once;
 use crate::backend::snapshots::SnapshotSource;
 use crate::plan::MemberDirs;
 use crate::plan::prelude::*;
-use crate::snapshot::{ServerFiles, copy_server_files, receive_archive, remove_abandoned_files};
+use crate::snapshot::{HostDisk, ServerFiles, copy_server_files, receive_archive, remove_abandoned_files};
 
 /// Saves what a member has, verified: as `quorate snapshot save` does.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -41,7 +41,7 @@ impl Operation for SaveBackup {
             Some(files) => {
                 let host = driver.find_host(&files.host)?;
                 let at = ServerFiles { data_dir: files.dir.clone(), log_dir: files.wal_dir.clone() };
-                copy_server_files(host, &at, dir, work, &mut |_, _| {}).await
+                copy_server_files(&HostDisk(host), &at, dir, work, &mut |_, _| {}).await
             }
             None => {
                 // Raft takes no snapshot while its last entry changes the members, as when autopilot has added a server again.

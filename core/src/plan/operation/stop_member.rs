@@ -1,5 +1,5 @@
 use super::StopService;
-use crate::facts::{BackendKind, Member, TroubleKind};
+use crate::facts::{Member, TroubleKind};
 use crate::plan::prelude::*;
 use crate::plan::service::read_status;
 use crate::service::{RunStatus, Service};
@@ -35,16 +35,7 @@ impl Operation for StopMember {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        match (driver.hand_over(&self.member, &self.finished, consent).await, driver.backend().kind()) {
-            (Ok(()), _) => {}
-            // etcd lets only root ask for it, and hands over by itself when it is stopped.
-            (Err(why), BackendKind::Etcd)
-                if why.contains("permission-denied") || why.contains("unauthenticated") =>
-            {
-                driver.supervisor()?.notify(&format!("{why}; it does so when it stops"));
-            }
-            (Err(why), BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) => return Err(why),
-        }
+        driver.hand_over_before_stop(&self.member, &self.finished, consent).await?;
         let before = driver.observe_members().await.common;
         let own = self.member.find(&before).map(Member::label);
         let others: Vec<MemberRef> = before

@@ -84,7 +84,7 @@ mod tests {
     use crate::facts::ConsulLogStore::{BoltDb, Wal};
     use crate::facts::Observed;
     use crate::inventory::ConsulSetup;
-    use crate::plan::{AnyOperation, PLAN_SCHEMA};
+    use crate::plan::{AnyOperation, PACKED_SCHEMA};
 
     #[test]
     fn a_server_gets_a_wal_only_if_it_opens_one() {
@@ -121,7 +121,7 @@ mod tests {
             let is_noted = plan.notes.iter().any(|note| note.starts_with("The log store of n2"));
             assert_eq!(is_noted, expected.is_none(), "{case}");
             assert_eq!(
-                plan.schema == PLAN_SCHEMA,
+                plan.schema == PACKED_SCHEMA,
                 made == Some(Wal) || [old_log, of_survivor].contains(&"wal")
             );
         }

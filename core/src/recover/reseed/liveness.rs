@@ -1,16 +1,10 @@
 //! Liveness probes that fail without a quorum. The kubelet then kills the server that is left again and again, with pauses of up to
 //! 5 minutes, and kills new servers while they fetch their data.
 
-use crate::facts::BackendKind;
+use crate::format::probes::needs_quorum;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::recover::situation::Situation;
 use crate::site::Site;
-
-/// Commands that a ZooKeeper server answers only while it serves. `ruok` is not one of them.
-const ZOOKEEPER_WORDS: [&str; 7] = ["srvr", "stat", "stats", "mntr", "monitor", "zkserver", "zkcli"];
-
-/// Subcommands and parts of HTTP paths for which Consul needs a leader.
-const CONSUL_WORDS: [&str; 3] = ["operator", "kv", "catalog"];
 
 pub(super) fn check_liveness_probes(situation: &Situation) -> Result<(), Refusal> {
     let mut places = Vec::new();
@@ -52,41 +46,4 @@ pub(super) fn describe_liveness_probes(situation: &Situation) -> Option<String> 
             names.join(", ")
         )
     })
-}
-
-fn needs_quorum(backend: BackendKind, probe: &str) -> bool {
-    let probe = probe.to_ascii_lowercase();
-    let mut words = probe.split(|c: char| !c.is_ascii_alphanumeric());
-    match backend {
-        BackendKind::Zookeeper => words.any(|word| ZOOKEEPER_WORDS.contains(&word)),
-        // Without a leader, that path has the status 200 and an empty name.
-        BackendKind::Consul if probe.contains("status/leader") => words.any(|word| word == "grep"),
-        BackendKind::Consul => !probe.contains("stale") && words.any(|word| CONSUL_WORDS.contains(&word)),
-        BackendKind::Etcd => false,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn probes_that_pass_without_a_quorum_are_allowed() {
-        use BackendKind::{Consul, Zookeeper};
-        for (backend, probe, needs) in [
-            (Zookeeper, "/opt/zookeeper/bin/zkServer.sh status", true),
-            (Zookeeper, "sh -c echo mntr | nc localhost 2181 | grep zk_server_state", true),
-            (Zookeeper, "/commands/server_stats", true),
-            (Zookeeper, "sh -c echo ruok | nc localhost 2181 | grep imok", false),
-            (Zookeeper, "/commands/ruok", false),
-            (Consul, "sh -ec curl http://127.0.0.1:8500/v1/status/leader | grep -E '\".+\"'", true),
-            (Consul, "/v1/operator/autopilot/health", true),
-            (Consul, "consul operator raft list-peers", true),
-            (Consul, "/v1/status/leader", false),
-            (Consul, "/v1/catalog/nodes?stale", false),
-            (Consul, "consul members", false),
-        ] {
-            assert_eq!(needs_quorum(backend, probe), needs, "{probe}");
-        }
-    }
 }

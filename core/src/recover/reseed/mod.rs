@@ -71,7 +71,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     };
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
     if chosen.involves_wal() {
-        plan.schema = crate::plan::PLAN_SCHEMA.to_owned();
+        plan.schema = crate::plan::PACKED_SCHEMA.to_owned();
     }
     situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;

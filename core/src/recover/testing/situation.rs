@@ -74,6 +74,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
                 votes: VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                workload: None,
                 drills: None,
                 unlisted: Vec::new(),
             },

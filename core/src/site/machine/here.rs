@@ -12,7 +12,9 @@ use crate::transport::Deadline;
 
 /// Adds those that may not serve, or are in doubt. The machine is searched only if the cluster has such a member at one of its addresses.
 pub async fn add_members_here(target: &mut Target, facts: &CommonFacts, deadline: Deadline) {
-    if target.members.values().any(|member| member.host == Some(HostSpec::Local)) {
+    if target.containers.is_some()
+        || target.members.values().any(|member| member.host == Some(HostSpec::Local))
+    {
         return;
     }
     let is_troubled = |member: &&Member| !may_serve(facts, member) || find_doubt(facts, member).is_some();

@@ -35,7 +35,7 @@ impl OpenedBackup {
                 files.notes.insert(0, unpacked.note.clone());
                 if let Some(snapshot) = &mut files.snapshot {
                     snapshot.file = self.relabel_text(&snapshot.file);
-                    // The unpacked copy is private, whoever can read the original.
+                    // The unpacked copy is always private, so the mode of the original counts.
                     snapshot.readers = check_read_access(&self.given).ok();
                 }
             }

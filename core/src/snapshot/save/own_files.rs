@@ -4,8 +4,9 @@ use super::choose::SnapshotCandidate;
 use crate::facts::{Facts, Trouble, TroubleKind};
 use crate::host::HostSpec;
 use crate::snapshot::ServerFiles;
-use crate::target::Target;
+use crate::target::{Platform, Target};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// Before it, the command may save transactions that were never committed (ZOOKEEPER-4872).
 const SAFE_SNAPSHOT_COMMAND: [u32; 3] = [3, 9, 4];
@@ -23,6 +24,16 @@ pub(super) fn find_server_files(
     let host = declared.host.clone()?;
     let data_dir = declared.data_dir.clone().or_else(|| find_local_data_dir(facts, &member.endpoint))?;
     Some((host, ServerFiles { data_dir, log_dir: declared.wal_dir.clone() }))
+}
+
+pub(super) fn find_container<'a>(
+    target: &Target,
+    facts: &'a Facts,
+    member: &SnapshotCandidate,
+) -> Option<(Arc<dyn Platform>, &'a str)> {
+    let own = facts.common.answering_servers().find(|own| own.endpoint.as_ref() == Some(&member.endpoint))?;
+    let container = facts.common.workload.as_ref()?.find_container(own)?;
+    Some((target.containers.as_ref()?.platform.clone(), &container.name))
 }
 
 fn find_local_data_dir(facts: &Facts, endpoint: &str) -> Option<PathBuf> {

@@ -5,7 +5,7 @@ use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
     BackendKind, CommonFacts, ConsulFacts, Endpoint, Member, MemberMachine, Role, RunEnding, ServerActivity,
-    StartObstacle, TroubleKind,
+    StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quote::command_line;
@@ -28,7 +28,7 @@ pub(super) struct Diagnosis {
 }
 
 impl Diagnosis {
-    fn new(id: &str, summary: String, fix: String, then: LastStep) -> Diagnosis {
+    pub(super) fn new(id: &str, summary: String, fix: String, then: LastStep) -> Diagnosis {
         Diagnosis { id: id.to_owned(), is_known: true, summary, line: None, fix, then }
     }
 }
@@ -36,6 +36,14 @@ impl Diagnosis {
 /// `None` for a server that runs, unless its log has a cause.
 pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     let logged = diagnose_log(facts, name, machine).map(|logged| refine(logged, machine));
+    let outside = super::obstacles::diagnose_obstacle(machine);
+    // A probe kills a server that does not serve for a reason of its own, too.
+    if outside
+        .as_ref()
+        .is_some_and(|outside| outside.id != super::obstacles::KILLED_BY_PROBE || logged.is_none())
+    {
+        return outside;
+    }
     if machine.activity.known() == Some(&ServerActivity::Running) {
         return logged.or_else(|| diagnose_address(facts, machine));
     }
@@ -150,6 +158,15 @@ fn is_peer_running(facts: &CommonFacts, address: &str) -> bool {
         || facts.backend == BackendKind::Etcd && facts.endpoints.iter().any(is_waiting)
 }
 
+/// The name of a container resolves only while it runs.
+fn is_container_down(facts: &CommonFacts, host: &str) -> bool {
+    let containers = facts.workload.iter().flat_map(|workload| &workload.containers);
+    containers
+        .filter(|container| is_among_hosts(&container.hosts, host))
+        .filter_map(|container| facts.machines.get(&container.member_name)?.known()?.activity.known())
+        .any(|activity| *activity != ServerActivity::Running)
+}
+
 fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
     let log = machine.log.known()?;
     let (cause, logged) = causes::find_first_cause(facts.backend, log)?;
@@ -158,6 +175,12 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
     let is_refused = logged.values.get("reason").is_some_and(|reason| reason.ends_with("refused"));
     let is_relevant = match cause.effect {
         Effect::Exits => true,
+        Effect::Isolated
+            if cause.id == "peer-name-unresolved"
+                && logged.values.get("host").is_some_and(|host| is_container_down(facts, host)) =>
+        {
+            false
+        }
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
         Effect::Impaired => is_running,

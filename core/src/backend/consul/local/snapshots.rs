@@ -143,7 +143,7 @@ mod tests {
         let ask = ObserveOptions {
             timeout,
             deep: false,
-            keyring: false,
+            for_checks: false,
             window: None,
             state_dir: None,
             now: Timestamp::UNIX_EPOCH,

@@ -53,7 +53,7 @@ fn merge(answers: impl IntoIterator<Item = (MemberStatus, MemberDetails)>) -> Fa
     let options = ObserveOptions {
         timeout: std::time::Duration::from_secs(1),
         deep: false,
-        keyring: false,
+        for_checks: false,
         window: None,
         state_dir: None,
         now: jiff::Timestamp::UNIX_EPOCH,

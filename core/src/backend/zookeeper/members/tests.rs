@@ -26,6 +26,7 @@ fn zookeeper(addresses: &[&str]) -> Zookeeper {
         snapshots: None,
         members: BTreeMap::new(),
         found_here: false,
+        containers: None,
         lock_scope: Default::default(),
         proxy_login: None,
         dialer: Default::default(),

@@ -1,0 +1,34 @@
+use crate::plan::ContainerRef;
+use crate::plan::member_ref::CatchUp;
+use crate::plan::prelude::*;
+
+/// Waits until a member serves in its new pod or container, and has caught up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AwaitContainer {
+    /// The member.
+    pub member: MemberRef,
+    /// The old one. The wait ends early if its successor fails.
+    pub container: ContainerRef,
+}
+
+#[async_trait(?Send)]
+impl Operation for AwaitContainer {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        vec![Resource::Member(&self.member.endpoint)]
+    }
+
+    async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
+        let mut catch_up = CatchUp::default();
+        let look = async || {
+            let now = self.container.read_instance(driver).await.map_err(Delay::Expected)?;
+            let state = format!("{} is {}", self.container.name, now.state);
+            match self.container.is_replaced_by(&now) {
+                true if now.is_running => catch_up.check(&driver.observe_same_cluster().await?, &self.member),
+                true if now.has_failed => Err(Delay::Surprise(format!("{state}; see `quorate check`"))),
+                _ => Err(Delay::Expected(state)),
+            }
+        };
+        driver.wait_until(look).await.map_err(|why| format!("{} has not come back: {why}", self.member.name))
+    }
+}

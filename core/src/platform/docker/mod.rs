@@ -1,0 +1,264 @@
+//! Clusters in containers of Docker or podman.
+
+mod container;
+mod discover;
+mod engine;
+
+pub use discover::{DockerSearch, find_clusters};
+
+use super::LOG_LINES;
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::dialer::{FarEnd, Network};
+use crate::facts::{
+    ContainerLook, MemberMachine, Observed, PodObstacle, ServerActivity, ServerContainer, ServiceRuns,
+    Trouble, TroubleKind, Workload, is_among_hosts,
+};
+use crate::host::CommandOutput;
+use crate::inventory::contained::ContainedServer;
+use crate::service::LogTail;
+use crate::target::{ContainerInstance, Platform};
+use async_trait::async_trait;
+use container::Container;
+use engine::Engine;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+/// For so long, the containers are not read again.
+const FRESH_FOR: Duration = Duration::from_secs(2);
+
+const LIST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The engine passes on the server's standard error as its own.
+const READ_LOG: &str = r#""$1" logs --tail "$2" "$3" 2>&1 | tail -c 524288"#;
+
+#[derive(Debug)]
+enum PortAccess {
+    OwnAddress,
+    /// On this host.
+    Published(String),
+}
+
+struct MemberContainer {
+    container: Container,
+    server: ContainedServer,
+}
+
+struct DockerCluster {
+    engine: Arc<Engine>,
+    place: String,
+    access: PortAccess,
+    members: Mutex<Arc<Vec<MemberContainer>>>,
+    fresh_until: tokio::sync::Mutex<Deadline>,
+}
+
+/// The containers have secrets.
+impl std::fmt::Debug for DockerCluster {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("DockerCluster").field(&self.place).finish()
+    }
+}
+
+/// `None` if no container, or more than one, has this name.
+fn find_member<'a>(members: &'a [MemberContainer], host: &str) -> Option<&'a MemberContainer> {
+    let mut found = members.iter().filter(|member| is_among_hosts(&member.container.list_hosts(), host));
+    found.next().filter(|_| found.next().is_none())
+}
+
+impl DockerCluster {
+    fn list_members(&self) -> Arc<Vec<MemberContainer>> {
+        self.members.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The last list, if the engine gives no new one.
+    async fn refresh_members(&self) -> Arc<Vec<MemberContainer>> {
+        let mut fresh_until = self.fresh_until.lock().await;
+        if fresh_until.remaining().is_zero() {
+            if let Ok(listing) = self.engine.list_containers(Deadline::after(LIST_TIMEOUT)).await {
+                let mut now: Vec<Container> = listing.containers.into_iter().map(Container).collect();
+                let renew = |old: &MemberContainer| {
+                    let name = old.container.name();
+                    let found = now.iter().position(|one| one.name() == name).map(|at| now.swap_remove(at));
+                    let removed =
+                        || Container(serde_json::json!({ "Name": name, "State": { "Status": "removed" } }));
+                    MemberContainer { container: found.unwrap_or_else(removed), server: old.server.clone() }
+                };
+                let members = self.list_members().iter().map(renew).collect();
+                *self.members.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(members);
+            }
+            *fresh_until = Deadline::after(FRESH_FOR);
+        }
+        self.list_members()
+    }
+}
+
+#[async_trait]
+impl Network for DockerCluster {
+    fn find_ip(&self, host: &str) -> Option<IpAddr> {
+        find_member(&self.list_members(), host)
+            .and_then(|member| member.container.find_ip())
+            .or(host.parse().ok())
+    }
+
+    /// Any other address is that of a published port, or of a member on another machine.
+    async fn connect(&self, host: &str, port: u16, _: bool) -> Result<Box<dyn FarEnd>, Trouble> {
+        let members = self.refresh_members().await;
+        let found = find_member(&members, host).map(|member| &member.container);
+        let Some(container) = found.filter(|container| !container.has_network_of_host()) else {
+            return self.engine.connect(host, port).await;
+        };
+        let name = container.name();
+        if container.read_activity() != ServerActivity::Running {
+            return Err(Trouble::new(
+                TroubleKind::ConnectionRefused,
+                format!("the container {name} is {}", container.state()),
+            ));
+        }
+        match (&self.access, container.find_ip(), container.find_published(port)) {
+            (PortAccess::OwnAddress, Some(ip), _) => self.engine.connect(&ip.to_string(), port).await,
+            (PortAccess::Published(machine), _, Some(("" | "0.0.0.0" | "::", port))) => {
+                self.engine.connect(machine, port).await
+            }
+            (PortAccess::OwnAddress, _, Some(("" | "0.0.0.0" | "::", port))) => {
+                self.engine.connect("127.0.0.1", port).await
+            }
+            (PortAccess::Published(machine), _, Some((ip, port)))
+                if machine == "127.0.0.1" || !ip.starts_with("127.") =>
+            {
+                self.engine.connect(ip, port).await
+            }
+            _ => Err(Trouble::new(
+                TroubleKind::HostUnreachable,
+                format!("the container {name} does not publish port {port}"),
+            )),
+        }
+    }
+}
+
+#[async_trait]
+impl Platform for DockerCluster {
+    fn describe(&self) -> Workload {
+        let describe = |MemberContainer { container, server }: &MemberContainer| ServerContainer {
+            name: container.name().to_owned(),
+            member_name: server.name.clone(),
+            hosts: container.list_hosts(),
+            zone: Observed::Known(None),
+            storage: container.find_storage(&server.dirs),
+            ..ServerContainer::default()
+        };
+        Workload {
+            place: self.place.clone(),
+            containers: self.list_members().iter().map(describe).collect(),
+            stateful_set: None,
+        }
+    }
+
+    fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {
+        self.list_members()
+            .iter()
+            .find(|member| member.container.name() == container)?
+            .server
+            .variables
+            .clone()
+    }
+
+    async fn look(&self, name: &str, deadline: Deadline) -> Result<(MemberMachine, Vec<LogTail>), String> {
+        let members = self.refresh_members().await;
+        let MemberContainer { container, server } =
+            members.iter().find(|member| member.container.name() == name).ok_or("its container is gone")?;
+        let command = |verb: &str| self.engine.format_command(&[verb, name]);
+        let log = self
+            .engine
+            .run(&["sh", "-c", READ_LOG, "sh", self.engine.program, LOG_LINES, name], None, deadline)
+            .await;
+        let log = log.map(|output| LogTail {
+            command: self.engine.format_command(&["logs", "--tail=50", name]),
+            text: output.stdout,
+        });
+        let obstacle = match container.find_start_error() {
+            Some(why) => Some((PodObstacle::Settings, why.to_owned())),
+            None => (container.state() == "paused").then(|| (PodObstacle::Paused, command("unpause"))),
+        };
+        let settings = container
+            .find_compose_file()
+            .map_or_else(|| format!("the settings of the container {name}"), str::to_owned);
+        let service = ServiceRuns {
+            name: format!("the container {name}"),
+            restarts: container.count_restarts(),
+            ending: container.read_ending(),
+            start_line: Some(command("start")),
+            stop_line: Some(command("stop")),
+            definition: Some(settings.clone()),
+            ..ServiceRuns::default()
+        };
+        let machine = MemberMachine {
+            activity: Observed::Known(container.read_activity()),
+            service: Some(service),
+            log: Observed::unknown(log.as_ref().err().map_or("", String::as_str)),
+            settings: Some(settings),
+            data_dir: server.dirs.first().map(|dir| dir.display().to_string()),
+            disk: Observed::unknown("it is in a container"),
+            container: Some(ContainerLook {
+                name: name.to_owned(),
+                obstacle,
+                describe_command: command("inspect"),
+            }),
+            ..MemberMachine::default()
+        };
+        Ok((machine, log.into_iter().collect()))
+    }
+
+    async fn run_read_only(
+        &self,
+        container: &str,
+        argv: &[&str],
+        into: Option<&File>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, String> {
+        self.engine.run(&[&[self.engine.program, "exec", container], argv].concat(), into, deadline).await
+    }
+
+    async fn read_instance(&self, name: &str, deadline: Deadline) -> Result<ContainerInstance, String> {
+        let all = self.engine.list_containers(deadline).await?.containers.into_iter().map(Container);
+        let container = all
+            .into_iter()
+            .find(|one| one.name() == name)
+            .ok_or_else(|| format!("the container {name} is gone"))?;
+        let is_running = container.read_activity() == ServerActivity::Running;
+        Ok(ContainerInstance {
+            id: container.read_start().to_owned(),
+            is_running,
+            has_failed: !is_running,
+            state: container.state().to_owned(),
+        })
+    }
+
+    async fn check_restart(&self, name: &str, deadline: Deadline) -> Result<(), String> {
+        match self.read_instance(name, deadline).await?.state.as_str() {
+            "paused" => Err("it is paused".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    async fn restart(
+        &self,
+        _: &Consent,
+        name: &str,
+        instance: &str,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        if self.read_instance(name, deadline).await?.id != instance {
+            return Ok(());
+        }
+        let output = self.engine.run(&[self.engine.program, "restart", name], None, deadline).await?;
+        *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
+        if output.code == 0 { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()) }
+    }
+
+    fn restart_command(&self, name: &str) -> Vec<String> {
+        self.engine.name_command(&["restart", name])
+    }
+}

@@ -1,0 +1,235 @@
+//! Finds the StatefulSets that run a server, and reads what belongs to them.
+
+use super::template::{self, Referenced};
+use super::{FRESH_FOR, StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text};
+use crate::deadline::Deadline;
+use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::failure::{Failure, FailureKind};
+use crate::inventory::contained::ServerReader;
+use crate::kubernetes::{ApiServer, encode};
+use crate::platform::{FoundCluster, FoundClusters, make_target};
+use crate::quote::shell_join;
+use crate::target::{Auth, Secret};
+use futures_util::future::join_all;
+use futures_util::stream::{self, StreamExt};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+/// StatefulSets that are read at the same time, each with about six requests at once.
+const AT_A_TIME: usize = 8;
+
+#[derive(Debug)]
+pub struct PodSearch<'a> {
+    pub api: &'a ApiServer,
+    /// `None` for all.
+    pub namespace: Option<&'a str>,
+    pub name: Option<&'a str>,
+    /// What kubectl needs to reach the same API server.
+    pub options: &'a [String],
+    /// Whether credentials are wanted that the pod itself does not have.
+    pub needs_token: bool,
+}
+
+/// Without a name, a StatefulSet that cannot be read fails the whole search: it must not be taken for healthy.
+pub async fn find_clusters(search: &PodSearch<'_>, deadline: Deadline) -> Result<FoundClusters, Failure> {
+    let sets = match search.name {
+        Some(name) => vec![search.find_set(name, deadline).await?],
+        None => search
+            .list_sets(deadline)
+            .await
+            .map_err(|trouble| search.explain("list StatefulSets", &trouble))?,
+    };
+    let read = stream::iter(sets).map(|set| search.read_cluster(set, deadline)).buffered(AT_A_TIME);
+    let mut found = FoundClusters::default();
+    for result in read.collect::<Vec<_>>().await {
+        match result {
+            Ok(cluster) => found.clusters.push(cluster),
+            Err(failure) if failure.kind == FailureKind::Usage && search.name.is_none() => {
+                found.unused.push(failure.message)
+            }
+            Err(failure) => return Err(failure),
+        }
+    }
+    Ok(found)
+}
+
+fn format_url(set: &Value) -> String {
+    format!("k8s://{}/{}", read_text(&set["metadata"]["namespace"]), read_name(set))
+}
+
+/// The system, and the name of its container.
+pub(super) fn recognise_set(set: &Value) -> Option<(BackendKind, String)> {
+    let pod = template::make_pod(set, 0);
+    read_list(&pod["spec"]["containers"]).iter().find_map(|container| {
+        let name = read_text(&container["name"]);
+        let spec = template::describe_container(&pod, name, &Referenced::default());
+        Some((ServerReader::recognise(&spec)?.backend(), name.to_owned()))
+    })
+}
+
+impl PodSearch<'_> {
+    fn sets_path(&self) -> String {
+        let scope = self.namespace.map(|namespace| format!("/namespaces/{}", encode(namespace)));
+        format!("/apis/apps/v1{}/statefulsets", scope.unwrap_or_default())
+    }
+
+    async fn list_sets(&self, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
+        self.api.list(&self.sets_path(), "", |set| recognise_set(set).is_some(), deadline).await
+    }
+
+    async fn find_set(&self, name: &str, deadline: Deadline) -> Result<Value, Failure> {
+        let found = self.api.get(&format!("{}/{}", self.sets_path(), encode(name)), deadline).await;
+        if let Some(set) =
+            found.map_err(|trouble| self.explain(&format!("read the StatefulSet {name}"), &trouble))?
+        {
+            return Ok(set);
+        }
+        let namespace = self.namespace.unwrap_or_default();
+        let failure = Failure::usage(format!(
+            "there is no StatefulSet `{name}` in the namespace `{namespace}` of {}",
+            self.api.url
+        ));
+        let others: Vec<String> =
+            self.list_sets(deadline).await.unwrap_or_default().iter().map(format_url).collect();
+        Err(match others.is_empty() {
+            true => failure.hint("give k8s:// to search all namespaces"),
+            false => failure.hint(format!("it has: {}", others.join(", "))),
+        })
+    }
+
+    fn explain(&self, doing: &str, trouble: &Trouble) -> Failure {
+        let message = format!("cannot {doing} at {}: {trouble}", self.api.url);
+        let hint = match trouble.kind {
+            TroubleKind::PermissionDenied => {
+                "ask for the role quorate-read: `quorate runbook show pods`".to_owned()
+            }
+            TroubleKind::Unauthenticated => {
+                "log in again, or choose another context with --context".to_owned()
+            }
+            _ => format!("check the API server: `{} get --raw /readyz`", shell_join(&self.name_kubectl(&[]))),
+        };
+        Failure::failed(message).hint(hint)
+    }
+
+    fn name_kubectl(&self, more: &[&str]) -> Vec<String> {
+        let options = self.options.iter().cloned().chain(more.iter().map(|word| (*word).to_owned()));
+        std::iter::once("kubectl".to_owned()).chain(options).collect()
+    }
+
+    async fn read_cluster(&self, set: Value, deadline: Deadline) -> Result<FoundCluster, Failure> {
+        let url = format_url(&set);
+        let unusable = |why: &str| Failure::usage(format!("{url}: {why}"));
+        let (backend, container) =
+            recognise_set(&set).ok_or_else(|| unusable("it runs no server of etcd, ZooKeeper or Consul"))?;
+        let namespace = read_text(&set["metadata"]["namespace"]);
+        let budgets = format!("/apis/policy/v1/namespaces/{}/poddisruptionbudgets", encode(namespace));
+        let claims = path_beside(&set, "persistentvolumeclaims");
+        let own_claim = format!("-{}-", read_name(&set));
+        let (pods, claims, budgets, token) = tokio::join!(
+            list_owned_pods(self.api, &set, deadline),
+            self.api.list(&claims, "", |claim| read_name(claim).contains(&own_claim), deadline),
+            self.api.list(&budgets, "", |_| true, deadline),
+            self.read_bootstrap_token(&set, backend, deadline),
+        );
+        let pods = pods.map_err(|trouble| self.explain(&format!("list the pods of {url}"), &trouble))?;
+        let sample = template::make_pod(&set, 0);
+        let references =
+            pods.iter().chain([&sample]).flat_map(|pod| template::list_references(pod, &container));
+        let (referenced, nodes) = tokio::join!(
+            self.read_referenced(&set, references.collect(), deadline),
+            self.read_nodes(&pods, deadline)
+        );
+        let mut platform = StatefulSetPods {
+            api: self.api.clone(),
+            backend,
+            kubectl: self.name_kubectl(&["-n", namespace]),
+            set,
+            container,
+            referenced,
+            nodes,
+            claims: claims.map_err(|trouble| trouble.detail),
+            budgets: budgets.map_err(|trouble| trouble.detail),
+            pods: Mutex::default(),
+            fresh_until: Deadline::after(FRESH_FOR).into(),
+        };
+        let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why))?);
+        let first = pods.iter().min_by_key(|pod| !pod.exists).ok_or_else(|| {
+            Failure::failed(format!("{url} has no members: it is scaled to 0")).hint(
+                "its claims may still have the data: read `quorate runbook show pods` before you scale it up",
+            )
+        });
+        let first = first
+            .map_err(|failure| if self.name.is_none() { Failure::usage(failure.message) } else { failure })?;
+        let spec = template::describe_container(&first.object, &platform.container, &platform.referenced);
+        let mut login =
+            ServerReader::recognise(&spec).map(|reader| reader.find_login(&first.server)).unwrap_or_default();
+        // The token in a pod is often that of its agent, with few rights.
+        login.auth = token.or(login.auth);
+        let unread = platform.referenced.unread.clone();
+        platform.pods = Mutex::new(pods.clone());
+        let servers = pods.iter().map(|pod| (pod.name.as_str(), &pod.server));
+        Ok(FoundCluster { target: make_target(url, backend, servers, Arc::new(platform)), login, unread })
+    }
+
+    /// HashiCorp's chart keeps it beside the StatefulSet `NAME-server`.
+    async fn read_bootstrap_token(
+        &self,
+        set: &Value,
+        backend: BackendKind,
+        deadline: Deadline,
+    ) -> Option<Auth> {
+        let release = read_name(set)
+            .strip_suffix("-server")
+            .filter(|_| backend == BackendKind::Consul && self.needs_token)?;
+        let path = format!("{}/{}-bootstrap-acl-token", path_beside(set, "secrets"), encode(release));
+        let secret = self.api.get(&path, deadline).await.ok()??;
+        let token = template::read_entries(&secret).remove("token")?;
+        Some(Auth::Token { token: Secret::new(String::from_utf8_lossy(&token).trim()), file: None })
+    }
+
+    /// One that does not exist is no error here: the state of the pod shows that.
+    async fn read_referenced(
+        &self,
+        set: &Value,
+        wanted: BTreeSet<template::Reference>,
+        deadline: Deadline,
+    ) -> Referenced {
+        let read = wanted.into_iter().map(async |(collection, name)| {
+            let answer =
+                self.api.get(&format!("{}/{}", path_beside(set, collection), encode(&name)), deadline).await;
+            ((collection, name), answer)
+        });
+        let mut referenced = Referenced::default();
+        for (reference, answer) in join_all(read).await {
+            match answer {
+                Ok(object) => referenced
+                    .entries
+                    .extend(object.map(|object| (reference, template::read_entries(&object)))),
+                Err(trouble) => referenced.unread.push(format!(
+                    "{}/{} was not read ({})",
+                    reference.0,
+                    reference.1,
+                    trouble.name()
+                )),
+            }
+        }
+        referenced
+    }
+
+    async fn read_nodes(
+        &self,
+        pods: &[Value],
+        deadline: Deadline,
+    ) -> BTreeMap<String, Result<Value, String>> {
+        let names: BTreeSet<&str> = pods.iter().filter_map(|pod| pod["spec"]["nodeName"].as_str()).collect();
+        let read = names.into_iter().map(async |name| {
+            let node = self.api.get(&format!("/api/v1/nodes/{}", encode(name)), deadline).await;
+            let node = node
+                .map_err(|trouble| trouble.detail)
+                .and_then(|node| node.ok_or(format!("the node {name} does not exist")));
+            (name.to_owned(), node)
+        });
+        join_all(read).await.into_iter().collect()
+    }
+}

@@ -1,0 +1,191 @@
+//! Why a pod does not serve: its status, its events, and the log of its last run.
+
+use super::pod::MemberPod;
+use super::{StatefulSetPods, path_beside, read_name, read_text};
+use crate::deadline::Deadline;
+use crate::facts::{
+    ContainerLook, DataStorage, MemberMachine, Observed, PodObstacle, ServerActivity, ServiceRuns,
+};
+use crate::kubernetes::{Method, describe_answer, encode};
+use crate::platform::LOG_LINES;
+use crate::quote::{command_line, shell_join};
+use crate::service::LogTail;
+use jiff::{SignedDuration, Timestamp};
+use serde_json::Value;
+
+/// A run that is shorter has probably failed for the reason for which the next one will.
+const SHORT_RUN: SignedDuration = SignedDuration::from_mins(2);
+
+/// Between the event that the kubelet kills a container, and its end: the usual grace period, twice.
+const KILL_TIME: SignedDuration = SignedDuration::from_mins(1);
+
+fn read_time(value: &Value) -> Option<Timestamp> {
+    value.as_str()?.parse().ok()
+}
+
+fn read_event_time(event: &Value) -> Option<Timestamp> {
+    [&event["series"]["lastObservedTime"], &event["lastTimestamp"], &event["eventTime"]]
+        .into_iter()
+        .find_map(read_time)
+}
+
+impl StatefulSetPods {
+    pub(super) async fn look_at_pod(
+        &self,
+        pod: &MemberPod,
+        all: &[MemberPod],
+        deadline: Deadline,
+    ) -> (MemberMachine, Vec<LogTail>) {
+        let is_lost = pod.exists && self.is_node_lost(pod);
+        let (events, logs) = tokio::join!(self.read_events(pod, deadline), async {
+            if is_lost {
+                Err("its node does not report".to_owned())
+            } else {
+                self.read_logs(pod, deadline).await
+            }
+        });
+        let activity = pod.read_activity(&self.container);
+        let obstacle = match is_lost {
+            true => Some((PodObstacle::NodeLost, pod.find_node().unwrap_or_default().to_owned())),
+            false => self.find_obstacle(pod, all, &events),
+        };
+        let command =
+            |verb: &str, name: &str| command_line(&format!("{} {verb}", shell_join(&self.kubectl)), &[name]);
+        let set = format!("the StatefulSet {}", read_name(&self.set));
+        // A new pod loses what is on no claim, and the old one runs its hook first.
+        let may_be_deleted = pod.find_storage(&self.container).0 == Observed::Known(DataStorage::Durable)
+            && (activity != ServerActivity::Running
+                || self.describe_set().removes_on_stop == Observed::Known(false));
+        let service = ServiceRuns {
+            name: format!("the pod {}", pod.name),
+            restarts: pod.find_status(&self.container)["restartCount"].as_u64(),
+            ending: pod.read_ending(&self.container),
+            start_line: may_be_deleted.then(|| command("delete pod", &pod.name)),
+            definition: Some(set.clone()),
+            ..ServiceRuns::default()
+        };
+        let describe_command = if pod.exists {
+            command("describe pod", &pod.name)
+        } else {
+            command("describe statefulset", read_name(&self.set))
+        };
+        let machine = MemberMachine {
+            activity: if is_lost {
+                Observed::unknown("its node does not report")
+            } else {
+                Observed::Known(activity)
+            },
+            service: Some(service),
+            log: Observed::unknown(logs.as_ref().err().map_or("it has none yet", String::as_str)),
+            settings: Some(set),
+            data_dir: pod.server.dirs.first().map(|dir| dir.display().to_string()),
+            disk: Observed::unknown("it is in a pod"),
+            container: Some(ContainerLook { name: pod.name.clone(), obstacle, describe_command }),
+            ..MemberMachine::default()
+        };
+        (machine, logs.unwrap_or_default())
+    }
+
+    /// The newest first: those of the pod, or of the StatefulSet if that has not created it. They only add to the status.
+    async fn read_events(&self, pod: &MemberPod, deadline: Deadline) -> Vec<Value> {
+        let about = if pod.exists { &pod.object } else { &self.set };
+        let selector = format!("involvedObject.uid={}", read_text(&about["metadata"]["uid"]));
+        let path = format!("{}?fieldSelector={}", path_beside(&self.set, "events"), encode(&selector));
+        let list = self.api.get(&path, deadline).await.ok().flatten().unwrap_or_default();
+        let mut events = list["items"].as_array().cloned().unwrap_or_default();
+        events.sort_by_key(|event| std::cmp::Reverse(read_event_time(event)));
+        events
+    }
+
+    pub(super) fn find_obstacle(
+        &self,
+        pod: &MemberPod,
+        all: &[MemberPod],
+        events: &[Value],
+    ) -> Option<(PodObstacle, String)> {
+        let find =
+            |reasons: &[&str]| events.iter().find(|event| reasons.contains(&read_text(&event["reason"])));
+        let message = |event: &Value| read_text(&event["message"]).to_owned();
+        match pod.find_obstacle(&self.container) {
+            Some((PodObstacle::NotCreated, _)) => {
+                let mut earlier = all.iter().take_while(|other| other.name != pod.name);
+                let blocker = earlier
+                    .find(|other| !other.is_ready())
+                    .filter(|_| self.set["spec"]["podManagementPolicy"] != "Parallel");
+                let refusal = find(&["FailedCreate", "SuccessfulCreate"])
+                    .filter(|event| event["reason"] == "FailedCreate");
+                Some(match blocker {
+                    Some(blocker) => (PodObstacle::WaitsForTurn, blocker.name.clone()),
+                    None => (PodObstacle::NotCreated, refusal.map(message).unwrap_or_default()),
+                })
+            }
+            Some((PodObstacle::Starting, state)) => {
+                Some(match find(&["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"]) {
+                    Some(event) if event["reason"] != "FailedCreatePodSandBox" => {
+                        (PodObstacle::Volume, message(event))
+                    }
+                    Some(event) => (PodObstacle::Starting, message(event)),
+                    None => (PodObstacle::Starting, state),
+                })
+            }
+            None => {
+                let ended = read_time(&pod.find_last_run(&self.container)?["finishedAt"])?;
+                let kill = find(&["Killing"]).filter(|event| message(event).contains(" probe"))?;
+                // The kubelet drops repeated events for minutes, so one can stand for the later kills too.
+                let is_last = read_event_time(kill)?.duration_since(ended).abs() <= KILL_TIME
+                    || kill["count"].as_u64() > Some(1);
+                is_last.then(|| (PodObstacle::Probe, message(kill)))
+            }
+            found => found,
+        }
+    }
+
+    /// Of a container that waits, the kubelet gives that of its last run.
+    async fn read_logs(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<LogTail>, String> {
+        let last_run = pod.find_last_run(&self.container);
+        let is_running = pod.read_activity(&self.container) == ServerActivity::Running;
+        if !is_running && last_run.is_none() {
+            return Ok(Vec::new());
+        }
+        let is_short = |run: &Value| {
+            Some(read_time(&run["finishedAt"])?.duration_since(read_time(&run["startedAt"])?) < SHORT_RUN)
+        };
+        let has_just_failed = last_run.is_some_and(|run| run["exitCode"] != 0 && is_short(run) == Some(true));
+        let last = self.read_log(pod, false, deadline).await;
+        // A run that has just begun has logged nothing yet.
+        let has_nothing = last
+            .as_ref()
+            .map_or(true, |log| log.text.is_empty() || log.text.starts_with(b"unable to retrieve"));
+        if has_just_failed
+            && has_nothing
+            && let Ok(previous) = self.read_log(pod, true, deadline).await
+        {
+            return Ok(vec![previous]);
+        }
+        Ok(vec![last?])
+    }
+
+    async fn read_log(
+        &self,
+        pod: &MemberPod,
+        is_previous: bool,
+        deadline: Deadline,
+    ) -> Result<LogTail, String> {
+        let request =
+            format!("log?container={}&tailLines={LOG_LINES}&previous={is_previous}", encode(&self.container));
+        let answer = self.api.send(Method::GET, &self.pod_path(&pod.name, &request), None, deadline).await;
+        let answer = answer.map_err(|trouble| trouble.detail)?;
+        if answer.status != 200 {
+            return Err(describe_answer(&answer).detail);
+        }
+        let verb = format!(
+            "{} logs --tail=50{} -c",
+            shell_join(&self.kubectl),
+            if is_previous { " --previous" } else { "" }
+        );
+        Ok(LogTail {
+            command: command_line(&command_line(&verb, &[&self.container]), &[&pod.name]),
+            text: answer.body,
+        })
+    }
+}

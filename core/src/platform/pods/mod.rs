@@ -1,0 +1,194 @@
+//! Clusters that are StatefulSets. Their members come from the owner, never from a Service or from readiness: a pod without a quorum
+//! may be in neither.
+
+mod discover;
+mod exec;
+mod forward;
+mod look;
+mod pod;
+mod restart;
+mod stateful_set;
+mod template;
+#[cfg(test)]
+mod tests;
+
+pub use discover::{PodSearch, find_clusters};
+
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Trouble, Workload};
+use crate::host::CommandOutput;
+use crate::kubernetes::{ApiServer, encode};
+use crate::service::LogTail;
+use crate::target::{ContainerInstance, Platform};
+use async_trait::async_trait;
+use pod::MemberPod;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use template::Referenced;
+
+/// For so long, the list of pods is not read again.
+const FRESH_FOR: Duration = Duration::from_secs(1);
+
+const LIST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The pods of one StatefulSet. Only the pods are read again; the other objects are those of the start.
+struct StatefulSetPods {
+    api: ApiServer,
+    backend: BackendKind,
+    set: Value,
+    /// Name of the server's container.
+    container: String,
+    /// The beginning of a command about it.
+    kubectl: Vec<String>,
+    referenced: Referenced,
+    nodes: BTreeMap<String, Result<Value, String>>,
+    claims: Result<Vec<Value>, String>,
+    budgets: Result<Vec<Value>, String>,
+    pods: Mutex<Arc<Vec<MemberPod>>>,
+    fresh_until: tokio::sync::Mutex<Deadline>,
+}
+
+/// The objects have secrets.
+impl std::fmt::Debug for StatefulSetPods {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("StatefulSetPods").field(&read_name(&self.set)).finish()
+    }
+}
+
+fn read_text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn read_name(object: &Value) -> &str {
+    read_text(&object["metadata"]["name"])
+}
+
+fn read_list(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn find_named<'a>(list: &'a Value, name: &str) -> Option<&'a Value> {
+    read_list(list).iter().find(|entry| entry["name"] == name)
+}
+
+/// The path of a collection of the core API, in the namespace of an object.
+fn path_beside(object: &Value, collection: &str) -> String {
+    format!("/api/v1/namespaces/{}/{collection}", encode(read_text(&object["metadata"]["namespace"])))
+}
+
+async fn list_owned_pods(api: &ApiServer, set: &Value, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
+    let labels = set["spec"]["selector"]["matchLabels"].as_object().into_iter().flatten();
+    let selector: Vec<String> = labels.map(|(key, value)| format!("{key}={}", read_text(value))).collect();
+    let is_owned = |pod: &Value| {
+        read_list(&pod["metadata"]["ownerReferences"])
+            .iter()
+            .any(|owner| owner["kind"] == "StatefulSet" && owner["name"] == set["metadata"]["name"])
+    };
+    api.list(&path_beside(set, "pods"), &selector.join(","), is_owned, deadline).await
+}
+
+impl StatefulSetPods {
+    fn list_pods(&self) -> Arc<Vec<MemberPod>> {
+        self.pods.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The last list, if the API server gives no new one.
+    async fn refresh_pods(&self) -> Arc<Vec<MemberPod>> {
+        let mut fresh_until = self.fresh_until.lock().await;
+        if fresh_until.remaining().is_zero() {
+            if let Ok(objects) = list_owned_pods(&self.api, &self.set, Deadline::after(LIST_TIMEOUT)).await
+                && let Ok(pods) = self.describe_pods(objects)
+            {
+                *self.pods.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(pods);
+            }
+            *fresh_until = Deadline::after(FRESH_FOR);
+        }
+        self.list_pods()
+    }
+
+    fn pod_path(&self, name: &str, part: &str) -> String {
+        format!("{}/{}/{part}", path_beside(&self.set, "pods"), encode(name))
+    }
+
+    fn describe_container(&self, pod: &MemberPod) -> ServerContainer {
+        let (storage, claim) = pod.find_storage(&self.container);
+        let claim = self.claims.iter().flatten().find(|object| Some(read_name(object)) == claim);
+        let node = pod.find_node();
+        let zone = match node.and_then(|node| self.nodes.get(node)) {
+            Some(node) => Observed::from_result(node.as_ref().map(stateful_set::read_zone)),
+            None => Observed::unknown("its pod has no node"),
+        };
+        ServerContainer {
+            name: pod.name.clone(),
+            member_name: pod.server.name.clone(),
+            hosts: pod.hosts.clone(),
+            node: node.map(str::to_owned),
+            zone,
+            storage,
+            volume_created_at: claim.and_then(stateful_set::read_creation),
+        }
+    }
+}
+
+#[async_trait]
+impl Platform for StatefulSetPods {
+    fn describe(&self) -> Workload {
+        Workload {
+            place: self.api.url.clone(),
+            containers: self.list_pods().iter().map(|pod| self.describe_container(pod)).collect(),
+            stateful_set: Some(self.describe_set()),
+        }
+    }
+
+    fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {
+        let variables = self.list_pods().iter().find(|pod| pod.name == container)?.server.variables.clone();
+        variables.filter(|_| self.referenced.unread.is_empty())
+    }
+
+    async fn look(
+        &self,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<(MemberMachine, Vec<LogTail>), String> {
+        let pods = self.refresh_pods().await;
+        let pod = pods.iter().find(|pod| pod.name == container).ok_or("its pod is gone")?;
+        Ok(self.look_at_pod(pod, &pods, deadline).await)
+    }
+
+    async fn run_read_only(
+        &self,
+        container: &str,
+        argv: &[&str],
+        into: Option<&File>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, String> {
+        let ran = deadline.run(self.run_in_pod(container, argv, into, deadline)).await;
+        ran.unwrap_or_else(|| Err("the command did not end in time".into()))
+    }
+
+    async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String> {
+        self.read_pod_instance(container, deadline).await
+    }
+
+    async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), String> {
+        self.check_deletion(container, deadline).await
+    }
+
+    async fn restart(
+        &self,
+        consent: &Consent,
+        container: &str,
+        instance: &str,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        self.delete_pod(consent, container, instance, deadline).await
+    }
+
+    fn restart_command(&self, container: &str) -> Vec<String> {
+        self.kubectl.iter().cloned().chain(["delete", "pod", container].map(str::to_owned)).collect()
+    }
+}

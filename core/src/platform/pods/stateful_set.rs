@@ -1,0 +1,163 @@
+//! What the spec of a StatefulSet, and the budgets beside it, mean for its quorum.
+
+use super::template::{self, find_container};
+use super::{StatefulSetPods, read_list, read_name, read_text};
+use crate::facts::{BackendKind, DisruptionBudget, Observed, QuorumNeed, StatefulSet};
+use crate::format::probes::{find_image_script, needs_quorum, removes_member};
+use crate::inventory::contained::ContainerSpec;
+use jiff::Timestamp;
+use serde_json::Value;
+use std::path::Path;
+
+/// Programs whose arguments show what a probe or a hook does. Any other one may be a script of the image.
+const PLAIN_PROGRAMS: [&str; 14] = [
+    "etcdctl",
+    "consul",
+    "curl",
+    "wget",
+    "nc",
+    "echo",
+    "sleep",
+    "true",
+    "pgrep",
+    "test",
+    "cat",
+    "kill",
+    "zkServer.sh",
+    "zkCli.sh",
+];
+
+pub(super) fn read_creation(object: &Value) -> Option<Timestamp> {
+    object["metadata"]["creationTimestamp"].as_str()?.parse().ok()
+}
+
+pub(super) fn read_zone(node: &Value) -> Option<String> {
+    let keys = ["topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone"];
+    keys.iter().find_map(|key| node["metadata"]["labels"][*key].as_str()).map(str::to_owned)
+}
+
+impl StatefulSetPods {
+    pub(super) fn describe_set(&self) -> StatefulSet {
+        let spec = &self.set["spec"];
+        let pod = template::make_pod(&self.set, 0);
+        let container = find_container(&pod, &self.container);
+        let files = template::describe_container(&pod, &self.container, &self.referenced);
+        let client_port =
+            self.list_pods().first().and_then(|pod| pod.server.endpoint.rsplit(':').next()?.parse().ok());
+        let judge = |probe: &Value| judge_probe(self.backend, probe, &files, client_port);
+        let retention = &spec["persistentVolumeClaimRetentionPolicy"];
+        let replicas = spec["replicas"].as_u64().unwrap_or(1);
+        let describe_budgets = |all: &Vec<Value>| {
+            let own = all
+                .iter()
+                .filter(|budget| is_selected(&pod["metadata"]["labels"], &budget["spec"]["selector"]));
+            own.map(|budget| DisruptionBudget {
+                name: read_name(budget).to_owned(),
+                allowed: count_allowed(budget, replicas),
+            })
+            .collect()
+        };
+        StatefulSet {
+            name: read_name(&self.set).to_owned(),
+            kubectl: crate::quote::shell_join(&self.kubectl),
+            created_at: read_creation(&self.set),
+            is_ordered: spec["podManagementPolicy"] != "Parallel",
+            deletes_claims_on_scale_down: retention["whenScaled"] == "Delete",
+            deletes_claims_with_itself: retention["whenDeleted"] == "Delete",
+            liveness: judge(&container["livenessProbe"]),
+            readiness: judge(&container["readinessProbe"]),
+            removes_on_stop: judge_action(&container["lifecycle"]["preStop"], &files, |text| {
+                removes_member(self.backend, text)
+            }),
+            budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
+            unread_claims: self.claims.as_ref().err().cloned(),
+        }
+    }
+}
+
+pub(super) fn judge_probe(
+    backend: BackendKind,
+    probe: &Value,
+    spec: &ContainerSpec,
+    client_port: Option<u16>,
+) -> Observed<QuorumNeed> {
+    let port = [&probe["httpGet"]["port"], &probe["grpc"]["port"]].into_iter().find(|port| !port.is_null());
+    let port = port.and_then(|port| match port.as_str() {
+        Some(name) => spec.ports.iter().find(|(own, _)| own == name).map(|(_, port)| *port),
+        None => port.as_u64()?.try_into().ok(),
+    });
+    let asks_clients_port =
+        probe["exec"].to_string().contains("etcdctl") || port.is_some() && port == client_port;
+    judge_action(probe, spec, |text| needs_quorum(backend, text)).map(|needs| match needs {
+        true => QuorumNeed::Always,
+        false if backend == BackendKind::Etcd && asks_clients_port => QuorumNeed::AfterRestart,
+        false => QuorumNeed::Never,
+    })
+}
+
+/// Whether a probe or a hook does something, by its text and by that of the scripts that it runs.
+pub(super) fn judge_action(
+    action: &Value,
+    spec: &ContainerSpec,
+    does_it: impl Fn(&str) -> bool,
+) -> Observed<bool> {
+    let argv: Vec<String> =
+        read_list(&action["exec"]["command"]).iter().map(|word| read_text(word).to_owned()).collect();
+    let mut texts = vec![argv.join(" "), read_text(&action["httpGet"]["path"]).to_owned()];
+    let is_plain = |word: &&str| PLAIN_PROGRAMS.contains(&word.rsplit('/').next().unwrap_or(word));
+    let words =
+        || argv.iter().flat_map(|text| text.split(|c: char| c.is_whitespace() || ";|&\"'".contains(c)));
+    let mut unread = None;
+    for word in words().filter(|word| !is_plain(word)) {
+        let mounted = spec
+            .files
+            .get(Path::new(word))
+            .filter(|content| content.starts_with(b"#!") || word.ends_with(".sh"));
+        match mounted
+            .map(|content| String::from_utf8_lossy(content).into_owned())
+            .or(find_image_script(word).map(str::to_owned))
+        {
+            Some(script) => texts.push(script),
+            None if word.ends_with(".sh") => unread = Some(word),
+            None => {}
+        }
+    }
+    let is_understood = argv.is_empty() || texts.len() > 2 || words().any(|word| is_plain(&word));
+    match unread {
+        _ if texts.iter().any(|text| does_it(text)) => Observed::Known(true),
+        Some(script) => Observed::unknown(format!("it runs {script} of the image")),
+        None if is_understood => Observed::Known(false),
+        None => Observed::unknown("it runs a program of the image"),
+    }
+}
+
+/// An empty selector selects every pod, a missing one no pod.
+pub(super) fn is_selected(labels: &Value, selector: &Value) -> bool {
+    let mut wanted = selector["matchLabels"].as_object().into_iter().flatten();
+    let holds = |term: &Value| {
+        let own = &labels[read_text(&term["key"])];
+        match read_text(&term["operator"]) {
+            "In" => read_list(&term["values"]).contains(own),
+            "NotIn" => !read_list(&term["values"]).contains(own),
+            "Exists" => !own.is_null(),
+            _ => own.is_null(),
+        }
+    };
+    selector.is_object()
+        && wanted.all(|(key, value)| labels[key] == *value)
+        && read_list(&selector["matchExpressions"]).iter().all(holds)
+}
+
+/// A budget may cover further pods, which add to it. Kubernetes rounds a share up.
+pub(super) fn count_allowed(budget: &Value, replicas: u64) -> u64 {
+    let pods = budget["status"]["expectedPods"].as_u64().unwrap_or(0).max(replicas);
+    let count = |key: &str| match &budget["spec"][key] {
+        Value::String(share) => {
+            Some(share.strip_suffix('%')?.parse::<u64>().ok()?.saturating_mul(pods).div_ceil(100))
+        }
+        number => number.as_u64(),
+    };
+    count("maxUnavailable")
+        .unwrap_or_else(|| pods.saturating_sub(count("minAvailable").unwrap_or(0)))
+        .min(replicas)
+}

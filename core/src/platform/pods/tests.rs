@@ -1,0 +1,166 @@
+use super::stateful_set::{count_allowed, is_selected, judge_action, judge_probe};
+use super::template::{describe_container, expand_variables, list_references, make_pod};
+use super::*;
+use crate::facts::{DataStorage, PodObstacle, QuorumNeed};
+use serde_json::json;
+
+fn etcd_set() -> Value {
+    json!({
+        "metadata": { "name": "e", "namespace": "ns" },
+        "spec": {
+            "replicas": 3, "ordinals": { "start": 1 }, "serviceName": "all",
+            "volumeClaimTemplates": [{ "metadata": { "name": "data" } }],
+            "template": { "spec": {
+                "containers": [
+                    { "name": "sidecar", "image": "proxy" },
+                    {
+                        "name": "etcd", "image": "store", "command": ["etcd", "--name=$(POD)", "--data-dir=/data/$(DIR)"],
+                        "envFrom": [{ "configMapRef": { "name": "settings" } }],
+                        "env": [
+                            { "name": "POD", "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } },
+                            { "name": "PASSWORD", "valueFrom": { "secretKeyRef": { "name": "login", "key": "password" } } },
+                        ],
+                        "volumeMounts": [
+                            { "name": "data", "mountPath": "/data" },
+                            { "name": "files", "mountPath": "/files" },
+                            { "name": "files", "mountPath": "/etc/one", "subPath": "a/b" },
+                        ],
+                    },
+                ],
+                "volumes": [{ "name": "files", "projected": { "sources": [
+                    { "secret": { "name": "login", "items": [{ "key": "password", "path": "a/b" }] } },
+                    { "configMap": { "name": "settings" } },
+                ] } }],
+            } },
+        },
+    })
+}
+
+fn referenced() -> Referenced {
+    let secret = json!({ "kind": "Secret", "data": { "password": "Y2FuYXJ5", "other": "eA==" } });
+    let settings =
+        json!({ "kind": "ConfigMap", "data": { "DIR": "db", "probe.sh": "etcdctl endpoint health" } });
+    let entries =
+        [(("secrets", "login".to_owned()), secret), (("configmaps", "settings".to_owned()), settings)];
+    Referenced {
+        entries: entries.map(|(name, object)| (name, template::read_entries(&object))).into(),
+        unread: Vec::new(),
+    }
+}
+
+fn platform() -> StatefulSetPods {
+    StatefulSetPods {
+        api: ApiServer::without_login("https://127.0.0.1:1"),
+        backend: BackendKind::Etcd,
+        set: etcd_set(),
+        container: "etcd".into(),
+        kubectl: Vec::new(),
+        referenced: referenced(),
+        nodes: BTreeMap::new(),
+        claims: Ok(Vec::new()),
+        budgets: Ok(Vec::new()),
+        pods: Mutex::default(),
+        fresh_until: Deadline::after(FRESH_FOR).into(),
+    }
+}
+
+#[test]
+fn a_container_gets_what_the_kubelet_would_give_it() {
+    assert_eq!(discover::recognise_set(&etcd_set()), Some((BackendKind::Etcd, "etcd".into())));
+    let pod = make_pod(&etcd_set(), 2);
+    let spec = describe_container(&pod, "etcd", &referenced());
+    assert_eq!(spec.command.argv, ["etcd", "--name=e-2", "--data-dir=/data/db"]);
+    assert_eq!(spec.command.env["PASSWORD"], "canary");
+    assert_eq!(spec.hosts, ["e-2.all.ns.svc", "e-2.all.ns", "e-2.all", "e-2"]);
+    let files: Vec<String> = spec.files.iter().map(|(path, _)| path.display().to_string()).collect();
+    assert_eq!(files, ["/etc/one", "/files/DIR", "/files/a/b", "/files/probe.sh"]);
+    assert!(list_references(&pod, "sidecar").is_empty());
+    assert_eq!(
+        expand_variables("$$(POD) $(POD) $(NONE) $POD $", &spec.command.env),
+        "$(POD) e-2 $(NONE) $POD $"
+    );
+}
+
+#[test]
+fn the_members_are_those_that_the_owner_wants_or_still_has() {
+    let pods =
+        platform().describe_pods(vec![make_pod(&etcd_set(), 10), make_pod(&etcd_set(), 2)]).expect("pods");
+    let found: Vec<(&str, bool)> = pods.iter().map(|pod| (pod.name.as_str(), pod.exists)).collect();
+    assert_eq!(found, [("e-1", false), ("e-2", true), ("e-3", false), ("e-10", true)]);
+    assert_eq!(pods[1].find_storage("etcd"), (Observed::Known(DataStorage::Durable), Some("data-e-2")));
+    let mut too_many = platform();
+    too_many.set["spec"]["replicas"] = 1_000_000_000.into();
+    assert!(too_many.describe_pods(Vec::new()).is_err());
+}
+
+#[test]
+fn a_pod_on_a_lost_node_is_not_known_to_be_down() {
+    let platform = platform();
+    let with_conditions = |ready: &str, containers: &str| {
+        let mut pod = make_pod(&etcd_set(), 1);
+        pod["status"] = json!({ "conditions": [{ "type": "Ready", "status": ready }, { "type": "ContainersReady", "status": containers }] });
+        platform.is_node_lost(&platform.describe_pods(vec![pod]).expect("pods")[0])
+    };
+    assert!(with_conditions("False", "True"));
+    assert!(!with_conditions("False", "False") && !with_conditions("True", "True"));
+}
+
+#[test]
+fn events_tell_what_a_status_does_not() {
+    let platform = platform();
+    let find = |status: Value, event: Value| {
+        let mut pod = make_pod(&etcd_set(), 1);
+        pod["status"] = json!({ "containerStatuses": [status] });
+        let pods = platform.describe_pods(vec![pod]).expect("pods");
+        [0, 1].map(|at| {
+            platform
+                .find_obstacle(&pods[at], &pods, std::slice::from_ref(&event))
+                .map(|(obstacle, _)| obstacle)
+        })
+    };
+    let creating = json!({ "name": "etcd", "state": { "waiting": { "reason": "ContainerCreating" } } });
+    let attach = json!({ "reason": "FailedAttachVolume", "message": "Multi-Attach error" });
+    assert_eq!(find(creating, attach), [Some(PodObstacle::Volume), Some(PodObstacle::WaitsForTurn)]);
+    let ended =
+        json!({ "name": "etcd", "lastState": { "terminated": { "finishedAt": "2026-01-01T10:00:05Z" } } });
+    let kill = |time: &str| json!({ "reason": "Killing", "message": "Container etcd failed liveness probe", "lastTimestamp": time, "count": 1 });
+    assert_eq!(find(ended.clone(), kill("2026-01-01T10:00:00Z"))[0], Some(PodObstacle::Probe));
+    assert_eq!(find(ended, kill("2026-01-01T09:30:00Z"))[0], None, "that was another run");
+}
+
+#[test]
+fn a_script_that_cannot_be_read_is_unknown() {
+    let spec = describe_container(&make_pod(&etcd_set(), 1), "etcd", &referenced());
+    let run = |argv: &[&str]| json!({ "exec": { "command": argv } });
+    let judge = |probe: Value| judge_probe(BackendKind::Etcd, &probe, &spec, Some(2379)).known().copied();
+    assert_eq!(judge(Value::Null), Some(QuorumNeed::Never));
+    assert_eq!(judge(json!({ "httpGet": { "path": "/livez", "port": 2381 } })), Some(QuorumNeed::Never));
+    assert_eq!(
+        judge(json!({ "httpGet": { "path": "/livez", "port": 2379 } })),
+        Some(QuorumNeed::AfterRestart)
+    );
+    assert_eq!(judge(run(&["sh", "/files/probe.sh"])), Some(QuorumNeed::Always));
+    assert_eq!(judge(run(&["/opt/bitnami/scripts/etcd/healthcheck.sh"])), Some(QuorumNeed::Always));
+    assert_eq!(judge(run(&["sh", "-c", "sleep 1; /own.sh"])), None);
+    assert_eq!(judge(run(&["/bin/own"])), None);
+    assert_eq!(judge_action(&json!({ "sleep": { "seconds": 5 } }), &spec, |_| false), Observed::Known(false));
+}
+
+#[test]
+fn budgets_count_as_in_kubernetes() {
+    let allowed = |spec: Value, expected: u64| {
+        count_allowed(&json!({ "spec": spec, "status": { "expectedPods": expected } }), 3)
+    };
+    assert_eq!(allowed(json!({ "maxUnavailable": "34%" }), 3), 2);
+    assert_eq!(allowed(json!({ "minAvailable": "51%" }), 0), 1);
+    assert_eq!(allowed(json!({ "minAvailable": 2 }), 5), 3, "it covers further pods");
+    let labels = json!({ "app": "e" });
+    let term = |operator: &str| json!({ "matchExpressions": [{ "key": "app", "operator": operator, "values": ["e"] }] });
+    assert!(
+        is_selected(&labels, &json!({}))
+            && is_selected(&labels, &term("In"))
+            && is_selected(&labels, &term("Exists"))
+    );
+    assert!(!is_selected(&labels, &Value::Null) && !is_selected(&labels, &term("NotIn")));
+    assert!(!is_selected(&labels, &json!({ "matchLabels": { "app": "e", "role": "x" } })));
+}

@@ -1,0 +1,67 @@
+use super::*;
+use crate::facts::BackendKind;
+use crate::target::Target;
+use std::io::{Read, Write};
+use std::time::Duration;
+
+/// Returns the URL of a server whose answers are as long as one answer may be.
+fn serve_longest_answers() -> String {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}", listener.local_addr().expect("an address"));
+    std::thread::spawn(move || {
+        let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {MAX_BODY_BYTES}\r\n\r\n");
+        let answer = [head.into_bytes(), vec![b' '; MAX_BODY_BYTES]].concat();
+        for mut client in listener.incoming().flatten() {
+            while matches!(client.read(&mut [0; 4096]), Ok(1..)) && client.write_all(&answer).is_ok() {}
+        }
+    });
+    url
+}
+
+#[tokio::test]
+async fn only_the_client_of_an_observation_can_be_used_up() {
+    crate::transport::tls::install_provider();
+    let mut target = Target {
+        name: "test".into(),
+        backend: BackendKind::Consul,
+        endpoints: Vec::new(),
+        tls: Default::default(),
+        auth: None,
+        kubernetes_prefix: None,
+        snapshots: None,
+        members: Default::default(),
+        found_here: false,
+        containers: None,
+        lock_scope: Default::default(),
+        proxy_login: None,
+        dialer: Default::default(),
+    };
+    let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");
+    let clients = [
+        (HttpClient::new(&TlsMaterial::anonymous()), true),
+        (HttpClient::with_credentials(&credentials), true),
+        (HttpClient::for_one_observation(&credentials), false),
+    ];
+    for (client, lasts) in clients {
+        let client = client.expect("a client");
+        let url = serve_longest_answers();
+        let deadline = Deadline::after(Duration::from_secs(90));
+        for _ in 0..MAX_TOTAL_BYTES / MAX_BODY_BYTES {
+            client.get(&url, deadline).await.expect("within the limit");
+        }
+        assert_eq!(client.get(&url, deadline).await.is_ok(), lasts);
+    }
+}
+
+#[test]
+fn lines_are_the_same_however_the_answer_is_cut() {
+    let page = b"keep one\ndrop\nkeep two\n\nkeep three";
+    for cut in 0..page.len() {
+        let mut lines = LineFilter { begun: Vec::new(), wanted: |line: &[u8]| line.starts_with(b"keep") };
+        let mut body = Vec::new();
+        lines.push(&page[..cut], &mut body);
+        lines.push(&page[cut..], &mut body);
+        lines.finish(&mut body);
+        assert_eq!(String::from_utf8_lossy(&body), "keep one\nkeep two\nkeep three\n", "cut at {cut}");
+    }
+}

@@ -1,0 +1,60 @@
+# Roles for quorate's targets k8s://…. Bind one in each namespace with a RoleBinding, or in all with a ClusterRoleBinding:
+#   kubectl -n NAMESPACE create rolebinding quorate --clusterrole=quorate-read --user=NAME
+# Nodes are in no namespace: the zones need a ClusterRoleBinding of quorate-nodes.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: quorate-read
+rules:
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get, list]
+- apiGroups: [""]
+  resources: [pods, persistentvolumeclaims, events]
+  verbs: [list]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]
+# quorate reads only those that the pods name. `resourceNames` can limit the rule to them.
+- apiGroups: [""]
+  resources: [pods/log, configmaps, secrets]
+  verbs: [get]
+# Its holder can do in the cluster whatever the credentials of its pods allow.
+- apiGroups: [""]
+  resources: [pods/portforward]
+  verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: quorate-operate
+rules:
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get, list]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims, events]
+  verbs: [list]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [pods/log, configmaps, secrets]
+  verbs: [get]
+# `restart` deletes pods.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list, delete]
+# A snapshot of ZooKeeper is a copy of its files.
+- apiGroups: [""]
+  resources: [pods/portforward, pods/exec]
+  verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: quorate-nodes
+rules:
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [get]

@@ -1,0 +1,90 @@
+use super::{STATEFUL_SETS, judge_set};
+use crate::facts::{CommonFacts, NewVolumes, ServerContainer, Workload};
+use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::policy::Policy;
+use crate::quorum::list_serving_voters;
+use jiff::Timestamp;
+
+pub(super) const CHECK: Check = Check {
+    slug: "empty-members",
+    family: Family::Pods,
+    question: "Have most members started on new, empty volumes?",
+    why: "A StatefulSet starts a pod whose volume is lost on an empty one. Such members can outvote the last one with data, \
+          or form a cluster of their own. All pods are ready then.",
+    runbook: Some("pods"),
+    thresholds: &[],
+    sources: &[STATEFUL_SETS],
+    rules: &[Rule::Common {
+        judge,
+        remedy: Remedy::same(
+            "Do not restart or delete the pods with the old volumes, and do not scale to 0. Copy their data out first: see the runbook.",
+        ),
+    }],
+};
+
+const COMPARE: &str =
+    "Check that the cluster has your data. If it does not, stop its clients, and restore a backup.";
+
+fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
+    judge_set(facts, |workload, set| {
+        if let Some(why) = &set.unread_claims {
+            return Outcome::unknown(format!("the age of the claims: {why}"), Severity::Warning);
+        }
+        match workload.find_new_volumes().and_then(|found| judge_volumes(&found, workload, facts, now)) {
+            Some(problem) => Outcome::from_problem(problem),
+            None => Outcome::Clear(vec![("pods", workload.containers.len().into())]),
+        }
+    })
+}
+
+fn judge_volumes(
+    found: &NewVolumes<'_>,
+    workload: &Workload,
+    facts: &CommonFacts,
+    now: Timestamp,
+) -> Option<Problem> {
+    let serves = |container: &&ServerContainer| {
+        let is_inside = |member| workload.find_container(member) == Some(container);
+        list_serving_voters(facts)
+            .any(|voter| is_inside(voter) && voter.leader.known().is_none_or(Option::is_some))
+    };
+    let has_quorum = crate::quorum::assess_quorum(facts).state.is_serving();
+    let problem = match (found.old.is_empty(), has_quorum && found.old.iter().any(serves)) {
+        // Long ago, or at the first start: an old pod that is down now is no sign.
+        _ if !found.is_recent(now) && (has_quorum || !found.replace_others) => return None,
+        (false, true) if !found.replace_others => return None,
+        (true, _) if found.is_recent(now) => Problem::new(
+            Severity::Warning,
+            "all volumes were created {age} ago, later than the StatefulSet: it has started empty",
+        )
+        .with_remedy(COMPARE),
+        (true, _) => return None,
+        (false, true) => Problem::new(
+            Severity::Warning,
+            "{new} started on new volumes {age} ago, beside {old}: together they could outvote the old data",
+        )
+        .with_remedy(COMPARE),
+        (false, false) if found.new.iter().any(serves) && has_quorum => {
+            let severity = if found.replace_others { Severity::Critical } else { Severity::Warning };
+            Problem::new(severity, "{new} serve on volumes that were created {age} ago, without {old}: the old data may be only there")
+                .with_hazards([Hazard::AnyRestart, Hazard::MemberChange])
+        }
+        (false, false) if found.replace_others => Problem::new(
+            Severity::Critical,
+            "the volumes of {new} were created {age} ago: the old data is only on {old}",
+        )
+        .with_hazards([Hazard::AnyRestart, Hazard::MemberChange]),
+        (false, false) => Problem::new(
+            Severity::Warning,
+            "the volumes of {new} were created {age} ago: the old data may be only on {old}",
+        ),
+    };
+    let names = |pods: &[&ServerContainer]| pods.iter().map(|pod| pod.name.clone()).collect::<Vec<_>>();
+    Some(
+        problem
+            .with_value("new", names(&found.new))
+            .with_value("old", names(&found.old))
+            .with_value("created", Value::Time(found.created_at))
+            .with_value("age", Value::Seconds(now.duration_since(found.created_at).as_secs().max(0) as f64)),
+    )
+}

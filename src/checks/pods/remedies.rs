@@ -1,0 +1,41 @@
+//! Remedies of other checks that do not hold for members in containers.
+
+use super::empty_members;
+use crate::facts::CommonFacts;
+use crate::finding::{Finding, Severity, Status};
+
+/// To start the empty members completes the loss: they outvote the one with the data.
+pub(in crate::checks) const SAVE_FIRST: &str = "First save the data on the old volumes: see empty-members.";
+
+const WITHOUT_RECOVER: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
+    delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate runbook show pods`.";
+
+/// Checks whose remedies start, add or replace members.
+const BRING_BACK: [&str; 7] = [
+    "leader-agreement",
+    "linearizable-read",
+    "membership-drift",
+    "quorum-lost",
+    "quorum-margin",
+    "start-failure",
+    "unstarted-member",
+];
+
+pub(in crate::checks) fn fit_remedies(findings: &mut [Finding], facts: &CommonFacts) {
+    if facts.workload.is_none() {
+        return;
+    }
+    let is_outvoted = findings.iter().any(|finding| {
+        finding.check.slug == empty_members::CHECK.slug
+            && finding.status == Status::Fail
+            && finding.severity == Some(Severity::Critical)
+    });
+    for finding in findings {
+        let slug = finding.check.slug;
+        finding.remedy = finding.remedy.map(|remedy| match remedy {
+            _ if is_outvoted && BRING_BACK.contains(&slug) => SAVE_FIRST,
+            _ if slug == "quorum-lost" && remedy.contains("`quorate recover run`") => WITHOUT_RECOVER,
+            _ => remedy,
+        });
+    }
+}
