@@ -211,6 +211,13 @@ fn only_a_connection_during_the_election_is_in_its_way() {
 }
 
 #[test]
+fn a_peer_that_calls_a_former_member_for_a_moment_is_no_cause() {
+    let called = "ignored streaming request; ID mismatch";
+    assert!(name_causes(&[BEGINS, SERVES, called, called]).is_empty());
+    assert_eq!(name_causes(&[called; 20]), ["member-id-mismatch"]);
+}
+
+#[test]
 fn plain_gossip_is_no_other_key() {
     let log = b"Decrypt packet failed: Unsupported encryption version 12 from=10.0.0.2:8301\n\
                 Decrypt packet failed: No installed keys could decrypt the message from=10.0.0.2:8301";

@@ -24,13 +24,13 @@ def fall_behind(victim, system):
 
 def lacks_gossip(line, changes=None, files=None, **options):
     """It still takes entries from the leader, but cannot find the leader for its own clients."""
-    return runs(line, changes, files, prepare=fall_behind, **options)
+    return runs(line, changes, files, prepare=fall_behind, fools_peers=True, **options)
 
 
 def only_gossips(line, changes=None, **options):
     """Its RPC fails. Autopilot keeps the last statistics that it got, and may go on calling the server healthy."""
     has_tried = rf"(?s)\A(?=.*{line})(?=.*agent running)(.*?entering candidate state){{2}}"
-    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, **options)
+    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, fools_peers=True, **options)
 
 
 def use_certificate(name, *also):
@@ -55,7 +55,7 @@ FAULTS = {
     "gossip-encryption-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
     "gossip-address-refused": lacks_gossip("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}, never_settles=True),
     "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS, never_settles=True),
-    "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}),
+    "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}, also=("duplicate-identity",)),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
     "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
     "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),

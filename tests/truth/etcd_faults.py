@@ -30,7 +30,7 @@ def use_certificate(name, **options):
 
 def fails_one_way(line, changes=None, **options):
     """etcd sends its messages over the connections in the other direction."""
-    return runs(line, changes, serves=True, never_settles=True, **options)
+    return runs(line, changes, serves=True, never_settles=True, fools_peers=True, **options)
 
 
 def write_marker(victim, system):

@@ -97,6 +97,8 @@ class Fault:
     serves: bool = False
     # Only some of its connections fail, so the members do not come to agree on whether it is healthy.
     never_settles: bool = False
+    # The peers may misreport whether the victim serves. Who cannot reach it can only pass that on.
+    fools_peers: bool = False
     # A line of shell in the victim's home: what the sentences of the fix ask for before its command.
     before_fix: str = ""
     # The victim takes writes for a cluster of its own.

@@ -23,6 +23,7 @@ from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, sh
 STANDPOINTS = ["healthy-machine", "outside-all", "outside-one", "broken-machine"]
 TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
 ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreement", "unstarted-member", "split-brain", "membership-drift"}
+ABOUT_MEMBERS |= {"duplicate-identity"}
 
 
 def print_log(machine):
@@ -133,9 +134,13 @@ class Trial:
         is_hedged = any(f["check"] == "quorum-lost" and f.get("basis") == "inferred" and f["remedy"].startswith("Log in") for f in failed)
         if grade == "WRONG" and name == "cut-off" and is_hedged:
             grade = "inferred"
-        if truth == "healthy" and len(failed) > sum(found in fault.causes for found in causes + [f["check"] for f in failed]):
+        named = [found for found in causes + [f["check"] for f in failed] if found in fault.causes]
+        if truth == "healthy" and len(failed) > len(named):
             grade = "WRONG"
-        if standpoint == "broken-machine" and fault.causes and not fault.serves and not set(causes) & set(fault.causes):
+        is_hearsay = "by the report of peers only" in quorum["why"] and standpoint != "broken-machine"
+        if grade == "WRONG" and fault.fools_peers and is_hearsay:
+            grade = "reported"
+        if standpoint == "broken-machine" and fault.causes and not fault.serves and not named:
             grade = "WRONG"
         # A server that was only left alone has no fault of its own.
         if set(causes) - {"peer-unreachable", *fault.causes}:
@@ -146,7 +151,7 @@ class Trial:
             print(*[quorum["why"], *(f"{f['check']}: {f['summary']} Fix: {f.get('remedy')}" for f in failed), *cluster["unreachable"]], sep="\n    ")
         if grade == "WRONG" and standpoint == "broken-machine":
             print_log(victim)
-        if failed and grade != "WRONG":
+        if failed and grade not in ("WRONG", "reported"):
             if fault.before_fix and standpoint == "broken-machine":
                 victim.shell(f"cd {victim.home} && {fault.before_fix}")
             self.type_fix(place, failed[0]["remedy"], truth)

@@ -195,7 +195,11 @@ class Consul(System):
     def wait_until_settled(self, running, ignored=()):
         def has_noticed():
             state = json.loads(self.call(running[0], "GET", "operator/autopilot/state"))
-            healthy = {server["Name"] for server in state["Servers"].values() if server["Healthy"] and server["Status"] != "non-voter"}
+            voters = [server for server in state["Servers"].values() if server["Healthy"] and server["Status"] != "non-voter"]
+            # A server with new data has a new id. Until the leader has replaced it, the old one stands for it.
+            if not {(machine.data / "node-id").read_text() for machine in running} <= {server["ID"] for server in voters}:
+                return False
+            healthy = {server["Name"] for server in voters}
             return healthy - set(map(self.name, ignored)) == set(map(self.name, running))
 
         wait("autopilot", lambda: self.succeeds(has_noticed))

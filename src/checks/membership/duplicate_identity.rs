@@ -112,7 +112,27 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
             .with_hazards([Hazard::MemberChange]);
         tally.add_problem(problem);
     }
+    find_shared_names(consul, facts).for_each(|problem| tally.add_problem(problem));
     tally.into_outcome()
+}
+
+/// The pools refuse to merge then, and the log need not say why. So only servers that answer themselves show it.
+fn find_shared_names<'a>(
+    consul: &'a ConsulFacts,
+    facts: &'a CommonFacts,
+) -> impl Iterator<Item = Problem> + 'a {
+    let mut by_name: BTreeMap<&str, BTreeMap<&str, &str>> = BTreeMap::new();
+    for (member, _) in consul.responding_members(facts).filter(|(member, _)| !member.name.is_empty()) {
+        let endpoint = member.endpoint.as_deref().unwrap_or(&member.id);
+        by_name.entry(&member.name).or_default().insert(&member.id, endpoint);
+    }
+    by_name.into_iter().filter(|(_, servers)| servers.len() > 1).map(|(name, servers)| {
+        Problem::new(Severity::Critical, "several servers use the node name {name}: {servers}")
+            .with_value("name", name)
+            .with_value("servers", servers.into_values().map(str::to_owned).collect::<Vec<_>>())
+            .with_hazards([Hazard::MemberChange])
+            .with_remedy("Give the server whose `node_name` has changed its own name again, and restart it. Keep its data.")
+    })
 }
 
 #[cfg(test)]
@@ -184,6 +204,13 @@ mod tests {
         let alike = with_second_address(|m| m.metrics = Observed::unknown("HTTP status 404"));
         assert_unknown(&CHECK, &alike, Severity::Critical);
         assert_unknown(&CHECK, &etcd_cluster(1).stop_member("n1"), Severity::Critical);
+    }
+
+    #[test]
+    fn a_shared_node_name_is_reported() {
+        let mut renamed = consul_cluster(3);
+        renamed.0.common.members[1].name = "n1".into();
+        assert_problems(&CHECK, &renamed, &[Severity::Critical]);
     }
 
     #[test]

@@ -159,7 +159,7 @@ def data_of_another_member():
     n3.stop().start(data_dir=n2.data).write()
     # The line comes again and again. The one that counts follows the last new connection.
     n3.run_began = n3.log.stat().st_size
-    yield n3.wait_for_line("ID mismatch").log
+    yield n3.wait_for_line("ID mismatch", times=20).log
     n3.stop().start().write()
 
 
