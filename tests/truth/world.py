@@ -80,7 +80,8 @@ class Machine:
 
     def install(self, argv):
         """Writes the commands of its service."""
-        running = f"[ -e {self.home}/pid ] && grep -qs . /proc/$(cat {self.home}/pid)/cmdline"
+        # A killed server keeps its locks until its last thread has ended.
+        running = f"[ -e {self.home}/pid ] && grep -qsv ') Z ' /proc/$(cat {self.home}/pid)/task/*/stat"
         scripts = {
             "start": f"setsid {shlex.join(map(str, argv))} >>{self.log} 2>&1 </dev/null &\necho $! >{self.home}/pid",
             "stop": f"while {running}; do kill -9 $(cat {self.home}/pid); sleep 0.1; done",

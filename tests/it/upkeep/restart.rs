@@ -241,6 +241,8 @@ fn a_server_that_runs_and_does_not_serve_is_not_taken_for_back() {
             cluster.lab["dir"].as_str().expect("a path")
         ),
     );
+    // The short limit is not meant for a handover.
+    with(&cluster, &config, &["member", "lead", "n1", "--yes"]).exits(0);
     with(&cluster, &config, &["restart", "--members=n2", "--yes", "--timeout=1s"])
         .exits(75)
         .says(&["n2 has not come back"]);
