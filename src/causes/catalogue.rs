@@ -1,7 +1,7 @@
 //! The data files of causes. README.md describes their format.
 
 use super::lines::compile;
-use regex::bytes::{RegexSet, RegexSetBuilder};
+use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -17,10 +17,18 @@ pub struct Catalogue {
     probes: Vec<String>,
     #[serde(default)]
     after_probes: Vec<String>,
+    #[serde(default)]
+    connects: Vec<String>,
+    #[serde(default)]
+    disconnects: Vec<String>,
+    #[serde(default)]
+    late: Vec<String>,
     #[serde(rename = "cause")]
     pub causes: Vec<Cause>,
     #[serde(skip)]
     compiled: OnceLock<(RegexSet, Vec<Meaning>)>,
+    #[serde(skip)]
+    peer_patterns: OnceLock<BTreeMap<String, Regex>>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -81,6 +89,9 @@ pub(super) enum Meaning {
     Led,
     Probe,
     AfterProbe,
+    Connects(usize),
+    Disconnects(usize),
+    Late(usize),
     Until(usize),
     Enough(usize),
     Cause(usize, usize),
@@ -102,6 +113,22 @@ impl Catalogue {
         set.matches(text.as_bytes()).into_iter().map(|index| meanings[index]).collect()
     }
 
+    /// The peer that a line of `connects`, `disconnects` or `late` is about.
+    pub(super) fn name_peer(&self, meaning: Meaning, text: &str) -> Option<String> {
+        let pattern = match meaning {
+            Meaning::Connects(n) => &self.connects[n],
+            Meaning::Disconnects(n) => &self.disconnects[n],
+            Meaning::Late(n) => &self.late[n],
+            _ => return None,
+        };
+        let all = self.peer_patterns.get_or_init(|| {
+            let all = self.connects.iter().chain(&self.disconnects).chain(&self.late);
+            all.filter_map(|pattern| Some((pattern.clone(), compile(pattern).ok()?))).collect()
+        });
+        let peer = all.get(pattern)?.captures(text.as_bytes())?.name("peer")?;
+        Some(String::from_utf8_lossy(peer.as_bytes()).into_owned())
+    }
+
     #[expect(clippy::unwrap_used, reason = "the files are built in, and a test compiles them")]
     fn compile_patterns(&self) -> (RegexSet, Vec<Meaning>) {
         let mut all: Vec<(&String, Meaning)> = Vec::new();
@@ -116,6 +143,11 @@ impl Catalogue {
         ] {
             all.extend(patterns.iter().map(|pattern| (pattern, meaning)));
         }
+        all.extend(self.connects.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::Connects(n))));
+        all.extend(
+            self.disconnects.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::Disconnects(n))),
+        );
+        all.extend(self.late.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::Late(n))));
         for (at, cause) in self.causes.iter().enumerate() {
             all.extend(
                 cause.patterns.iter().enumerate().map(|(n, pattern)| (pattern, Meaning::Cause(at, n))),

@@ -14,6 +14,12 @@ const RECENT_LINES: usize = 500;
 /// A server that waits for a peer logs little else. ZooKeeper writes 15 lines for each peer.
 const WAITING_LINES: usize = 80;
 
+/// etcd has two probers for each peer. Each reports its last error every 5 s, and tries again every 4 s.
+const LATE_LINES: usize = 2;
+
+/// More than any cluster has.
+const MAX_PEERS: usize = 64;
+
 /// Of a line, or a value from it, that is kept as evidence.
 const LINE_BYTES: usize = 600;
 const VALUE_BYTES: usize = 200;
@@ -38,11 +44,30 @@ struct Run {
     hits: BTreeMap<usize, Hit>,
     with: BTreeMap<usize, Hit>,
     errors: VecDeque<String>,
+    /// For each peer that is connected, how many reports of its earlier failure may still come.
+    late_lines: BTreeMap<String, usize>,
 }
 
 impl Run {
     fn is_blank(&self, catalogue: &Catalogue) -> bool {
         !self.has_served && self.errors.is_empty() && self.rank_causes(catalogue).is_empty()
+    }
+
+    /// Follows the connections to peers. True if the line reports a failure that a new connection has ended.
+    fn is_late_report(&mut self, catalogue: &Catalogue, meanings: &[Meaning], text: &str) -> bool {
+        for &meaning in meanings {
+            let Some(peer) = catalogue.name_peer(meaning, text) else { continue };
+            let has_room = self.late_lines.len() < MAX_PEERS;
+            match (meaning, self.late_lines.get_mut(&peer)) {
+                (Meaning::Connects(_), _) if has_room => _ = self.late_lines.insert(peer, LATE_LINES),
+                (Meaning::Late(_), Some(left @ 1..)) => {
+                    *left -= 1;
+                    return true;
+                }
+                _ => _ = self.late_lines.remove(&peer),
+            }
+        }
+        false
     }
 
     /// The numbers of its causes, the one that counts most first.
@@ -113,7 +138,7 @@ impl<'a> Scanner<'a> {
         self.marks += usize::from(meanings.contains(&Meaning::Mark));
         self.is_in_probe =
             meanings.contains(&Meaning::Probe) || self.is_in_probe && meanings.contains(&Meaning::AfterProbe);
-        if self.is_in_probe {
+        if self.is_in_probe || self.run.is_late_report(self.catalogue, &meanings, &line.text) {
             return;
         }
         if meanings.contains(&Meaning::Serves) {
@@ -140,6 +165,9 @@ impl<'a> Scanner<'a> {
                 | Meaning::Mark
                 | Meaning::Begins
                 | Meaning::Serves
+                | Meaning::Connects(_)
+                | Meaning::Disconnects(_)
+                | Meaning::Late(_)
                 | Meaning::Probe
                 | Meaning::AfterProbe => {}
             }

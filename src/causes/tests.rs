@@ -36,6 +36,25 @@ fn an_old_refusal_of_a_peer_is_over() {
 }
 
 #[test]
+fn a_report_of_the_prober_that_lags_behind_a_repair_is_no_cause() {
+    let stream = |event: &str, peer: &str, side: &str| {
+        let message = format!("{event} TCP streaming connection with remote peer");
+        serde_json::json!({"msg": message, "remote-peer-id": peer, side: "stream Message"}).to_string()
+    };
+    let expired = r#"{"level":"warn","msg":"prober detected unhealthy status","remote-peer-id":"a1","error":"x509: certificate has expired or is not yet valid"}"#;
+    let dialled = stream("established", "a1", "stream-reader-type");
+    assert!(name_causes(&[BEGINS, expired, &dialled, expired, expired]).is_empty());
+    for (lines, why) in [
+        (vec![dialled.as_str(), expired, expired, expired], "it goes on"),
+        (vec![&dialled, &stream("lost", "a1", "stream-reader-type"), expired], "it began anew"),
+        (vec![&stream("established", "b2", "stream-reader-type"), expired], "another peer"),
+        (vec![&stream("established", "a1", "stream-writer-type"), expired], "the other direction"),
+    ] {
+        assert_eq!(name_causes(&[&[BEGINS], &lines[..]].concat()), ["certificate-expired"], "{why}");
+    }
+}
+
+#[test]
 fn a_probe_of_quorate_is_no_cause() {
     let read = |port: u16| {
         let log = format!(

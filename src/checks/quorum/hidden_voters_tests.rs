@@ -111,3 +111,17 @@ fn a_consul_server_that_fails_its_read_and_is_unhealthy_does_not_serve() {
     assert_eq!(with("no answer", 5000.0, true), HEALTHY);
     assert_eq!(with("no answer", 200.0, false), HEALTHY, "the read may only have been slow");
 }
+
+#[test]
+fn a_read_through_a_balancer_does_not_speak_for_a_server_without_a_leader() {
+    let with_servers_behind = |behind: &[&str]| {
+        let hide = |sample: TestFacts, name| sample.make_unreachable(name, TroubleKind::HostUnreachable);
+        let mut sample = hide(hide(consul_cluster(3), "n2"), "n3");
+        sample.member_mut("n1").leader = Observed::Known(None);
+        sample.member_mut("n1").endpoint = Some(sample.0.common.endpoints[0].url.clone());
+        sample.0.common.endpoints[0].shared_by = behind.iter().map(|id| (*id).to_owned()).collect();
+        judge(sample).0
+    };
+    assert_eq!(with_servers_behind(&[]), QuorumState::Healthy, "an election ended between two requests");
+    assert_eq!(with_servers_behind(&["1", "2"]), QuorumState::AtRisk);
+}
