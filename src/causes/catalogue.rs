@@ -113,16 +113,20 @@ impl Catalogue {
         set.matches(text.as_bytes()).into_iter().map(|index| meanings[index]).collect()
     }
 
-    /// The peer that a line of `connects`, `disconnects` or `late` is about.
+    /// The peer that a line is about, if its pattern has that group.
     pub(super) fn name_peer(&self, meaning: Meaning, text: &str) -> Option<String> {
         let pattern = match meaning {
             Meaning::Connects(n) => &self.connects[n],
             Meaning::Disconnects(n) => &self.disconnects[n],
             Meaning::Late(n) => &self.late[n],
+            Meaning::Cause(cause, n) => &self.causes[cause].patterns[n],
             _ => return None,
         };
         let all = self.peer_patterns.get_or_init(|| {
             let all = self.connects.iter().chain(&self.disconnects).chain(&self.late);
+            let all = all
+                .chain(self.causes.iter().flat_map(|cause| &cause.patterns))
+                .filter(|pattern| pattern.contains("<peer>"));
             all.filter_map(|pattern| Some((pattern.clone(), compile(pattern).ok()?))).collect()
         });
         let peer = all.get(pattern)?.captures(text.as_bytes())?.name("peer")?;

@@ -30,6 +30,8 @@ struct Hit {
     position: usize,
     pattern: usize,
     text: String,
+    /// Its cause is over when that peer connects.
+    peer: Option<String>,
     /// How many lines of its cause the run has.
     count: usize,
 }
@@ -57,6 +59,9 @@ impl Run {
     fn is_late_report(&mut self, catalogue: &Catalogue, meanings: &[Meaning], text: &str) -> bool {
         for &meaning in meanings {
             let Some(peer) = catalogue.name_peer(meaning, text) else { continue };
+            if matches!(meaning, Meaning::Connects(_)) {
+                self.hits.retain(|_, hit| hit.peer.as_ref() != Some(&peer));
+            }
             let has_room = self.late_lines.len() < MAX_PEERS;
             match (meaning, self.late_lines.get_mut(&peer)) {
                 (Meaning::Connects(_), _) if has_room => _ = self.late_lines.insert(peer, LATE_LINES),
@@ -148,14 +153,23 @@ impl<'a> Scanner<'a> {
         }
         // In reverse: of two patterns of a cause, the first counts.
         for meaning in meanings.iter().copied().rev() {
-            let hit = |pattern| Hit { position: self.run.lines, pattern, text: line.text.clone(), count: 1 };
+            let hit = |pattern| Hit {
+                position: self.run.lines,
+                pattern,
+                text: line.text.clone(),
+                peer: None,
+                count: 1,
+            };
             match meaning {
                 Meaning::Cause(cause, pattern) => {
                     let count = self.run.hits.get(&cause).map_or(0, |last| last.count) + 1;
                     let is_enough = meanings.contains(&Meaning::Enough(cause));
                     let count =
                         if is_enough { count.max(self.catalogue.causes[cause].min_lines) } else { count };
-                    self.run.hits.insert(cause, Hit { count, ..hit(pattern) });
+                    self.run.hits.insert(
+                        cause,
+                        Hit { count, peer: self.catalogue.name_peer(meaning, &line.text), ..hit(pattern) },
+                    );
                 }
                 Meaning::Leaderless => self.run.is_leaderless = true,
                 Meaning::Led => self.run.is_leaderless = false,

@@ -55,6 +55,18 @@ fn a_report_of_the_prober_that_lags_behind_a_repair_is_no_cause() {
 }
 
 #[test]
+fn a_cause_that_names_a_peer_is_over_when_that_peer_joins() {
+    let count_causes = |joined: &str| {
+        let log = format!(
+            "2026-01-02T03:04:05.123Z [WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n1': Member 'n1' \
+             part of wrong datacenter 'dc2'\n2026-01-02T03:04:09.123Z [INFO]  agent.server.serf.lan: serf: EventMemberJoin: {joined} 10.0.0.1"
+        );
+        read_log(log.as_bytes(), BackendKind::Consul).causes.len()
+    };
+    assert_eq!((count_causes("n1"), count_causes("n2")), (0, 1));
+}
+
+#[test]
 fn a_probe_of_quorate_is_no_cause() {
     let read = |port: u16| {
         let log = format!(
