@@ -16,6 +16,7 @@ description: |-
 
 contents:
   - { src: archive/quorate, dst: /usr/bin/quorate }
+  - { src: quorate, dst: /usr/bin/kubectl-quorate, type: symlink }
   - { dst: /etc/quorate, type: dir, file_info: { mode: 0755 } }
   - { src: archive/systemd/*, dst: /usr/lib/systemd/system/ }
   - { src: man/*, dst: /usr/share/man/man1/ }

@@ -42,6 +42,8 @@ pub struct Target {
 #[derive(Debug, Clone)]
 pub struct Containers {
     pub platform: Arc<dyn Platform>,
+    /// For a recovery.
+    pub volumes: Arc<crate::host::volumes::VolumeHosts>,
     /// Such as `k8s://milvus/etcd`.
     pub url: String,
     /// The options with which the user has named it, each as one word.
@@ -53,6 +55,9 @@ pub struct Containers {
 pub trait Platform: Debug + Send + Sync {
     /// As it was when a connection was last opened.
     fn describe(&self) -> Workload;
+
+    /// By its settings: its data directory, then that of its log if it has one. Empty if they do not tell.
+    fn find_dirs(&self, container: &str) -> Vec<PathBuf>;
 
     /// The `ETCD_` variables of a server, if no script can have changed them.
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>>;

@@ -58,3 +58,34 @@ rules:
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: quorate-recover
+rules:
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get, list, patch]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]
+- apiGroups: [""]
+  resources: [pods/log, secrets]
+  verbs: [get]
+# Helpers are pods, with their program in a ConfigMap. With OrderedReady, quorate creates missing pods and claims.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get, list, create, patch, delete]
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get, create]
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
+  verbs: [get, list, create]
+- apiGroups: [""]
+  resources: [pods/portforward, pods/exec]
+  verbs: [get, create]

@@ -60,7 +60,7 @@ const FIRST_UNKNOWN: (&str, &str) = (
 pub fn comes_after(remedy: &str) -> Option<&'static str> {
     let first = [
         ("start-failure", super::quorum::start_failure::FOLLOWS),
-        ("empty-members", super::pods::remedies::SAVE_FIRST),
+        ("empty-members", super::pods::remedies::USE_OLD_VOLUMES),
         FIRST_AT_RISK,
         FIRST_LOST,
         FIRST_UNKNOWN,

@@ -401,6 +401,7 @@ pub fn removal_command(plan: &Plan, left: &Leftover) -> String {
     let command = shell_join(&["rm".to_owned(), "-r".to_owned(), left.path.display().to_string()]);
     match plan.hosts.get(&left.host) {
         Some(HostSpec::Ssh(_)) => format!("on {}: {command}", left.host),
+        Some(HostSpec::Container(_)) => format!("on the volume of {}: {command}", left.host),
         Some(HostSpec::Local) | None => command,
     }
 }

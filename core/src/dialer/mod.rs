@@ -94,6 +94,17 @@ impl Dialer {
         Dialer { network: Some(Arc::new(network::NetworkRoutes::new(network))), ..Dialer::default() }
     }
 
+    /// As if the servers with these names and addresses were stopped. Only in a network.
+    #[must_use]
+    pub fn without_hosts(&self, hosts: Vec<String>) -> Dialer {
+        match &self.network {
+            Some(routes) => {
+                Dialer::in_network(Arc::new(network::WithoutHosts(routes.network.clone(), hosts)))
+            }
+            None => self.clone(),
+        }
+    }
+
     /// See [`Network::closes_late`].
     pub fn closes_late(&self) -> bool {
         self.network.as_ref().is_some_and(|routes| routes.network.closes_late())

@@ -33,6 +33,27 @@ pub trait Network: Debug + Send + Sync {
     }
 }
 
+#[derive(Debug)]
+pub(super) struct WithoutHosts(pub(super) Arc<dyn Network>, pub(super) Vec<String>);
+
+#[async_trait]
+impl Network for WithoutHosts {
+    fn find_ip(&self, host: &str) -> Option<IpAddr> {
+        self.0.find_ip(host)
+    }
+
+    async fn connect(&self, host: &str, port: u16, is_in_doubt: bool) -> Result<Box<dyn FarEnd>, Trouble> {
+        if crate::facts::is_among_hosts(&self.1, host) {
+            return Err(Trouble::new(TroubleKind::ConnectionRefused, "it is stopped first"));
+        }
+        self.0.connect(host, port, is_in_doubt).await
+    }
+
+    fn closes_late(&self) -> bool {
+        self.0.closes_late()
+    }
+}
+
 /// An open connection to a server.
 #[async_trait]
 pub trait FarEnd: Send {

@@ -53,6 +53,9 @@ pub struct StatefulSet {
     /// The beginning of a command about it, such as `kubectl -n milvus`.
     pub kubectl: String,
     pub created_at: Option<Timestamp>,
+    /// A recovery has given the data to the claims that were created until then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub filled_until: Option<Timestamp>,
     /// `podManagementPolicy: OrderedReady`.
     pub is_ordered: bool,
     /// `whenScaled: Delete`.
@@ -139,7 +142,8 @@ impl Workload {
     /// The containers are in the order of their ordinals.
     pub fn find_new_volumes(&self) -> Option<NewVolumes<'_>> {
         let times = || self.containers.iter().filter_map(|container| container.volume_created_at);
-        let first = times().chain(self.stateful_set.as_ref()?.created_at).min()?;
+        let set = self.stateful_set.as_ref()?;
+        let first = times().chain(set.created_at).min().max(set.filled_until)?;
         let mut starts: Vec<Timestamp> =
             times().filter(|at| at.duration_since(first) > FIRST_CLAIMS).collect();
         starts.sort();

@@ -1,5 +1,5 @@
-//! Hosts: files and commands on this machine and on others. Two types implement the same operations:
-//! [`local::LocalHost`] with system calls, [`ssh::SshHost`] with the system's `ssh`.
+//! Hosts: files and commands on this machine and on others. Three types implement the same operations:
+//! [`local::LocalHost`] with system calls, [`ssh::SshHost`] with the system's `ssh`, [`volumes::VolumeHost`] with a helper.
 //!
 //! **Paths** must be absolute and can contain every byte except NUL. **Deadlines** limit every call. After
 //! [`HostError::TimedOut`] a change may or may not have happened: check before you repeat it. **Durability**: a change
@@ -8,6 +8,7 @@
 
 pub mod cgroup;
 mod child;
+mod coreutils;
 pub mod container;
 pub mod descendants;
 pub mod launch;
@@ -21,6 +22,7 @@ pub mod process;
 mod pool;
 pub mod ssh;
 pub mod trusted;
+pub mod volumes;
 
 pub use error::{HostError, HostOperation};
 pub use pool::{HOST_TIMEOUT, Hosts};
@@ -42,6 +44,11 @@ pub trait Host: Send + Sync {
     /// Whether this process can open its files.
     fn is_local(&self) -> bool {
         false
+    }
+
+    /// If it is the volumes of a pod or a container, and no machine.
+    fn volumes(&self) -> Option<&volumes::VolumeHost> {
+        None
     }
 
     /// Runs a command without a shell. The caller guarantees that it changes nothing. A command that fails is `Ok` too:
@@ -76,6 +83,53 @@ pub trait Host: Send + Sync {
 
     /// Reads a regular file of at most `limit` bytes. Links are followed.
     async fn read_file(&self, path: &Path, limit: u64, deadline: Deadline) -> Result<Vec<u8>, HostError>;
+
+    /// The first bytes of a file, and at most [`OUTPUT_LIMIT`]. Links are followed.
+    async fn read_head(&self, path: &Path, length: u64, deadline: Deadline) -> Result<Vec<u8>, HostError> {
+        let argv = ["head".into(), "-c".into(), length.to_string().into(), path.into()];
+        Ok(self.run_read_only(&argv, deadline).await?.require_success(self, &argv)?.stdout)
+    }
+
+    /// At most `length` bytes of a file, and at most [`OUTPUT_LIMIT`]. On a machine, no link is followed.
+    async fn read_range(
+        &self,
+        path: &Path,
+        offset: u64,
+        length: u64,
+        deadline: Deadline,
+    ) -> Result<Vec<u8>, HostError> {
+        let argv = coreutils::read_range(path, offset, length);
+        Ok(self.run_read_only(&argv, deadline).await?.require_success(self, &argv)?.stdout)
+    }
+
+    /// Overwrites a part of a file, and syncs it. No link is followed, and no file is created.
+    async fn write_range(
+        &self,
+        consent: &Consent,
+        path: &Path,
+        offset: u64,
+        bytes: &[u8],
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        let argv = coreutils::write_range(path, offset);
+        self.run(consent, &argv, Some(bytes), deadline).await?.require_success(self, &argv).map(drop)
+    }
+
+    /// Gives files a second name in `dir`. Directories are made anew there, with such names in them.
+    async fn link_trees(
+        &self,
+        consent: &Consent,
+        paths: &[PathBuf],
+        dir: &Path,
+        deadline: Deadline,
+    ) -> Result<(), HostError> {
+        // A server without autopurge has more files than a command line takes.
+        for paths in paths.chunks(200) {
+            let argv = coreutils::link_trees(paths, dir);
+            self.run(consent, &argv, None, deadline).await?.require_success(self, &argv)?;
+        }
+        Ok(())
+    }
 
     /// Copies a regular file of any size into an empty file on this machine. Links are followed. Nothing is synced, and the
     /// copy can be incomplete if the connection breaks: compare sizes and hashes.
@@ -191,6 +245,8 @@ pub enum HostSpec {
     Local,
     /// Through the system's ssh.
     Ssh(String),
+    /// The volumes of this pod or container.
+    Container(String),
 }
 
 impl HostSpec {
@@ -198,7 +254,7 @@ impl HostSpec {
     pub fn name(&self) -> String {
         match self {
             HostSpec::Local => "localhost".to_owned(),
-            HostSpec::Ssh(destination) => destination.clone(),
+            HostSpec::Ssh(name) | HostSpec::Container(name) => name.clone(),
         }
     }
 }
@@ -208,7 +264,13 @@ pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
     Ok(match declared {
         HostSpec::Local => Box::new(local::LocalHost),
         HostSpec::Ssh(destination) => Box::new(ssh::SshHost::new(destination, ssh::SshOptions::default())?),
+        HostSpec::Container(name) => return Err(refuse_without_platform(name)),
     })
+}
+
+fn refuse_without_platform(container: &str) -> HostError {
+    let reason = "name the cluster by its StatefulSet or its containers".to_owned();
+    HostError::Unreachable { host: container.to_owned(), reason }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -229,7 +291,11 @@ pub const STDERR_LIMIT: usize = 16 << 10;
 
 impl CommandOutput {
     /// [`HostError::Failed`] if the exit code is not 0.
-    pub fn require_success(self, host: &dyn Host, argv: &[OsString]) -> Result<CommandOutput, HostError> {
+    pub fn require_success(
+        self,
+        host: &(impl Host + ?Sized),
+        argv: &[OsString],
+    ) -> Result<CommandOutput, HostError> {
         if self.code == 0 {
             return Ok(self);
         }

@@ -3,10 +3,12 @@
 use super::HostSpec;
 use crate::host::local::LocalHost;
 use crate::host::ssh::{SshHost, SshOptions};
+use crate::host::volumes::VolumeHosts;
 use crate::host::{Host, HostError};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The default of `--host-timeout`.
@@ -17,16 +19,28 @@ pub struct Hosts {
     timeout: Duration,
     /// By their ssh destination.
     remote: RefCell<BTreeMap<String, Rc<dyn Host>>>,
+    volumes: Option<Arc<VolumeHosts>>,
 }
 
 impl Hosts {
     pub fn new(timeout: Duration) -> Hosts {
-        Hosts { timeout, remote: RefCell::default() }
+        Hosts { timeout, remote: RefCell::default(), volumes: None }
+    }
+
+    /// For a cluster in pods or containers.
+    #[must_use]
+    pub(crate) fn with_volumes(self, volumes: Option<Arc<VolumeHosts>>) -> Hosts {
+        Hosts { volumes, ..self }
     }
 
     /// Connects to nothing.
     pub(crate) fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
-        let HostSpec::Ssh(destination) = spec else { return Ok(Rc::new(LocalHost)) };
+        let destination = match (spec, &self.volumes) {
+            (HostSpec::Local, _) => return Ok(Rc::new(LocalHost)),
+            (HostSpec::Ssh(destination), _) => destination,
+            (HostSpec::Container(name), Some(volumes)) => return Ok(Rc::new(volumes.open(name))),
+            (HostSpec::Container(name), None) => return Err(super::refuse_without_platform(name)),
+        };
         let mut remote = self.remote.borrow_mut();
         if let Some(host) = remote.get(destination) {
             return Ok(Rc::clone(host));

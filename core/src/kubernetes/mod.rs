@@ -126,7 +126,8 @@ pub fn encode(text: &str) -> String {
 }
 
 fn build_request(method: Method, path: &str, body: Vec<u8>) -> Result<http::Request<Vec<u8>>, Trouble> {
-    let request = http::Request::builder().method(method).uri(path).header(CONTENT_TYPE, "application/json");
+    let kind = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
+    let request = http::Request::builder().method(method).uri(path).header(CONTENT_TYPE, kind);
     request.body(body).map_err(|error| Trouble::new(TroubleKind::Garbage, format!("{path}: {error}")))
 }
 

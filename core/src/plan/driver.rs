@@ -4,7 +4,7 @@ use super::executor::{CheckResult, Driver};
 use super::member_change::ChangeResult;
 use super::supervisor::Supervisor;
 use super::verified_snapshots::VerifiedSnapshots;
-use super::{AnyCondition, AnyOperation, LOCAL_HOST, Plan};
+use super::{AnyCondition, AnyOperation, HoldContainers, LOCAL_HOST, Plan};
 use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
 use crate::backend::zookeeper::Zookeeper;
@@ -65,6 +65,8 @@ pub enum OpenDriverError {
     Host(#[from] HostError),
     #[error(transparent)]
     Servers(#[from] OpenError),
+    #[error("the plan is for {0}, not for {1}")]
+    OtherPlace(String, String),
 }
 
 enum Servers {
@@ -111,7 +113,18 @@ impl LiveDriver {
         limits: Timeouts,
     ) -> Result<LiveDriver, OpenDriverError> {
         let servers = Servers::open(target)?;
-        let machines = Hosts::new(limits.host);
+        let volumes = target.containers.as_ref().map(|containers| containers.volumes.clone());
+        let place = volumes.as_ref().map(|volumes| volumes.runtime.place());
+        for step in &plan.steps {
+            // The current context of a kubeconfig can change between a run and its resumption.
+            if let (AnyOperation::HoldContainers(HoldContainers { hold, .. }), Some(place)) =
+                (&step.action, &place)
+                && hold.place != *place
+            {
+                return Err(OpenDriverError::OtherPlace(hold.place.clone(), place.clone()));
+            }
+        }
+        let machines = Hosts::new(limits.host).with_volumes(volumes);
         let mut hosts = BTreeMap::new();
         let here = (LOCAL_HOST.to_owned(), HostSpec::Local);
         let specs = plan.hosts.iter().map(|(name, spec)| (name.clone(), spec.clone()));
@@ -210,6 +223,16 @@ impl LiveDriver {
 
     pub(super) async fn assess_quorum(&self) -> Quorum {
         quorum::assess_quorum(&self.observe_members().await.common)
+    }
+
+    /// The way to a pod or a container can fail while its server runs. Only a refusal shows that it does not.
+    pub(super) fn is_way_broken(&self, url: &str, trouble: &crate::facts::Trouble) -> bool {
+        let Some(containers) = self.target.containers.as_ref().filter(|_| trouble.kind.means_out_of_reach())
+        else {
+            return false;
+        };
+        let member = crate::facts::Member { endpoint: Some(url.to_owned()), ..Default::default() };
+        containers.platform.describe().find_container(&member).is_some()
     }
 
     /// Whether the host's files are this machine's.

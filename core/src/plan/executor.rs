@@ -173,6 +173,7 @@ impl Executor<'_> {
         if journal::is_rolled_back(self.journal.lines()) {
             return Err(ExecutionError::WentBack);
         }
+        self.start_held_again(consent).await?;
         for step in &self.plan.steps {
             self.check_not_cancelled(step)?;
             if self.plan.purpose.is_recovery() {
@@ -183,6 +184,20 @@ impl Executor<'_> {
         }
         if !journal::is_over(self.journal.lines()) {
             self.append_record(JournalRecord::Finished)?;
+        }
+        Ok(())
+    }
+
+    /// Before any effect is looked at: without that member, the others may not answer.
+    async fn start_held_again(&self, consent: &Consent) -> Result<(), ExecutionError> {
+        let is_open = !journal::is_over(self.journal.lines());
+        let is_done = |step: &&Step| is_open && self.journal.step_progress(&step.id) == StepProgress::Done;
+        for step in self.plan.steps.iter().filter(is_done) {
+            let Some((start, has_data)) = super::find_repeated_start(&step.action) else { continue };
+            if self.find_unmet(step, &[has_data]).await?.is_none() {
+                let started = self.driver.apply(&start, consent).await;
+                started.map_err(|why| ExecutionError::Failed { step: step.id.clone(), why })?;
+            }
         }
         Ok(())
     }

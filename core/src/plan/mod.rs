@@ -58,8 +58,10 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a plan that changes pods or containers, and the newest that can be read.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v5";
+/// Schema of a recovery in pods or containers, and the newest that can be read.
+pub const PLAN_SCHEMA: &str = "quorate.plan/v6";
+/// Of a restart of pods or containers.
+pub const CONTAINER_RESTART_SCHEMA: &str = "quorate.plan/v5";
 /// Of a recovery that unpacks its backup or has a WAL of Consul.
 pub const PACKED_SCHEMA: &str = "quorate.plan/v4";
 /// Other upkeep needs nothing of version 4, so an older quorate can continue it.
@@ -76,7 +78,7 @@ pub const LOCAL_HOST: &str = "localhost";
 #[serde(deny_unknown_fields)]
 pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
-    /// `quorate.plan/v5` if it restarts pods or containers. Each has all fields of the versions before it.
+    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it recovers them. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]

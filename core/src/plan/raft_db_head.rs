@@ -6,7 +6,6 @@ use crate::files::FileSource;
 use crate::format::bbolt::{Database, HeadBlocks, ParsedHead};
 use crate::format::consul::LogStore;
 use crate::format::source::{Damage, Source};
-use std::ffi::OsString;
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 
@@ -72,11 +71,9 @@ impl RaftDbHead {
         copy: &Path,
     ) -> Result<(), String> {
         for (number, block) in &self.blocks.blocks {
-            let options =
-                [&format!("seek={number}"), "oflag=nofollow,nonblock", "conv=notrunc,nocreat,fsync"];
-            let argv = build_dd_call("of=", copy, &options);
-            let output = host.run(consent, &argv, Some(block), Deadline::after(SERVER_TIMEOUT)).await;
-            output.and_then(|output| output.require_success(host, &argv)).map_err(error_text)?;
+            let written =
+                host.write_range(consent, copy, number * BLOCK_BYTES, block, Deadline::after(SERVER_TIMEOUT));
+            written.await.map_err(error_text)?;
         }
         Ok(())
     }
@@ -111,18 +108,6 @@ async fn try_read_last_entry(host: &dyn Host, path: &Path) -> Result<Option<(u64
 }
 
 async fn read_block(host: &dyn Host, path: &Path, number: u64) -> Result<Vec<u8>, String> {
-    let argv = build_dd_call(
-        "if=",
-        path,
-        &[&format!("skip={number}"), "count=1", "iflag=fullblock,nofollow,nonblock"],
-    );
-    let output = host.run_read_only(&argv, Deadline::after(QUERY_TIMEOUT)).await;
-    Ok(output.and_then(|output| output.require_success(host, &argv)).map_err(error_text)?.stdout)
-}
-
-fn build_dd_call(operand: &str, path: &Path, options: &[&str]) -> Vec<OsString> {
-    let mut file = OsString::from(operand);
-    file.push(path);
-    let start = ["dd".into(), file, format!("bs={BLOCK_BYTES}").into(), "status=none".into()];
-    start.into_iter().chain(options.iter().map(Into::into)).collect()
+    let read = host.read_range(path, number * BLOCK_BYTES, BLOCK_BYTES, Deadline::after(QUERY_TIMEOUT));
+    read.await.map_err(error_text)
 }

@@ -39,10 +39,15 @@ pub enum RehearsalResult {
 pub async fn rehearse(plan: &Plan, driver: &dyn Driver) -> Vec<StepRehearsal> {
     let mut rehearsed = Vec::new();
     for (at, step) in plan.steps.iter().enumerate() {
-        let verdict = match plan.purpose.is_recovery() && is_already_done(step, driver).await {
-            true => RehearsalResult::AlreadyTrue,
-            false => rehearse_step(step, &plan.steps[..at], driver).await,
-        };
+        // A server that runs now is stopped before the step that starts it.
+        let is_undone_first = plan.steps[..at]
+            .iter()
+            .any(|earlier| step.effect.iter().any(|effect| may_change(earlier, effect)));
+        let verdict =
+            match plan.purpose.is_recovery() && !is_undone_first && is_already_done(step, driver).await {
+                true => RehearsalResult::AlreadyTrue,
+                false => rehearse_step(step, &plan.steps[..at], driver).await,
+            };
         rehearsed.push(StepRehearsal { step: step.id.clone(), verdict });
     }
     rehearsed

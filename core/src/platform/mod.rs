@@ -5,6 +5,7 @@ pub mod pods;
 
 use crate::dialer::{Dialer, Network};
 use crate::facts::BackendKind;
+use crate::host::volumes::{ContainerRuntime, VolumeHosts};
 use crate::inventory::contained::{ContainedServer, ServerLogin};
 use crate::target::{Containers, DeclaredMember, LockScope, Platform, Target};
 use std::sync::Arc;
@@ -78,7 +79,7 @@ pub struct FoundClusters {
     pub unused: Vec<String>,
 }
 
-fn make_target<'a, P: Platform + Network + 'static>(
+fn make_target<'a, P: Platform + Network + ContainerRuntime + 'static>(
     name: String,
     backend: BackendKind,
     servers: impl Iterator<Item = (&'a str, &'a ContainedServer)> + Clone,
@@ -107,7 +108,12 @@ fn make_target<'a, P: Platform + Network + 'static>(
         members: members.collect(),
         found_here: false,
         dialer: Dialer::in_network(platform.clone()),
-        containers: Some(Containers { platform, url: name, options: Vec::new() }),
+        containers: Some(Containers {
+            volumes: Arc::new(VolumeHosts::new(platform.clone())),
+            platform,
+            url: name,
+            options: Vec::new(),
+        }),
     }
 }
 

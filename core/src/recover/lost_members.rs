@@ -131,6 +131,16 @@ pub(super) fn check_no_unmanaged_server(situation: &Situation, common: &CommonFa
 }
 
 pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
+    if let Some(site) = site.filter(|site| site.is_container()) {
+        let option = quote::shell_join(&[format!("--assume-dead={}", site.host)]);
+        return Refusal::new(
+            RefusalRule::RunsSilent,
+            format!("{} does not answer, and its volume has data", site.host),
+            format!(
+                "`quorate check` says why. If it answers again, no data is lost. To continue without its data, add `{option}`."
+            ),
+        );
+    }
     let is = format!("the server of {name} is running on its host, but it does not answer this machine");
     let lost = site.and_then(Site::describe_lost_disk);
     let Some((site, lost)) = site.zip(lost) else {

@@ -2,6 +2,7 @@
 //! `reseed` gives lost members of ZooKeeper or Consul new data.
 
 pub mod backup_origin;
+mod containers;
 #[cfg(test)]
 mod declaration_tests;
 mod duration;

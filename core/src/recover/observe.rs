@@ -12,8 +12,9 @@ use crate::host::local::LocalHost;
 use crate::host::{HostSpec, Hosts};
 use crate::plan::driver::free_space_near;
 use crate::plan::runs::{RunDirs, ScratchDir};
-use crate::plan::{new_run_id, random_hex};
+use crate::plan::{SeenCopy, new_run_id, random_hex};
 use crate::quorum::{self, QuorumState};
+use crate::site::Site;
 use crate::site::gather::{self, FileReading};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -34,8 +35,6 @@ pub(super) async fn observe_situation(
     let backend = open_backend(target)?;
     let now = (here.clock)();
     let ask = observe_options(here.state_dir.clone(), now);
-    let run_id = new_run_id(now)?;
-    let run_dir = run_dirs.run_dir(&run_id);
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
         // What is on other hosts is copied here to be read: only where there may be something to recover.
@@ -75,6 +74,31 @@ pub(super) async fn observe_situation(
     } else {
         BTreeMap::new()
     };
+    let seen = SeenCluster { now, facts, sites, copies };
+    complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await
+}
+
+/// What the members say, and what is at their places.
+pub(super) struct SeenCluster {
+    pub(super) now: jiff::Timestamp,
+    pub(super) facts: Facts,
+    pub(super) sites: BTreeMap<String, Site>,
+    pub(super) copies: BTreeMap<String, SeenCopy>,
+}
+
+/// `scratch` is a private directory for copies from other hosts.
+pub(super) async fn complete_situation(
+    seen: SeenCluster,
+    target: &Target,
+    operator: OperatorInput<'_>,
+    (hosts, scratch): (&Hosts, Option<&std::path::Path>),
+    run_dirs: &RunDirs,
+    here: &Surroundings<'_>,
+) -> Result<Situation, Failure> {
+    let SeenCluster { now, facts, sites, copies } = seen;
+    let members = &facts.common.members;
+    let run_id = new_run_id(now)?;
+    let run_dir = run_dirs.run_dir(&run_id);
     let mut server_files = BTreeMap::new();
     let mut other_histories = Vec::new();
     let mut lock_use = LockUse::default();

@@ -59,6 +59,8 @@ pub struct OperatorInput<'a> {
     /// Members that are dead.
     pub dead: &'a [String],
     pub assume_no_jobs: bool,
+    /// Whether what would undo changes to a StatefulSet is paused.
+    pub assume_paused: bool,
     /// A snapshot to be used instead of what is left.
     pub snapshot: Option<&'a Path>,
     pub allow_foreign_snapshot: bool,
@@ -85,15 +87,21 @@ pub async fn plan_recovery(
         return Err(failure.hint("unpack it first, or use `quorate recover run`").into());
     }
     let hosts = Hosts::new(operator.host_timeout.unwrap_or(HOST_TIMEOUT));
-    let mut situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
-
-    let mut planned = super::plan_recovery(&situation);
+    let observe = async || {
+        let Some(containers) = &target.containers else {
+            let situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
+            return Ok::<_, PlanningError>((super::plan_recovery(&situation), situation));
+        };
+        let (situation, held) =
+            super::containers::observe_containers(target, containers, operator, run_dirs, here).await?;
+        let situation = backup.add_to(situation);
+        Ok((held.plan_recovery(&situation), situation))
+    };
+    let (mut planned, mut situation) = observe().await?;
     // A leader that has just lost its followers still appends entries.
     let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
     if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {
-        situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
-
-        planned = super::plan_recovery(&situation);
+        (planned, situation) = observe().await?;
     }
     let plan = planned.map_err(|refusal| {
         // The planner knows a run only by its marker.

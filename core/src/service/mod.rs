@@ -3,6 +3,7 @@
 //! A kind of service is a file that implements [`Manager`] and [`Declared`], and a line of [`ServiceManager`].
 
 mod commands;
+mod container;
 mod history;
 mod manager;
 mod static_pod;
@@ -10,6 +11,7 @@ mod systemd;
 
 pub use commands::CommandLines;
 pub(crate) use commands::{detached_argv, find_detached_process};
+pub use container::MemberContainer;
 pub(crate) use history::run_script;
 pub use history::{LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceVerb};
@@ -34,6 +36,8 @@ manager::service_kinds! {
     StaticPod(Manifest),
     /// Command lines for `sh -c`.
     Commands(CommandLines),
+    /// A pod or a container.
+    Container(MemberContainer),
 }
 
 impl ServiceManager {
@@ -90,7 +94,7 @@ pub enum ServiceState {
     },
     /// The manifest of a static pod is in place, but no kubelet is running.
     WithoutKubelet,
-    /// A service with commands has no such state.
+    /// A service with commands has no such state, nor has a container.
     Commands,
 }
 
@@ -146,7 +150,8 @@ impl<'a> Service<'a> {
         declared: &'a ServiceManager,
         processes: Option<&'a ProcessMatcher>,
     ) -> Service<'a> {
-        Service { host, manager: declared.kind(), processes }
+        // From its volumes, no process of a container is seen.
+        Service { host, manager: declared.kind(), processes: processes.filter(|_| host.volumes().is_none()) }
     }
 
     /// A running process counts more than the state in the service manager.

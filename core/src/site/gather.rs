@@ -3,6 +3,7 @@
 mod layout;
 mod boot;
 mod consul;
+mod contained;
 mod copies;
 mod launch;
 mod logs;
@@ -11,6 +12,7 @@ mod zookeeper_files;
 mod server;
 
 pub use consul::read_consul_members;
+pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;
 pub use server::find_data_dirs;
@@ -183,9 +185,10 @@ async fn inspect_site(
     };
     match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
-        Ok(host) => match backend {
-            BackendKind::Etcd => inspect_host(&mut site, member, host.as_ref(), reading).await,
-            BackendKind::Zookeeper | BackendKind::Consul => {
+        Ok(host) => match (host.volumes(), backend) {
+            (Some(volumes), _) => contained::inspect_volumes(&mut site, member, volumes, reading).await,
+            (None, BackendKind::Etcd) => inspect_host(&mut site, member, host.as_ref(), reading).await,
+            (None, BackendKind::Zookeeper | BackendKind::Consul) => {
                 installed::inspect_server(&mut site, member, host.as_ref()).await
             }
         },
@@ -366,11 +369,8 @@ async fn inspect_disk(
             Ok(copy) => Observed::Known(Box::new(copy)),
             Err(why) => Observed::unknown(why),
         },
-        (_, HostSpec::Ssh(_), FileReading::Local) => {
-            Observed::unknown("its files are on another host and were not read")
-        }
-        (_, HostSpec::Ssh(_), FileReading::All(scratch)) => match read_remote_copy(site, host, scratch).await
-        {
+        (_, _, FileReading::Local) => Observed::unknown("its files are on another host and were not read"),
+        (_, _, FileReading::All(scratch)) => match read_remote_copy(site, host, scratch).await {
             Ok(copy) => Observed::Known(Box::new(copy)),
             Err(why) => Observed::unknown(why),
         },

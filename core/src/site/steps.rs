@@ -25,6 +25,14 @@ impl Site {
         matches!(self.service.manager, ServiceManager::StaticPod(_))
     }
 
+    pub(crate) fn is_over_ssh(&self) -> bool {
+        matches!(self.spec, crate::host::HostSpec::Ssh(_))
+    }
+
+    pub(crate) fn is_container(&self) -> bool {
+        matches!(self.service.manager, ServiceManager::Container(_))
+    }
+
     /// `record`: where it is noted how well it is held.
     pub(crate) fn stop_service(&self, record: Option<PathBuf>) -> StopService {
         StopService { host: self.host.clone(), service: self.service.clone(), record }

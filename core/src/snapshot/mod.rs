@@ -13,7 +13,7 @@ mod repair_fuzzy;
 mod retention;
 pub mod save;
 mod scan;
-mod server_disk;
+pub(crate) mod server_disk;
 mod server_files;
 mod store;
 mod stream;

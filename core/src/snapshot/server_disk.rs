@@ -65,6 +65,9 @@ impl ServerDisk for HostDisk<'_> {
         let Some(about) = about else {
             return Err(SaveError::Incomplete(format!("{} does not exist", files.data_dir.display())));
         };
+        if self.0.volumes().is_some() {
+            return Ok(None);
+        }
         let processes = self.0.list_processes(&[], deadline).await.map_err(SaveError::Host)?;
         for process in processes.iter().filter(|process| [0, about.uid].contains(&process.uid)) {
             let Some(path) = config_path(process) else { continue };
@@ -110,6 +113,32 @@ echo "no process of ZooKeeper with a configuration file was found" >&2
 exit 1
 "#;
 
+/// The `zoo.cfg` of the server that runs in a container. A script usually writes it at each start.
+pub(crate) struct RunningConfig {
+    /// The directory of the server.
+    pub(crate) cwd: PathBuf,
+    pub(crate) path: PathBuf,
+    pub(crate) text: String,
+}
+
+impl RunningConfig {
+    pub(crate) async fn read(
+        platform: &dyn Platform,
+        container: &str,
+        deadline: Deadline,
+    ) -> Result<RunningConfig, String> {
+        let output = platform.run_read_only(container, &["sh", "-c", PRINT_CONFIG], None, deadline).await?;
+        if output.code != 0 {
+            return Err(format!("in {container}: {}", String::from_utf8_lossy(&output.stderr).trim()));
+        }
+        let mut parts = output.stdout.splitn(3, |byte| *byte == b'\n');
+        let mut next_path = || PathBuf::from(&*String::from_utf8_lossy(parts.next().unwrap_or_default()));
+        let cwd = next_path();
+        let path = cwd.join(next_path());
+        Ok(RunningConfig { cwd, path, text: decode_properties(parts.next().unwrap_or_default()) })
+    }
+}
+
 pub struct ContainerDisk {
     platform: Arc<dyn Platform>,
     container: String,
@@ -123,15 +152,9 @@ impl ContainerDisk {
         container: &str,
         deadline: Deadline,
     ) -> Result<(ContainerDisk, ServerFiles), String> {
-        let output = platform.run_read_only(container, &["sh", "-c", PRINT_CONFIG], None, deadline).await?;
-        if output.code != 0 {
-            return Err(format!("in {container}: {}", String::from_utf8_lossy(&output.stderr).trim()));
-        }
-        let mut parts = output.stdout.splitn(3, |byte| *byte == b'\n');
-        let mut next_path = || PathBuf::from(&*String::from_utf8_lossy(parts.next().unwrap_or_default()));
-        let cwd = next_path();
-        let path = cwd.join(next_path());
-        let settings = parse_settings(&decode_properties(parts.next().unwrap_or_default()));
+        let RunningConfig { cwd, path, text } =
+            RunningConfig::read(platform.as_ref(), container, deadline).await?;
+        let settings = parse_settings(&text);
         let find_dir = |key: &str| settings.get(key).map(|dir| cwd.join(dir));
         let data_dir = find_dir("dataDir")
             .ok_or_else(|| format!("in {container}: {} names no dataDir", path.display()))?;

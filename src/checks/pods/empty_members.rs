@@ -17,13 +17,13 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Common {
         judge,
         remedy: Remedy::same(
-            "Do not restart or delete the pods with the old volumes, and do not scale to 0. Copy their data out first: see the runbook.",
+            "Do not restart or delete the pods with the old volumes, and do not scale to 0. `quorate recover plan` shows how the cluster gets their data back.",
         ),
     }],
 };
 
 const COMPARE: &str =
-    "Check that the cluster has your data. If it does not, stop its clients, and restore a backup.";
+    "Check that the cluster has your data. If it does not, stop its clients, and see the runbook.";
 
 fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
     judge_set(facts, |workload, set| {

@@ -5,10 +5,10 @@ use crate::facts::CommonFacts;
 use crate::finding::{Finding, Severity, Status};
 
 /// To start the empty members completes the loss: they outvote the one with the data.
-pub(in crate::checks) const SAVE_FIRST: &str = "First save the data on the old volumes: see empty-members.";
+pub(in crate::checks) const USE_OLD_VOLUMES: &str = "Recover from the old volumes: see empty-members.";
 
-const WITHOUT_RECOVER: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
-    delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate runbook show pods`.";
+const RECOVER_CONTAINERS: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
+    delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate recover run`.";
 
 /// Checks whose remedies start, add or replace members.
 const BRING_BACK: [&str; 7] = [
@@ -33,8 +33,8 @@ pub(in crate::checks) fn fit_remedies(findings: &mut [Finding], facts: &CommonFa
     for finding in findings {
         let slug = finding.check.slug;
         finding.remedy = finding.remedy.map(|remedy| match remedy {
-            _ if is_outvoted && BRING_BACK.contains(&slug) => SAVE_FIRST,
-            _ if slug == "quorum-lost" && remedy.contains("`quorate recover run`") => WITHOUT_RECOVER,
+            _ if is_outvoted && BRING_BACK.contains(&slug) => USE_OLD_VOLUMES,
+            _ if slug == "quorum-lost" && remedy.contains("`quorate recover run`") => RECOVER_CONTAINERS,
             _ => remedy,
         });
     }

@@ -111,7 +111,7 @@ fn new_volumes_are_critical_while_the_old_one_does_not_serve() {
 }
 
 #[test]
-fn no_remedy_starts_empty_members_or_names_a_recovery_that_refuses_pods() {
+fn no_remedy_starts_empty_members_or_scales_the_stateful_set() {
     use crate::checks::{Selection, evaluate_checks};
     let remedies = |hours| {
         let sample = in_pods(hours, |_, _| {}).stop_member("n1").stop_member("n2");
@@ -119,7 +119,7 @@ fn no_remedy_starts_empty_members_or_names_a_recovery_that_refuses_pods() {
         move |slug| findings.iter().find(|one| one.check.slug == slug).and_then(|one| one.remedy).expect(slug)
     };
     let emptied = remedies([1, 1, YEAR_HOURS]);
-    assert_eq!(emptied("quorum-lost"), super::remedies::SAVE_FIRST);
+    assert_eq!(emptied("quorum-lost"), super::remedies::USE_OLD_VOLUMES);
     assert!(emptied("empty-members").starts_with("Do not restart"));
-    assert!(remedies([YEAR_HOURS; 3])("quorum-lost").contains("runbook show pods"));
+    assert!(remedies([YEAR_HOURS; 3])("quorum-lost").contains("do not scale to 0"));
 }

@@ -278,7 +278,9 @@ fn draw_server(host: &HostSpec, server: &DeclaredMember, machine: Option<&str>) 
 fn draw_host(host: &HostSpec) -> String {
     match host {
         HostSpec::Local => "{ local = true }".to_owned(),
-        HostSpec::Ssh(destination) => format!("{{ ssh = {} }}", quote_string(destination)),
+        HostSpec::Ssh(destination) | HostSpec::Container(destination) => {
+            format!("{{ ssh = {} }}", quote_string(destination))
+        }
     }
 }
 

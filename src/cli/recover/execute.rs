@@ -50,6 +50,7 @@ pub(super) fn execute_new_run(
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
     let target = resolve_target(&args.target, context)?;
+    let _helpers = super::planning::HelperGuard::new(&target);
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let (journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, way.name())?;
     if !plan.purpose.is_recovery() && journal::is_over(journal.lines()) {
@@ -175,6 +176,11 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
     }
     match runs.as_slice() {
         [(run, _)] => Ok(run.clone()),
+        [] if target.containers.is_some() => Err(Failure::usage("no run is unfinished on this machine")
+            .hint(format!(
+                "`{}` names a run of another machine",
+                suggest_command("recover plan", target, &[])
+            ))),
         [] => Err(Failure::usage("no run is unfinished").hint("see `quorate recover status`").hint(
             "a finished run can be undone only by name, with --run ID, and only until a client writes",
         )),
@@ -319,9 +325,16 @@ impl RunSession<'_> {
         if self.way == RunMode::Rollback || !self.plan.purpose.is_recovery() {
             return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
         }
+        let old = match &self.target.containers {
+            Some(containers) if !containers.url.starts_with("k8s://") => {
+                "Check that your clients connect again."
+            }
+            Some(_) => "Resume the operator, Argo CD or Flux, if you have paused one.",
+            None => "Keep the lost machines off until their old data is gone.",
+        };
         format!(
-            "Next:\n  1. Check the cluster: {}\n  2. Keep the lost machines off until their old data is gone.\n  3. Restart \
-             clients that cache, and take a backup:\n     `quorate runbook show after-recovery`\n",
+            "Next:\n  1. Check the cluster: {}\n  2. {old}\n  3. Restart clients that cache, and take a backup:\n     \
+             `quorate runbook show after-recovery`\n",
             suggest("check")
         )
     }

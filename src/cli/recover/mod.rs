@@ -48,7 +48,7 @@ struct PlanningArgs {
     target: TargetArgs,
     /// Members that will not come back
     ///
-    /// The plan records this as your statement.
+    /// The plan records this as your statement. A pod or a container does come back: its data is set aside, and is not used.
     #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     assume_dead: Vec<String>,
     /// No job uses fencing tokens until the recovery ends
@@ -57,6 +57,11 @@ struct PlanningArgs {
     /// records this as your statement.
     #[arg(long, hide_short_help = true)]
     assume_no_jobs: bool,
+    /// The operator, Argo CD or Flux that owns the StatefulSet is paused
+    ///
+    /// Needed only where quorate cannot see that. The plan records this as your statement.
+    #[arg(long, hide_short_help = true)]
+    assume_paused: bool,
     /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]
     ///
     /// OLD is then taken for dead. On the new machine, etcd must be installed with a unit that starts it as NAME.
@@ -295,6 +300,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
         return Err(Failure::usage("--to is for scripts").hint("add `-o script`"));
     }
     let target = planning::resolve_target(&args.what.target, context)?;
+    let _helpers = planning::HelperGuard::new(&target);
     let purpose =
         if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
@@ -318,6 +324,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     // Read once: a password on standard input is not there a second time.
     let target = planning::resolve_target(&args.what.target, context)?;
+    let _helpers = planning::HelperGuard::new(&target);
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
     refuse_unfinished_recovery(&run_dirs, &target, None, args.dry_run)?;
     warn_about_open_upkeep(&target, context);

@@ -17,7 +17,8 @@ use crate::recover::planning::{
 use crate::snapshot::find_saved_name;
 use crate::{offline, quote};
 
-use crate::target::Target;
+use crate::target::{Containers, Target};
+use crate::transport::Deadline;
 use std::path::Path;
 
 /// A plan and what it is for.
@@ -51,12 +52,8 @@ pub(super) fn make_plan(
     purpose: PlanPurpose,
     context: &Context,
 ) -> Result<PlannedRecovery, Failure> {
-    if let Some(containers) = &target.containers {
-        return Err(Failure::refused(format!(
-            "quorate cannot recover {}: its members are in containers",
-            containers.url
-        ))
-        .hint("delete no volume, and do not scale it to 0: `quorate runbook show pods` says what is safe"));
+    if target.containers.is_some() {
+        check_container_options(args, purpose)?;
     }
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     check_options(args, target.backend)?;
@@ -71,6 +68,7 @@ pub(super) fn make_plan(
         let operator = OperatorInput {
             dead,
             assume_no_jobs: args.assume_no_jobs,
+            assume_paused: args.assume_paused,
             snapshot: args.snapshot.as_deref(),
             allow_foreign_snapshot: args.allow_foreign_snapshot,
             replacements: &replacements,
@@ -133,6 +131,35 @@ fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failur
         }
         BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => Ok(()),
 }
+}
+
+fn check_container_options(args: &PlanningArgs, purpose: PlanPurpose) -> Result<(), Failure> {
+    let given = [
+        ("--replace", !args.replace.is_empty()),
+        ("--alone", args.alone),
+        ("--restart-survivor", args.restart_survivor.is_some()),
+        ("-o script", purpose == PlanPurpose::Scripts),
+    ];
+    let Some((option, _)) = given.iter().find(|(_, is_given)| *is_given) else { return Ok(()) };
+    Err(Failure::usage(format!("{option} is not supported for pods and containers")).hint("leave it out"))
+}
+
+/// Removes the helpers that have worked on the volumes of the target, when it is dropped.
+pub(super) struct HelperGuard(Option<Containers>);
+
+impl HelperGuard {
+    pub(super) fn new(target: &Target) -> HelperGuard {
+        HelperGuard(target.containers.clone())
+    }
+}
+
+impl Drop for HelperGuard {
+    fn drop(&mut self) {
+        if let Some(containers) = &self.0 {
+            // A helper that is left ends by itself.
+            let _ = block_on(containers.volumes.close(Deadline::after(planning::QUERY_TIMEOUT)));
+        }
+    }
 }
 
 /// Asks on the terminal. Returns false without a terminal.

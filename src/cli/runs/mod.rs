@@ -50,11 +50,16 @@ pub(super) fn next_command(verb: &str, target: &Target, run: &str) -> String {
     format!("`{}`", suggest_command(&format!("recover {verb} {run}"), target, &[]))
 }
 
+/// The clusters of one compose project have the same name.
+fn has_name_of(plan: &Plan, target: &Target) -> bool {
+    plan.cluster == target.name && (target.containers.is_none() || plan.backend == target.backend.name())
+}
+
 /// By its name; by an address, if one of them was given without a name.
 pub(super) fn is_cluster_of(plan: &Plan, target: &Target) -> bool {
     let has_no_name = |cluster: &str| cluster.contains(':');
     let is_member = |endpoint: &String| plan.members.iter().any(|member| member.urls.contains(endpoint));
-    plan.cluster == target.name
+    has_name_of(plan, target)
         || (has_no_name(&plan.cluster) || has_no_name(&target.name)) && target.endpoints.iter().any(is_member)
 }
 
@@ -67,7 +72,7 @@ pub(super) fn refuse_unfinished_recovery(
     changes_nothing: bool,
 ) -> Result<(), Failure> {
     let unfinished = run_dirs.find_unfinished()?;
-    let is_of = |plan: &Plan| plan.cluster == target.name || cluster_id == Some(&plan.cluster_id);
+    let is_of = |plan: &Plan| has_name_of(plan, target) || cluster_id == Some(&plan.cluster_id);
     if let Some((run, plan)) =
         unfinished.intact.iter().find(|(_, plan)| plan.purpose.is_recovery() && is_of(plan))
     {

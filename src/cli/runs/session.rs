@@ -189,6 +189,9 @@ impl RunSession<'_> {
         match stop {
             ExecutionError::Journal(error) => self.journal_write_failure(error),
             ExecutionError::WentBack => Failure::refused(stop.to_string()),
+            ExecutionError::NoReturn { .. } if crate::plan::journal::is_over(journal.lines()) => {
+                Failure::refused(stop.to_string()).hint("the run is finished, and stays so")
+            }
             ExecutionError::NoReturn { .. } => {
                 Failure::refused(stop.to_string()).hint(format!("continue instead: {}", on("resume")))
             }

@@ -318,7 +318,28 @@ impl MemberMerger<'_> {
     fn find_trouble(&self, listed: &ListedMember, tried: Option<&MemberStatus>) -> Trouble {
         let rpc_port =
             find_rpc_address(listed).and_then(|address| self.responses.rpc_ports.get(&address.authority()));
-        explain_silence(rpc_port, tried.and_then(|status| status.agent.as_ref().err()))
+        let trouble = tried.and_then(|status| status.agent.as_ref().err());
+        let is_hidden = rpc_port
+            .and_then(|port| port.unreachable.as_ref())
+            .is_some_and(|closed| closed.kind.means_out_of_reach());
+        if is_hidden && self.are_all_containers_known() {
+            let gone = Trouble::new(TroubleKind::ConnectionRefused, "no container that runs has its node id");
+            return trouble.filter(|trouble| trouble.kind.proves_down()).cloned().unwrap_or(gone);
+        }
+        explain_silence(rpc_port, trouble)
+    }
+
+    /// A pod gets a new address at each start. If there is a container for each server, and each is stopped or has said which server
+    /// it is, no other one runs. A server without a leader that knows no token cannot say that, and is in no quorum.
+    fn are_all_containers_known(&self) -> bool {
+        let target = &self.consul.connection.target;
+        let is_known = |status: &Rc<MemberStatus>| match &status.agent {
+            Ok(_) => true,
+            Err(trouble) => trouble.kind.proves_down() || refuses_token_without_leader(status),
+        };
+        let mut given =
+            self.responses.statuses.iter().filter(|status| status.origin == EndpointOrigin::Given);
+        target.containers.is_some() && self.list.len() <= target.members.len() && given.all(is_known)
     }
 
     fn find_leader(&self, id: &str, raft: &RaftStats) -> Option<String> {

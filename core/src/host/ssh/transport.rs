@@ -58,6 +58,13 @@ impl SshHost {
         }
     }
 
+    /// For a command that the caller talks to. It has a connection of its own.
+    pub fn open_command(&self, words: &[&OsStr], deadline: Deadline) -> Command {
+        let mut ssh = self.ssh_command(deadline);
+        ssh.arg("--").arg(&self.destination).arg(quote::shell_join_quoted(words));
+        ssh
+    }
+
     /// Returns the deadline of the command.
     async fn log_in(
         &self,

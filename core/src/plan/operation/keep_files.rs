@@ -7,7 +7,6 @@ use crate::plan::consul_log::{WalEnd, list_segments};
 use crate::plan::prelude::*;
 use crate::plan::raft_db_head::RaftDbHead;
 use crate::plan::server_logs::{is_present, list_names};
-use std::ffi::OsString;
 
 const FIXED_NAMES: [&str; 4] = ["acceptedEpoch", "currentEpoch", "peers.info", "snapshots"];
 /// A Consul server without a leader removes entries at most once, after a snapshot.
@@ -91,16 +90,8 @@ impl KeptDir {
         let found = host.stat(&self.dir, work).await.map_err(error_text)?;
         let owner = found.map(|found| Ownership { uid: found.uid, gid: found.gid, mode: found.mode });
         make_owned_dir(host, consent, &part, owner).await?;
-        // A server without autopurge has more files than a command line takes.
-        for names in finished.chunks(200) {
-            let paths = names.iter().map(|name| self.dir.join(name)).chain([part.clone()]);
-            let argv: Vec<OsString> =
-                ["cp".into(), "-al".into()].into_iter().chain(paths.map(Into::into)).collect();
-            let linked = host.run(consent, &argv, None, work).await.map_err(error_text)?;
-            if linked.code != 0 {
-                return Err(String::from_utf8_lossy(&linked.stderr).into_owned());
-            }
-        }
+        let finished: Vec<PathBuf> = finished.iter().map(|name| self.dir.join(name)).collect();
+        host.link_trees(consent, &finished, &part, work).await.map_err(error_text)?;
         for name in open {
             let to = part.join(name);
             let copied = match store.filter(|store| store.entry_name() == name) {

@@ -10,6 +10,7 @@ mod copy_tree;
 mod etcd;
 mod extract_backup;
 mod fetch_tree;
+mod hold_containers;
 mod join_gossip;
 mod keep_files;
 mod make_dir;
@@ -42,6 +43,7 @@ pub use self::{
     copy_tree::CopyTree,
     extract_backup::ExtractBackup,
     fetch_tree::FetchTree,
+    hold_containers::HoldContainers,
     join_gossip::JoinGossip,
     keep_files::{KeepFiles, KeptDir},
     make_dir::MakeDir,
@@ -68,6 +70,7 @@ pub use self::{
 pub use etcd::*;
 
 pub(crate) use fetch_tree::fetch_files;
+pub(crate) use hold_containers::find_repeated_start;
 pub(crate) use move_log::{move_files_command, moving_path};
 pub(crate) use partial_path::split_part_name;
 
@@ -105,6 +108,7 @@ variants! {
         ExtractBackup(ExtractBackup),
         RestartContainer(RestartContainer),
         AwaitContainer(AwaitContainer),
+        HoldContainers(HoldContainers),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

@@ -106,6 +106,35 @@ impl Container {
         self.0["RestartCount"].as_u64()
     }
 
+    /// As the option `--restart`.
+    pub(super) fn read_restart_policy(&self) -> String {
+        let policy = &self.0["HostConfig"]["RestartPolicy"];
+        match (read_text(&policy["Name"]), policy["MaximumRetryCount"].as_u64()) {
+            ("", _) => "no".to_owned(),
+            ("on-failure", Some(count @ 1..)) => format!("on-failure:{count}"),
+            (name, _) => name.to_owned(),
+        }
+    }
+
+    /// Options of `create` for its user, and for the volumes that it can write.
+    pub(super) fn list_helper_options(&self) -> Vec<String> {
+        let mounts = self.0["Mounts"].as_array().into_iter().flatten().filter(|mount| mount["RW"] == true);
+        let volumes = mounts.filter_map(|mount| {
+            let inside = read_text(&mount["Destination"]);
+            match read_text(&mount["Type"]) {
+                "volume" => Some(format!("--volume={}:{inside}:nocopy", read_text(&mount["Name"]))),
+                "bind" => Some(format!("--volume={}:{inside}", read_text(&mount["Source"]))),
+                _ => None,
+            }
+        });
+        let host = &self.0["HostConfig"];
+        let single = [("user", &self.0["Config"]["User"]), ("userns", &host["UsernsMode"])]
+            .map(|(option, value)| (option, read_text(value)));
+        let groups = read_words(&host["GroupAdd"]).map(|group| ("group-add", group));
+        let given = single.into_iter().chain(groups).filter(|(_, value)| !value.is_empty());
+        given.map(|(option, value)| format!("--{option}={value}")).chain(volumes).collect()
+    }
+
     fn list_mounts(&self) -> impl Iterator<Item = (&Path, DataStorage)> {
         let mounts = self.0["Mounts"].as_array().into_iter().flatten().map(|mount| {
             let name = read_text(&mount["Name"]);

@@ -95,6 +95,17 @@ impl Engine {
         ran.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
     }
 
+    /// For a command that the caller talks to.
+    pub(super) fn open_command(&self, words: &[String], deadline: Deadline) -> tokio::process::Command {
+        let words: Vec<&std::ffi::OsStr> = words.iter().map(AsRef::as_ref).collect();
+        if let Some(ssh) = &self.ssh {
+            return ssh.open_command(&words, deadline);
+        }
+        let mut command = trust::async_command(words[0]);
+        command.args(&words[1..]);
+        command
+    }
+
     /// The output has the secrets of the containers, so it goes to a file that is only in memory.
     pub(super) async fn list_containers(&self, deadline: Deadline) -> Result<Listing, String> {
         let made = rustix::fs::memfd_create("containers", rustix::fs::MemfdFlags::CLOEXEC);
@@ -116,11 +127,13 @@ impl Engine {
         let mut parts = text.splitn(3, '\n');
         let engine_url = parts.next().unwrap_or_default().to_owned();
         let (user, machine) = parts.next().and_then(|line| line.split_once(' ')).unwrap_or_default();
-        let containers = match parts.next().unwrap_or_default().trim() {
+        let mut containers: Vec<Value> = match parts.next().unwrap_or_default().trim() {
             "" => Vec::new(),
             list => serde_json::from_str(list)
                 .map_err(|_| format!("{} did not print a list of containers", self.program))?,
         };
+        // They have the image of a server.
+        containers.retain(|one| one["Config"]["Labels"][crate::host::volumes::HELPER_LABEL].is_null());
         Ok(Listing { engine_url, is_root: user == "0", machine: machine.to_owned(), containers })
     }
 

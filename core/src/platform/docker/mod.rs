@@ -3,6 +3,7 @@
 mod container;
 mod discover;
 mod engine;
+mod hold;
 
 pub use discover::{DockerSearch, find_clusters};
 
@@ -154,6 +155,15 @@ impl Platform for DockerCluster {
             containers: self.list_members().iter().map(describe).collect(),
             stateful_set: None,
         }
+    }
+
+    fn find_dirs(&self, container: &str) -> Vec<std::path::PathBuf> {
+        let members = self.list_members();
+        members
+            .iter()
+            .find(|member| member.container.name() == container)
+            .map(|member| member.server.dirs.clone())
+            .unwrap_or_default()
     }
 
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {

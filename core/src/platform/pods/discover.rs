@@ -151,6 +151,7 @@ impl PodSearch<'_> {
             claims: claims.map_err(|trouble| trouble.detail),
             budgets: budgets.map_err(|trouble| trouble.detail),
             pods: Mutex::default(),
+            helpers: Mutex::default(),
             fresh_until: Deadline::after(FRESH_FOR).into(),
         };
         let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why))?);

@@ -4,7 +4,10 @@
 mod discover;
 mod exec;
 mod forward;
+mod helper;
+mod hold;
 mod look;
+mod obstacles;
 mod pod;
 mod restart;
 mod stateful_set;
@@ -50,6 +53,8 @@ struct StatefulSetPods {
     budgets: Result<Vec<Value>, String>,
     pods: Mutex<Arc<Vec<MemberPod>>>,
     fresh_until: tokio::sync::Mutex<Deadline>,
+    /// By the name of their member's pod.
+    helpers: Mutex<BTreeMap<String, helper::HelperPod>>,
 }
 
 /// The objects have secrets.
@@ -142,6 +147,14 @@ impl Platform for StatefulSetPods {
             containers: self.list_pods().iter().map(|pod| self.describe_container(pod)).collect(),
             stateful_set: Some(self.describe_set()),
         }
+    }
+
+    fn find_dirs(&self, container: &str) -> Vec<std::path::PathBuf> {
+        self.list_pods()
+            .iter()
+            .find(|pod| pod.name == container)
+            .map(|pod| pod.server.dirs.clone())
+            .unwrap_or_default()
     }
 
     fn find_variables(&self, container: &str) -> Option<BTreeMap<String, String>> {

@@ -125,6 +125,11 @@ impl MemberPod {
         (storage, volume.and_then(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()))
     }
 
+    pub(super) fn list_claims(&self, container: &str) -> impl Iterator<Item = &str> + use<'_> {
+        list_mounts(&self.object, container)
+            .filter_map(|(_, volume)| volume["persistentVolumeClaim"]["claimName"].as_str())
+    }
+
     pub(super) fn find_status(&self, container: &str) -> &Value {
         find_named(&self.object["status"]["containerStatuses"], container).unwrap_or(&Value::Null)
     }

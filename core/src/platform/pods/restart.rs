@@ -1,10 +1,10 @@
 //! A pod restarts when it is deleted: its StatefulSet creates the next one, with the same claims.
 
-use super::{StatefulSetPods, list_owned_pods, path_beside, read_name, read_text};
+use super::{StatefulSetPods, read_name, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::{PodObstacle, ServerActivity};
-use crate::kubernetes::{Method, describe_answer, encode};
+use crate::kubernetes::Method;
 use crate::target::ContainerInstance;
 use serde_json::{Value, json};
 
@@ -17,14 +17,7 @@ impl StatefulSetPods {
         name: &str,
         deadline: Deadline,
     ) -> Result<ContainerInstance, String> {
-        let objects = list_owned_pods(&self.api, &self.set, deadline)
-            .await
-            .map_err(|trouble| format!("the API server: {trouble}"))?;
-        let pods = self.describe_pods(objects)?;
-        let pod = pods
-            .iter()
-            .find(|pod| pod.name == name)
-            .ok_or_else(|| format!("the StatefulSet has no pod {name}"))?;
+        let pod = &self.read_pod(name, deadline).await?;
         if pod.exists && self.is_node_lost(pod) {
             return Err(format!("the node of the pod {name} does not report"));
         }
@@ -44,15 +37,8 @@ impl StatefulSetPods {
 
     /// During a rolling update, the controller deletes pods too, and asks only whether the others are ready.
     pub(super) async fn check_deletion(&self, pod: &str, deadline: Deadline) -> Result<(), String> {
-        let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
         let name = read_name(&self.set);
-        let set = self
-            .api
-            .get(&format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{}", encode(name)), deadline)
-            .await;
-        let set = set
-            .map_err(|trouble| trouble.to_string())?
-            .ok_or("its StatefulSet is gone, so no pod would follow")?;
+        let set = self.read_set(deadline).await?;
         let strategy = &set["spec"]["updateStrategy"];
         let count = |value: &Value| value.as_u64().unwrap_or(0);
         let outdated =
@@ -78,13 +64,6 @@ impl StatefulSetPods {
 
     /// A pod that is gone, or has another uid, needs no deletion.
     async fn send_deletion(&self, pod: &str, options: &Value, deadline: Deadline) -> Result<(), String> {
-        let path = format!("{}/{}", path_beside(&self.set, "pods"), encode(pod));
-        let answer = self.api.send(Method::DELETE, &path, Some(options), deadline).await;
-        let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
-        if matches!(answer.status, 200 | 202 | 404 | 409) {
-            Ok(())
-        } else {
-            Err(describe_answer(&answer).detail)
-        }
+        self.change(Method::DELETE, &self.object_path("pods", pod), options, deadline).await.map(drop)
     }
 }

@@ -60,6 +60,9 @@ impl StatefulSetPods {
         StatefulSet {
             name: read_name(&self.set).to_owned(),
             kubectl: crate::quote::shell_join(&self.kubectl),
+            filled_until: self.set["metadata"]["annotations"][super::hold::FILLED]
+                .as_str()
+                .and_then(|time| time.parse().ok()),
             created_at: read_creation(&self.set),
             is_ordered: spec["podManagementPolicy"] != "Parallel",
             deletes_claims_on_scale_down: retention["whenScaled"] == "Delete",

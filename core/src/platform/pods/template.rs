@@ -44,14 +44,43 @@ pub(super) fn make_pod(set: &Value, ordinal: u64) -> Value {
     let claims = claims.map(
         |claim| json!({ "name": claim, "persistentVolumeClaim": { "claimName": format!("{claim}-{name}") } }),
     );
-    spec.insert(
-        "volumes".into(),
-        claims.chain(read_list(&template["spec"]["volumes"]).iter().cloned()).collect(),
-    );
+    let is_claimed = |volume: &&Value| {
+        read_list(&set["spec"]["volumeClaimTemplates"]).iter().any(|claim| volume["name"] == read_name(claim))
+    };
+    let others = read_list(&template["spec"]["volumes"]).iter().filter(|volume| !is_claimed(volume));
+    spec.insert("volumes".into(), claims.chain(others.cloned()).collect());
     spec.insert("subdomain".into(), set["spec"]["serviceName"].clone());
     let own = &template["metadata"];
     let metadata = json!({ "name": name, "namespace": set["metadata"]["namespace"], "labels": own["labels"], "annotations": own["annotations"] });
     json!({ "metadata": metadata, "spec": spec })
+}
+
+/// The same with all that its controller adds.
+pub(super) fn make_owned_pod(set: &Value, name: &str) -> Value {
+    let ordinal = name.rsplit('-').next().unwrap_or_default();
+    let mut pod = make_pod(set, ordinal.parse().unwrap_or_default());
+    pod["spec"]["hostname"] = name.into();
+    let metadata = &mut pod["metadata"];
+    metadata["labels"]["statefulset.kubernetes.io/pod-name"] = name.into();
+    metadata["labels"]["apps.kubernetes.io/pod-index"] = ordinal.into();
+    metadata["labels"]["controller-revision-hash"] = set["status"]["updateRevision"].clone();
+    metadata["ownerReferences"] = json!([
+        { "apiVersion": "apps/v1", "kind": "StatefulSet", "name": read_name(set), "uid": set["metadata"]["uid"], "controller": true }
+    ]);
+    pod
+}
+
+/// The claims that a StatefulSet would create for this pod.
+pub(super) fn make_claims(set: &Value, pod: &str) -> Vec<Value> {
+    let make = |template: &Value| {
+        let own = &template["metadata"];
+        let lists = [&own["labels"], &set["spec"]["selector"]["matchLabels"]];
+        let labels: BTreeMap<&String, &Value> =
+            lists.into_iter().filter_map(Value::as_object).flatten().collect();
+        let name = format!("{}-{pod}", read_name(template));
+        json!({ "metadata": { "name": name, "labels": labels, "annotations": own["annotations"] }, "spec": template["spec"] })
+    };
+    read_list(&set["spec"]["volumeClaimTemplates"]).iter().map(make).collect()
 }
 
 pub(super) fn find_container<'a>(pod: &'a Value, name: &str) -> &'a Value {

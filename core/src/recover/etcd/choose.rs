@@ -59,7 +59,8 @@ pub(super) fn choose_recovery<'a>(
         Some(_) => SnapshotMethod::File,
         None => source.choose_method(
             etcd.auth_enabled.known() == Some(&true),
-            situation.has_certificate,
+            // With a password, every request begins with a login.
+            situation.has_certificate && situation.account.is_none(),
             &situation.program_here,
         )?,
     };

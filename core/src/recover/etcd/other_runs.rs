@@ -123,7 +123,7 @@ fn touch_command(path: &Path) -> Vec<String> {
 fn to_command_line(site: &Site, argvs: &[Vec<String>]) -> String {
     let line: Vec<String> = argvs.iter().map(|argv| shell_join(argv)).collect();
     match &site.spec {
-        HostSpec::Local => line.join(" && "),
+        HostSpec::Local | HostSpec::Container(_) => line.join(" && "),
         HostSpec::Ssh(destination) => shell_join(&["ssh".to_owned(), destination.clone(), line.join(" && ")]),
     }
 }

@@ -4,7 +4,6 @@ use super::choose::can_bump_revision;
 use super::survivor::{SnapshotMethod, Survivor};
 use super::{MARGIN_BYTES, Refusal, RefusalRule, Site, Situation};
 use crate::facts::{EtcdFacts, Member};
-use crate::host::HostSpec;
 use crate::quote::shell_join;
 use crate::recover::lost_members::refuse_undecided;
 use crate::value::format_bytes;
@@ -121,7 +120,7 @@ pub(super) fn replay_bytes(source: &Survivor<'_>, method: &SnapshotMethod) -> u6
 
 /// Whether its files are worked on in a copy that is brought to this machine.
 fn is_fetched(source: &Survivor<'_>) -> bool {
-    source.site.is_some_and(|site| site.spec != HostSpec::Local)
+    source.site.is_some_and(Site::is_over_ssh)
 }
 
 /// What is brought to this machine, and what is then made of it here.

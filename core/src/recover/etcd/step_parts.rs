@@ -2,7 +2,6 @@
 
 use super::{MemberSite, RecoveryChoice, Site};
 use crate::facts::Member;
-use crate::host::HostSpec;
 use crate::plan::part::{is_whole, path_in_part};
 use crate::plan::run_files::run_path;
 use crate::plan::{
@@ -45,10 +44,10 @@ impl RecoveryChoice<'_> {
         self.seed.site.new_log(self.run_id())
     }
 
-    /// Where the files of a stopped member are worked on: on its own machine if that is this one, else in a copy here.
+    /// Where the files of a stopped member are worked on: on its own volume or machine, but over ssh in a copy here.
     pub(super) fn working_files(&self, at: MemberSite<'_>) -> WorkingFiles {
         let site = at.site;
-        if site.spec == HostSpec::Local {
+        if !site.is_over_ssh() {
             let beside = |suffix: &str| run_path(&site.data_part(), self.run_id(), suffix);
             return WorkingFiles {
                 host: site.host.clone(),

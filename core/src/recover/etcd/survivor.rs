@@ -140,7 +140,7 @@ impl<'a> Survivor<'a> {
         let behind = last.is_some_and(|last| last.index > self.applied_index());
         let readable = last.is_some() && self.site.is_some();
         // A certificate's user needs no login, and what need not be brought from another host is not.
-        let can_ask = has_certificate && self.site.is_some_and(|site| site.spec != HostSpec::Local);
+        let can_ask = has_certificate && self.site.is_some_and(Site::is_over_ssh);
         let needs_login = (auth || self.has_auth()) && !can_ask;
         if self.status.is_some() && !behind && !(readable && needs_login) {
             return Ok(SnapshotMethod::Live);
@@ -159,7 +159,7 @@ impl<'a> Survivor<'a> {
             )));
         }
         let (program, hint) = match site.spec {
-            HostSpec::Local => {
+            HostSpec::Local | HostSpec::Container(_) => {
                 (&site.program, program_source(site).unwrap_or_else(|| "Set `program` of that member in the config file to its etcd.".into()))
             }
             HostSpec::Ssh(_) => (

@@ -37,6 +37,14 @@ impl ReseedChoice<'_> {
         self.stopped_survivor().is_some_and(|survivor| survivor.member.id == member.id)
     }
 
+    /// Consul servers in containers get new addresses, so they join the lone survivor as new ones.
+    pub(super) fn list_returning(&self) -> impl Iterator<Item = (&Member, &Site)> {
+        self.retired
+            .iter()
+            .copied()
+            .filter(|(_, site)| site.is_container() && site.backend == BackendKind::Consul)
+    }
+
     /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
     pub(super) fn appends_lock_epoch(&self) -> bool {
         !self.is_lossless()
@@ -161,6 +169,15 @@ impl ReseedSteps<'_> {
             step.danger = Some("Once a client has written to it, this cannot be rolled back.".into());
         });
         self.require(self.chosen.lost_ports_closed());
+    }
+
+    pub(super) fn start_empty_server(&mut self, member: &Member, site: &Site, data: &NewData<'_>) {
+        let NewData::Consul(sent) = data else { return };
+        self.make_consul_dir(member, site, sent);
+        self.start_member(member, site, data, None);
+        if let Some(step) = self.steps.0.last_mut() {
+            step.why = "It joins by its `retry_join`, and the leader sends it all data.".into();
+        }
     }
 
     fn copy_back(&mut self, name: &str, site: &Site, kept: &std::path::Path, term: u64) {

@@ -82,7 +82,8 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
 }
 
 impl SentData<'_> {
-    pub(super) fn notes(&self, is_alone: bool) -> Vec<String> {
+    /// `leaves_out`: whether a lost server is not started again.
+    pub(super) fn notes(&self, is_alone: bool, leaves_out: bool) -> Vec<String> {
         if let Some(restored) = &self.restored {
             return vec![format!(
                 "All servers start with the backup, which goes up to {}. New writes get indexes above {}. The servers find \
@@ -91,14 +92,14 @@ impl SentData<'_> {
             )];
         }
         let mut notes = vec![self.describe_uncommitted_entries()];
-        if is_alone {
+        if is_alone && leaves_out {
             notes.push(
                 "First detach the disks of lost servers that quorate cannot reach. If a majority starts again, they serve old \
                  data, and can overwrite the survivor's. A new gossip key does not prevent that. Sessions and locks of the lost \
                  servers end."
                     .to_owned(),
             );
-        } else {
+        } else if !is_alone {
             notes.push(
                 "Lost servers start empty, at their old addresses and with their old node ids.".to_owned(),
             );
@@ -167,6 +168,11 @@ impl ReseedSteps<'_> {
             site,
             restored.map_or(&member.id, |restored| &restored.node_ids[&member.name]),
         );
+        self.make_consul_dir(member, site, data);
+    }
+
+    pub(super) fn make_consul_dir(&mut self, member: &Member, site: &Site, data: &SentData<'_>) {
+        let restored = data.restored.as_ref();
         self.write_last_seen(member, site);
         let log_store = self.chosen.find_log_store(member, site).unwrap_or_default();
         let store = log_store.name();

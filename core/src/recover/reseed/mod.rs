@@ -240,7 +240,15 @@ impl ReseedChoice<'_> {
     fn member_plan(&self, member: &Member) -> MemberPlan {
         let site = self.situation.sites.get(&member.name);
         let becomes = match () {
-            () if self.joiners.iter().any(|(joiner, _)| joiner.id == member.id) => MemberOutcome::Reseeded,
+            () if self
+                .joiners
+                .iter()
+                .copied()
+                .chain(self.list_returning())
+                .any(|(joiner, _)| joiner.id == member.id) =>
+            {
+                MemberOutcome::Reseeded
+            }
             () if self.alone.is_some_and(|alone| alone.member.id == member.id) => MemberOutcome::Alone,
             () if self.is_stopped(member) => MemberOutcome::Restarts,
             () if self.left_out.iter().any(|lost| lost.id == member.id) => MemberOutcome::LeftOut,
@@ -260,11 +268,17 @@ impl ReseedChoice<'_> {
     fn notes(&self, data: &NewData<'_>) -> Vec<String> {
         let mut notes = match data {
             NewData::Zookeeper(data) => data.notes(self.alone.is_some()),
-            NewData::Consul(data) => data.notes(self.alone.is_some()),
+            NewData::Consul(data) => {
+                data.notes(self.alone.is_some(), self.list_returning().count() < self.left_out.len())
+            }
         };
         notes.extend(match self.alone {
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
             None => Some("The survivors keep running.".into()),
+            Some(alone) if self.list_returning().next().is_some() => Some(format!(
+                "{} restarts as the only voter. The others then join it, empty.",
+                alone.member.label()
+            )),
             Some(alone) => Some(format!(
                 "{} becomes the only voter. Until other servers join, the cluster stops if it fails.",
                 alone.member.label()
@@ -275,8 +289,12 @@ impl ReseedChoice<'_> {
         notes.extend(liveness::describe_liveness_probes(self.situation));
         notes.push(self.describe_rollback(data).into());
         notes.extend(describe_unusable_hosts(self.situation));
-        if !self.left_out.is_empty() {
-            let names: Vec<String> = self.left_out.iter().map(|member| member.label()).collect();
+        let left_out = self
+            .left_out
+            .iter()
+            .filter(|member| self.list_returning().all(|(other, _)| other.id != member.id));
+        let names: Vec<String> = left_out.map(|member| member.label()).collect();
+        if !names.is_empty() {
             notes.push(format!(
                 "Not recovered: {}. {}",
                 names.join(", "),

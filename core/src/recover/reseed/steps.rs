@@ -110,6 +110,9 @@ impl ReseedSteps<'_> {
         self.prepare_rollback(data);
         self.start_alone(survivor, data);
         self.verify_quorum(data, 1);
+        for (member, site) in self.chosen.list_returning() {
+            self.start_empty_server(member, site, data);
+        }
     }
 
     fn prepare_servers(&mut self, data: &NewData<'_>) {
@@ -239,7 +242,13 @@ impl ReseedSteps<'_> {
     }
 
     /// `voters`: how many serve once it has joined; `None` while there is no quorum.
-    fn start_member(&mut self, member: &Member, site: &Site, data: &NewData<'_>, voters: Option<usize>) {
+    pub(super) fn start_member(
+        &mut self,
+        member: &Member,
+        site: &Site,
+        data: &NewData<'_>,
+        voters: Option<usize>,
+    ) {
         let can_roll_back = self.rollback_condition(data);
         let name = member.label();
         let has_wal = self.chosen.find_log_store(member, site) == Some(ConsulLogStore::Wal);
@@ -261,7 +270,9 @@ impl ReseedSteps<'_> {
             step.undo = site.undo_start(Vec::new());
             step.undo_pre = vec![can_roll_back];
         });
-        if let NewData::Consul(data) = data {
+        if let NewData::Consul(data) = data
+            && self.chosen.alone.is_none()
+        {
             if voters.is_none() && data.restored.is_none() {
                 self.require(self.chosen.only_survivors_can_lead());
             }
@@ -364,16 +375,22 @@ impl ReseedSteps<'_> {
     fn finish_recovery(&mut self, data: &NewData<'_>) {
         let c = self.chosen;
         let to = self.evidence_dir().join("after");
-        let voters = if c.alone.is_some() { 1 } else { c.survivors.len() + c.joiners.len() };
+        let voters = if c.alone.is_some() {
+            1 + c.list_returning().count()
+        } else {
+            c.survivors.len() + c.joiners.len()
+        };
         let endpoint = c.client_url(data.source());
         let files = data.files();
         let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
-        let except = c.left_out.iter().map(|member| member.id.clone()).filter(|id| !id.is_empty());
+        let except =
+            c.left_out.iter().filter(|member| c.list_returning().all(|(other, _)| other.id != member.id));
+        let except = except.map(|member| member.id.clone()).filter(|id| !id.is_empty());
         let all_serve: AnyCondition = QuorumServes { voters, except: except.collect() }.into();
         self.steps.add("snapshot-new", Phase::Finish, LOCAL_HOST, save, |step| {
             step.what = format!("Save a snapshot of the recovered cluster to {}", to.display());
             step.why = "It is the first backup with the data that was kept.".into();
-            step.pre = vec![quorum_serves(voters)];
+            step.pre = vec![quorum_serves(if c.alone.is_some() { 1 } else { voters })];
             step.effect = vec![path_exists(LOCAL_HOST, &to), all_serve];
             step.settle_s = SERVE_TIMEOUT_S;
         });

@@ -26,7 +26,7 @@ const IDENTITY_LIMIT: u64 = 4096;
 const CONFIG_LIMIT: u64 = 1 << 20;
 
 /// What of a data directory makes a server the member that it was. The rest stays: its `myid`, its `node-id`.
-fn state_dir(backend: BackendKind) -> &'static str {
+pub(super) fn state_dir(backend: BackendKind) -> &'static str {
     match backend {
         BackendKind::Zookeeper => "version-2",
         BackendKind::Consul => "raft",
@@ -157,7 +157,11 @@ fn parse_java_properties(script: &str) -> BTreeMap<String, String> {
 }
 
 /// What gives a server its identity.
-async fn read_identity(site: &Site, host: &dyn Host, deadline: Deadline) -> Observed<Option<String>> {
+pub(super) async fn read_identity(
+    site: &Site,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Observed<Option<String>> {
     let name = match site.backend {
         BackendKind::Zookeeper => "myid",
         BackendKind::Consul => "node-id",
@@ -227,7 +231,7 @@ async fn find_other_data_dir(
 }
 
 /// `None` if there is no such directory.
-async fn inspect_data(
+pub(super) async fn inspect_data(
     site: &Site,
     host: &dyn Host,
     deadline: Deadline,

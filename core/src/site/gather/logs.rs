@@ -104,8 +104,8 @@ async fn read_log_owner(site: &Site, host: &dyn Host, dir: &Path, scratch: Optio
     host.stat(dir, Deadline::after(HOST_TIMEOUT)).await.ok()??;
     let copy = match (&site.spec, scratch) {
         (HostSpec::Local, _) => read_copy(dir, None).await,
-        (HostSpec::Ssh(_), None) => return None,
-        (HostSpec::Ssh(_), Some(scratch)) => {
+        (_, None) => return None,
+        (_, Some(scratch)) => {
             let to = scratch.join("candidate");
             fetch_files(host, dir, &to, FREE_SPACE_MARGIN, Deadline::after(FETCH_TIMEOUT)).await.ok()?;
             read_copy(&to, None).await

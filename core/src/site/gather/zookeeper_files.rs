@@ -99,8 +99,8 @@ async fn read_site_files(
     let log_dir = site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
     let (data_dir, log_dir) = match (&site.spec, scratch) {
         (HostSpec::Local, _) => (site.data_dir.clone(), log_dir),
-        (HostSpec::Ssh(_), None) => return Err("its files are on another host".to_owned()),
-        (HostSpec::Ssh(_), Some(scratch)) => {
+        (_, None) => return Err("its files are on another host".to_owned()),
+        (_, Some(scratch)) => {
             let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
             let data = scratch.join("data");
             let log = scratch.join("log");

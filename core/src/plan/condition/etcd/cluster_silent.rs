@@ -42,6 +42,9 @@ impl Condition for ClusterSilent {
                     return Ok(CheckResult::No(format!("{url} answers as a member of this cluster")));
                 }
                 Ok(Some(_)) => {}
+                Err(trouble) if driver.is_way_broken(url, &trouble) => {
+                    unknown = unknown.or(Some(format!("{url}: {trouble}")))
+                }
                 // A proxy before a server whose host shows that it does not run.
                 Ok(None) if self.held => {}
                 Err(trouble) if self.held && is_unanswered(&trouble) => {}

@@ -56,6 +56,13 @@ impl Condition for ClusterStuck {
             let asked =
                 self.endpoints.iter().map(|url| etcd.fetch_status(url, Deadline::after(PROBE_TIMEOUT)));
             let answers: Vec<_> = self.endpoints.iter().zip(join_all(asked).await).collect();
+            for (url, answer) in &answers {
+                if let Some(trouble) =
+                    answer.as_ref().err().filter(|trouble| driver.is_way_broken(url, trouble))
+                {
+                    return Err(format!("{url}: {trouble}"));
+                }
+            }
             match self.judge(&answers) {
                 Ok(result) => return Ok(result),
                 Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led)),

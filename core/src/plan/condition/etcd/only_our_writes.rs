@@ -13,7 +13,6 @@ use crate::plan::prelude::*;
 use crate::plan::{AnyOperation, EtcdOperation, MemberDirs, MemberOutcome};
 use crate::value::format_count;
 use std::collections::BTreeSet;
-use std::ffi::OsString;
 use std::time::Duration;
 
 /// How long a server that runs may take until it answers.
@@ -214,15 +213,8 @@ impl OnlyOurWrites {
                 wal.display()
             )));
         }
-        let argv: Vec<OsString> = vec![
-            "head".into(),
-            "-c".into(),
-            LOG_HEAD_BYTES.to_string().into(),
-            wal.join(first).into_os_string(),
-        ];
-        let head =
-            host.run_read_only(&argv, deadline).await.and_then(|output| output.require_success(host, &argv));
-        let bytes = head.map_err(error_text)?.stdout;
+        let bytes =
+            host.read_head(&wal.join(first), LOG_HEAD_BYTES as u64, deadline).await.map_err(error_text)?;
         Ok(judge_log(&[LogSegment { sequence, first_index, source: &bytes }], bytes.len(), self, &wal))
     }
 }

@@ -5,7 +5,6 @@ use crate::format::etcd::wal::{
 };
 use crate::plan::operation::partial_path::new_part_path;
 use crate::plan::prelude::*;
-use std::ffi::OsString;
 
 /// Largest file of a log that is read: etcd cuts at 64 MB, and no request is larger than a few more.
 const SEGMENT_LIMIT: u64 = 256 << 20;
@@ -106,11 +105,7 @@ pub(crate) async fn read_log_identity(host: &dyn Host, wal: &Path) -> Result<Opt
         parse_segment_name(name).map(|(sequence, first_index)| (name, sequence, first_index))
     });
     let Some((name, sequence, first_index)) = first else { return Ok(None) };
-    let argv: Vec<OsString> =
-        vec!["head".into(), "-c".into(), LOG_HEAD_BYTES.to_string().into(), wal.join(name).into_os_string()];
-    let head =
-        host.run_read_only(&argv, deadline).await.and_then(|output| output.require_success(host, &argv));
-    let bytes = head.map_err(error_text)?.stdout;
+    let bytes = host.read_head(&wal.join(name), LOG_HEAD_BYTES, deadline).await.map_err(error_text)?;
     // The rest of the file is not there: what is read of it is only whose log it is.
     Ok(scan_segments(&[LogSegment { sequence, first_index, source: &bytes }]).identity)
 }

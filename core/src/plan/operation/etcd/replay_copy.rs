@@ -1,6 +1,7 @@
 //! A copy of a member, decided and replayed: everything that it holds gets applied, by its own server, on its own.
 
 use super::log_files::read_last_index;
+use crate::host::volumes::VolumeHost;
 use crate::host::{CommandOutput, HostError, Process, Signal};
 use crate::offline;
 use crate::plan::prelude::*;
@@ -58,10 +59,16 @@ impl Operation for ReplayCopy {
     /// Starts the server on the copy, waits until everything is applied and on disk, and ends it. A server that never had
     /// a quorum knows no clean end: it dies of the first signal.
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        if !driver.is_local(&self.host) {
+        let host = driver.find_host(&self.host)?;
+        if let Some(volumes) = host.volumes() {
+            let applied = self.replay_on_volume(volumes, consent).await?;
+            return driver
+                .write_record(&self.record, &serde_json::json!({ "applied": applied }), consent)
+                .await;
+        }
+        if !host.is_local() {
             return Err("a copy can only be replayed on this machine".into());
         }
-        let host = driver.find_host(&self.host)?;
         self.stop_servers(host, consent).await?;
         let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
         let port = find_free_port().map_err(error_text)?;
@@ -105,6 +112,31 @@ impl ReplayCopy {
             "--snapshot-count=1".to_owned(),
         ]);
         argv
+    }
+
+    /// The helper gives it no variables, and a network of its own. The next step verifies the database.
+    async fn replay_on_volume(&self, host: &VolumeHost, consent: &Consent) -> Result<u64, String> {
+        const PORT: u16 = 2381;
+        let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
+        let work = Deadline::after(TRANSFER_TIMEOUT);
+        let query = || Deadline::after(QUERY_TIMEOUT);
+        let argv: Vec<OsString> = self.command(PORT).into_iter().skip(2).map(OsString::from).collect();
+        host.start_program(consent, &self.dir, &argv, query()).await.map_err(error_text)?;
+        while !work.remaining().is_zero() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            if let Some(ended) = host.poll_program(query()).await.transpose() {
+                return Err(describe_early_exit(ended));
+            }
+            let page = host.fetch_page(PORT, "/metrics", query()).await.unwrap_or_default();
+            if parse_applied_index(&String::from_utf8_lossy(&page))
+                .is_some_and(|applied| applied >= last_index)
+            {
+                // Whatever the limit of a batch is, etcd commits one every 100 ms.
+                tokio::time::sleep(POLL_INTERVAL * 3).await;
+                return host.kill_program(query()).await.map(|()| last_index).map_err(error_text);
+            }
+        }
+        Err(format!("the copy did not apply entry {last_index} in time"))
     }
 
     fn read_result(&self, applied: u64) -> Result<serde_json::Value, String> {

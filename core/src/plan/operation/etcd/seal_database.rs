@@ -1,10 +1,11 @@
+use crate::host::local::LocalHost;
 use crate::plan::prelude::*;
 use crate::plan::verified_snapshots::{check_revision, verify_snapshot};
 use crate::snapshot::WRITE_BYTES;
 use crate::trust;
 use sha2::{Digest, Sha256};
 use std::fs::OpenOptions;
-use std::io::{self, Read, Write};
+use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::OpenOptionsExt;
 
 /// Makes a snapshot of the database of a stopped server: the same bytes with their digest behind them.
@@ -34,11 +35,26 @@ impl Operation for SealDatabase {
 
     async fn apply(&self, driver: &LiveDriver, _: &Consent) -> Result<(), String> {
         if !driver.is_local(&self.host) {
-            return Err("a database can only be read on this machine".into());
+            let copy = self.fetch_database(driver.find_host(&self.host)?).await?;
+            return seal_database(copy.as_file(), &self.from, &self.to, self.min_revision);
         }
         let database =
             trust::open_regular(&self.from).map_err(|error| format!("{}: {error}", self.from.display()))?;
         seal_database(database, &self.from, &self.to, self.min_revision)
+    }
+}
+
+impl SealDatabase {
+    async fn fetch_database(&self, host: &dyn Host) -> Result<tempfile::NamedTempFile, String> {
+        let deadline = Deadline::after(TRANSFER_TIMEOUT);
+        let mut copy =
+            tempfile::NamedTempFile::new_in(self.to.parent().unwrap_or(&self.to)).map_err(error_text)?;
+        host.fetch_file(&self.from, copy.as_file(), deadline).await.map_err(error_text)?;
+        let both =
+            tokio::try_join!(host.sha256(&self.from, deadline), LocalHost.sha256(copy.path(), deadline));
+        let (there, here) = both.map_err(error_text)?;
+        copy.rewind().map_err(error_text)?;
+        if there == here { Ok(copy) } else { Err(format!("{} changed during the copy", self.from.display())) }
     }
 }
 

@@ -4,7 +4,6 @@ use super::super::step_parts::WorkingFiles;
 use super::super::survivor::SnapshotMethod;
 use super::super::{GivenSnapshot, MemberSite, preflight};
 use super::RecoverySteps;
-use crate::host::HostSpec;
 use crate::plan::part::join_part;
 use crate::plan::{
     AnyOperation, CopyTree, DecideLog, DirectoryOf, FetchTree, FileHash, LOCAL_HOST, Phase, ReplayCopy,
@@ -41,6 +40,9 @@ impl RecoverySteps<'_> {
         let c = self.chosen;
         let Some(site) = c.source().site.filter(|_| c.method.needs_stopped_server()) else { return };
         let at = MemberSite { member: c.source().member, site };
+        if site.is_container() && c.situation.backup.is_none() {
+            self.copy_running_member(at);
+        }
         // Where it is another member's place that the new cluster begins at, that one has been stopped with the others.
         if at.member.id == c.seed.member.id {
             self.hold_server(at.member, site, "Its files are read now, and its directory is renamed later.");
@@ -49,7 +51,7 @@ impl RecoverySteps<'_> {
             return self.copy_backup(backup);
         }
         let files = c.working_files(at);
-        if site.spec != HostSpec::Local {
+        if site.is_over_ssh() {
             self.fetch_files(at, &files);
         }
         let database = match &c.method {
@@ -62,6 +64,23 @@ impl RecoverySteps<'_> {
             SnapshotMethod::Live | SnapshotMethod::Cold | SnapshotMethod::File => &files.data,
         };
         self.seal_database(at, &files, database.join("member/snap/db"));
+    }
+
+    /// A hook runs when its pod stops, and a claim that is being deleted goes with the pod.
+    fn copy_running_member(&mut self, at: MemberSite<'_>) {
+        let (site, name) = (at.site, at.member.label());
+        let dirs = std::iter::once(("data", site.data_dir.join("member")))
+            .chain(site.wal_dir.clone().map(|log| ("log", log)));
+        for (what, from) in dirs {
+            let to = self.chosen.evidence_dir().join(format!("{what}-{name}"));
+            let fetch = FetchTree { host: site.host.clone(), from: from.clone(), to: to.clone() };
+            self.steps.add(&format!("fetch-{what}-{name}"), Phase::Evidence, &site.host, fetch, |step| {
+                step.what =
+                    format!("Copy {} of {} to {} on this machine", from.display(), site.host, to.display());
+                step.why = "The data is safe before its server is stopped.".into();
+                step.effect = vec![path_exists(LOCAL_HOST, &to)];
+            });
+        }
     }
 
     /// Everything that is worked on is worked on here, and stays with this run as it was there.

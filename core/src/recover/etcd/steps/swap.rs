@@ -125,6 +125,13 @@ impl RecoverySteps<'_> {
             step.danger =
                 Some("Serializable reads also fail from now on, until the new cluster serves.".into());
         });
+        if site.is_container() {
+            self.hold_server(
+                c.seed.member,
+                site,
+                "A container that is silent may still end, or be about to start again.",
+            );
+        }
     }
 
     /// Old files get another name: nothing is deleted.

@@ -1,0 +1,250 @@
+//! The volumes of a pod or a container as a host. A helper works on them: a small program (`helper.c`) in a container of the
+//! member's own image, as the member's user. So they are reached while the member is stopped, and without a shell.
+
+mod child;
+mod files;
+mod programs;
+mod session;
+#[cfg(test)]
+mod tests;
+
+pub use child::ChildStream;
+
+use super::{HOST_TIMEOUT, HostError, HostOperation};
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+use session::{Call, Reply, Request, Session, Sink};
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+/// Empty on an architecture that the helper is not written for.
+pub const HELPER_PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/helper"));
+
+/// It marks the pods and containers of helpers.
+pub const HELPER_LABEL: &str = "quorate.recovery/helper";
+
+/// A volume may have to be attached to a node first.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(180);
+
+/// A session that was not used for so long is tried first: proxies end idle connections.
+const TRUSTED_FOR: Duration = Duration::from_secs(5);
+
+/// What a recovery needs of the platform that runs the containers of one cluster. Errors are phrases.
+#[async_trait]
+pub trait ContainerRuntime: Debug + Send + Sync {
+    /// The URL of the API server or the engine.
+    fn place(&self) -> String;
+
+    /// What would stop a recovery halfway. Otherwise what a hold has to restore, for [`ContainerHold::before`].
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String>;
+
+    /// From now on, a container that is stopped stays so. None is stopped yet. Can be repeated.
+    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String>;
+
+    /// Puts the settings back, and lets the containers run that ran before. Can be repeated.
+    /// `is_recovered`: all their volumes have the data now.
+    async fn release(
+        &self,
+        _: &Consent,
+        hold: &ContainerHold,
+        is_recovered: bool,
+        deadline: Deadline,
+    ) -> Result<(), String>;
+
+    /// As the platform has it now, never by a failed connection.
+    async fn read_state(&self, container: &str, deadline: Deadline) -> Result<ContainerState, String>;
+
+    /// Only during a hold. It may return before the container has stopped.
+    async fn stop(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), String>;
+
+    async fn start(&self, _: &Consent, container: &str, deadline: Deadline) -> Result<(), String>;
+
+    /// What a person would type to stop it, and to start it.
+    fn name_commands(&self, container: &str) -> [Vec<String>; 2];
+
+    /// A helper that serves, with the volumes of the container at the same paths.
+    async fn open_helper(&self, container: &str, deadline: Deadline)
+    -> Result<Box<dyn HelperStream>, String>;
+
+    /// Removes what is left of this process's helpers, and of helpers that have ended.
+    async fn remove_helpers(&self, deadline: Deadline);
+}
+
+/// The standard input and output of a helper.
+#[async_trait]
+pub trait HelperStream: Send {
+    async fn send(&mut self, bytes: &[u8]) -> Result<(), String>;
+
+    /// At least one byte.
+    async fn receive(&mut self) -> Result<Vec<u8>, String>;
+
+    /// Whether its helper is being removed: it may still answer, for volumes that are not the member's any more.
+    fn is_outdated(&self) -> bool {
+        false
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ContainerState {
+    Running,
+    /// It starts, ends, or will be started.
+    Changing,
+    /// And its platform does not start it.
+    Stopped,
+}
+
+#[derive(Debug, Default)]
+pub struct HoldCheck {
+    pub before: String,
+    pub obstacles: Vec<HoldObstacle>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HoldObstacle {
+    pub kind: ObstacleKind,
+    /// A phrase.
+    pub why: String,
+    /// Sentences.
+    pub instead: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ObstacleKind {
+    OtherRun,
+    /// Something else changes the settings, and it cannot be seen whether that is paused.
+    UnseenOwner,
+    Other,
+}
+
+/// The hold of one run on the pods or containers of a cluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ContainerHold {
+    /// The URL of the API server or the engine.
+    pub place: String,
+    /// Id of the run.
+    pub run: String,
+    /// Name of the machine where the run was begun.
+    pub machine: String,
+    /// Directory of its journal there.
+    pub journal: PathBuf,
+    /// The settings that it changes, as they were: JSON of the platform.
+    pub before: String,
+}
+
+/// The hosts of one cluster. A plan and its run use the same helpers.
+#[derive(Debug)]
+pub struct VolumeHosts {
+    pub runtime: Arc<dyn ContainerRuntime>,
+    hosts: Mutex<BTreeMap<String, VolumeHost>>,
+}
+
+impl VolumeHosts {
+    pub fn new(runtime: Arc<dyn ContainerRuntime>) -> VolumeHosts {
+        VolumeHosts { runtime, hosts: Mutex::default() }
+    }
+
+    /// Starts nothing.
+    pub fn open(&self, container: &str) -> VolumeHost {
+        let mut hosts = self.hosts.lock().unwrap_or_else(PoisonError::into_inner);
+        let new = || VolumeHost {
+            container: container.to_owned(),
+            runtime: self.runtime.clone(),
+            session: Arc::default(),
+        };
+        hosts.entry(container.to_owned()).or_insert_with(new).clone()
+    }
+
+    /// Helpers that this does not reach end by themselves.
+    pub async fn close(&self, deadline: Deadline) {
+        let hosts = std::mem::take(&mut *self.hosts.lock().unwrap_or_else(PoisonError::into_inner));
+        if !hosts.is_empty() {
+            drop(hosts);
+            self.runtime.remove_helpers(deadline).await;
+        }
+    }
+}
+
+#[derive(Clone)]
+pub struct VolumeHost {
+    container: String,
+    pub runtime: Arc<dyn ContainerRuntime>,
+    /// With the time until which it is taken to work.
+    session: Arc<tokio::sync::Mutex<Option<(Session, Deadline)>>>,
+}
+
+impl Debug for VolumeHost {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("VolumeHost").field(&self.container).finish()
+    }
+}
+
+impl<'a> Request<'a> {
+    /// Names in a directory, or the end of a log.
+    const REPLY_BYTES: u64 = 16 << 20;
+
+    fn new(call: Call, words: Vec<&'a [u8]>) -> Request<'a> {
+        Request { call, numbers: [0; 2], words, input: None, sink: Sink::Memory(Self::REPLY_BYTES) }
+    }
+
+    fn with_numbers(self, first: u64, second: u64) -> Request<'a> {
+        Request { numbers: [first, second], ..self }
+    }
+}
+
+impl VolumeHost {
+    /// The time that a helper takes to start does not count. A request that is given up ends its session.
+    async fn send(
+        &self,
+        operation: &HostOperation,
+        request: Request<'_>,
+        deadline: Deadline,
+    ) -> Result<Reply, HostError> {
+        let unreachable =
+            |reason| HostError::Unreachable { host: format!("the volume of {}", self.container), reason };
+        if request.words.iter().any(|word| word.contains(&0)) {
+            return Err(operation.clone().refused_error("an argument contains a NUL byte"));
+        }
+        let mut place = self.session.lock().await;
+        let mut session = match keep_working(place.take()).await {
+            Some(session) => session,
+            None => self.begin_session().await.map_err(unreachable)?,
+        };
+        let after = deadline.remaining().max(HOST_TIMEOUT);
+        let reply = Deadline::after(after).run(session.exchange(request)).await;
+        let reply = reply.ok_or_else(|| HostError::TimedOut { operation: operation.clone(), after })?;
+        let reply = reply.map_err(unreachable)?;
+        *place = Some((session, Deadline::after(TRUSTED_FOR)));
+        reply.map_err(|error| operation.clone().error_from(error.into()))
+    }
+
+    async fn begin_session(&self) -> Result<Session, String> {
+        if HELPER_PROGRAM.is_empty() {
+            return Err(format!("quorate has no helper for {}", std::env::consts::ARCH));
+        }
+        let deadline = Deadline::after(OPEN_TIMEOUT);
+        let stream = self.runtime.open_helper(&self.container, deadline).await?;
+        deadline.run(Session::begin(stream)).await.ok_or("its helper does not answer")?
+    }
+}
+
+async fn keep_working(earlier: Option<(Session, Deadline)>) -> Option<Session> {
+    let (mut session, trusted) = earlier.filter(|(session, _)| !session.is_outdated())?;
+    if trusted.remaining().is_zero() {
+        let asked = session.exchange(Request::new(Call::User, Vec::new()));
+        Deadline::after(TRUSTED_FOR).run(asked).await?.ok()?.ok()?;
+    }
+    Some(session)
+}
+
+/// For a helper, or a file that is not finished.
+pub(crate) fn make_random_name() -> Result<String, String> {
+    let mut random = [0; 5];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| "the system returned no random bytes")?;
+    Ok(format!("quorate-{}", crate::value::format_hex(&random)))
+}

@@ -1,0 +1,57 @@
+use crate::host::volumes::ContainerHold;
+use crate::plan::prelude::*;
+use crate::plan::{AnyCondition, AnyOperation, PathExists, StartService};
+use crate::service::ServiceManager;
+
+/// Keeps the pods or containers of a cluster from starting by themselves, or ends that.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HoldContainers {
+    /// Whose hold it is, and what it changes.
+    pub hold: ContainerHold,
+    /// False ends the hold: the settings are as before.
+    pub holds: bool,
+    /// Whether all members have the data when the hold ends.
+    pub is_recovered: bool,
+    /// The plan's hosts that are these containers.
+    pub hosts: Vec<String>,
+    /// File on this machine that is written when it is done.
+    pub record: PathBuf,
+}
+
+#[async_trait(?Send)]
+impl Operation for HoldContainers {
+    fn resources(&self) -> Vec<Resource<'_>> {
+        let servers = self.hosts.iter().map(|host| Resource::Servers(host));
+        servers.chain([Resource::Path(LOCAL_HOST, &self.record)]).collect()
+    }
+
+    async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
+        let runtime =
+            &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.volumes.runtime;
+        let deadline = Deadline::after(driver.limits.service);
+        match self.holds {
+            true => runtime.hold(consent, &self.hold, deadline).await?,
+            false => runtime.release(consent, &self.hold, self.is_recovered, deadline).await?,
+        }
+        driver.write_record(&self.record, &serde_json::json!({ "holds": self.holds }), consent).await
+    }
+}
+
+/// A pod that a step has started, and that is deleted during the hold, comes back stopped. Returns what starts it again, and the
+/// condition that its volume still has data.
+pub(crate) fn find_repeated_start(action: &AnyOperation) -> Option<(AnyOperation, AnyCondition)> {
+    let (host, service) = match action {
+        AnyOperation::StartService(start) => (&start.host, &start.service),
+        AnyOperation::StartAlone(start) => (&start.host, &start.service),
+        _ => return None,
+    };
+    let ServiceManager::Container(_) = service.manager else { return None };
+    let data = match service.trace.program.as_str() {
+        "etcd" => "member",
+        "consul" => "raft",
+        _ => "version-2",
+    };
+    let has_data = PathExists { host: host.clone(), path: service.trace.path.join(data) };
+    Some((StartService { host: host.clone(), service: service.clone() }.into(), has_data.into()))
+}

@@ -1,0 +1,396 @@
+//! Pods as services that stop and start one by one. The template gets a scheduling gate, and the strategy `OnDelete` keeps that from
+//! the pods that run. A pod that is deleted then comes back without a node, until its gate is removed. The number of replicas is never
+//! changed: that can delete claims, and remove members.
+
+use super::pod::MemberPod;
+use super::{StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text, template};
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::facts::ServerActivity;
+use crate::host::volumes::{ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck};
+use crate::kubernetes::{Method, describe_answer, encode};
+use async_trait::async_trait;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// The name of the gate. As an annotation, it is on the template during a hold, and so on each pod that is made from that.
+pub(super) const GATE: &str = "quorate.recovery/hold";
+
+/// The annotation of the StatefulSet that names the run.
+pub(super) const MARK: &str = "quorate.recovery/run";
+
+/// The annotation that a recovery leaves: claims that were created until this time have the cluster's data.
+pub(super) const FILLED: &str = "quorate.recovery/filled-until";
+
+const REVISION: &str = "controller-revision-hash";
+
+pub(super) const POLL: Duration = Duration::from_millis(100);
+
+/// The servers survive a kill. Without a quorum, their own end and their hooks only wait for one.
+const GRACE_SECONDS: u64 = 1;
+
+const CONFLICT: u16 = 409;
+
+fn has_gate(spec: &Value) -> bool {
+    read_list(&spec["schedulingGates"]).iter().any(|gate| gate["name"] == GATE)
+}
+
+/// For a patch.
+fn list_other_gates(spec: &Value) -> Value {
+    let others: Vec<&Value> =
+        read_list(&spec["schedulingGates"]).iter().filter(|gate| gate["name"] != GATE).collect();
+    if others.is_empty() { Value::Null } else { json!(others) }
+}
+
+pub(super) fn is_held(set: &Value) -> bool {
+    has_gate(&set["spec"]["template"]["spec"]) && set["spec"]["updateStrategy"]["type"] == "OnDelete"
+}
+
+pub(super) fn is_gated(pod: &MemberPod) -> bool {
+    pod.exists && has_gate(&pod.object["spec"])
+}
+
+/// Null if there is none.
+pub(super) fn read_mark(set: &Value) -> Value {
+    let text = set["metadata"]["annotations"][MARK].as_str();
+    text.map_or(Value::Null, |text| serde_json::from_str(text).unwrap_or(json!({})))
+}
+
+/// What a plan relies on, and the strategy that is put back.
+pub(super) fn describe_before(set: &Value) -> Value {
+    let spec = &set["spec"];
+    json!({ "uid": set["metadata"]["uid"], "replicas": spec["replicas"], "revision": set["status"]["updateRevision"], "strategy": spec["updateStrategy"] })
+}
+
+pub(super) fn make_hold_patch(set: &Value, mark: &str) -> Value {
+    let mut gates = read_list(&list_other_gates(&set["spec"]["template"]["spec"])).to_vec();
+    gates.push(json!({ "name": GATE }));
+    json!({
+        "metadata": { "annotations": { MARK: mark } },
+        "spec": {
+            "updateStrategy": { "type": "OnDelete", "rollingUpdate": null },
+            "template": { "metadata": { "annotations": { GATE: "true" } }, "spec": { "schedulingGates": gates } },
+        },
+    })
+}
+
+/// The scheduler does not know that a volume is attached to the node of a helper. A gated pod may only be restricted further.
+fn bind_to_node(spec: &Value, node: &str) -> Value {
+    let required = "requiredDuringSchedulingIgnoredDuringExecution";
+    let mut terms = read_list(&spec["affinity"]["nodeAffinity"][required]["nodeSelectorTerms"]).to_vec();
+    terms.extend(terms.is_empty().then(|| json!({})));
+    for term in terms.iter_mut().filter(|term| term.is_object()) {
+        let own = json!({ "key": "metadata.name", "operator": "In", "values": [node] });
+        term["matchFields"] = read_list(&term["matchFields"]).iter().cloned().chain([own]).collect();
+    }
+    json!({ "nodeAffinity": { required: { "nodeSelectorTerms": terms } } })
+}
+
+impl StatefulSetPods {
+    pub(super) fn set_path(&self) -> String {
+        let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
+        format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{}", encode(read_name(&self.set)))
+    }
+
+    pub(super) fn object_path(&self, collection: &str, name: &str) -> String {
+        format!("{}/{}", path_beside(&self.set, collection), encode(name))
+    }
+
+    pub(super) async fn read_object(&self, path: &str, deadline: Deadline) -> Result<Option<Value>, String> {
+        self.api.get(path, deadline).await.map_err(|trouble| format!("the API server: {trouble}"))
+    }
+
+    pub(super) async fn read_set(&self, deadline: Deadline) -> Result<Value, String> {
+        Ok(self.read_object(&self.set_path(), deadline).await?.ok_or("its StatefulSet is gone")?)
+    }
+
+    /// `None` if the object exists already, has changed, or is gone.
+    pub(super) async fn change(
+        &self,
+        method: Method,
+        path: &str,
+        body: &Value,
+        deadline: Deadline,
+    ) -> Result<Option<Value>, String> {
+        let is_new = method == Method::POST;
+        let answer = self.api.send(method, path, Some(body), deadline).await;
+        let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+        match answer.status {
+            200..=202 => Ok(Some(serde_json::from_slice(&answer.body).unwrap_or_default())),
+            CONFLICT => Ok(None),
+            404 if !is_new => Ok(None),
+            _ => Err(describe_answer(&answer).detail),
+        }
+    }
+
+    /// Only if the object is still as it was read.
+    async fn patch(
+        &self,
+        path: &str,
+        read: &Value,
+        mut patch: Value,
+        deadline: Deadline,
+    ) -> Result<bool, String> {
+        patch["metadata"]["resourceVersion"] = read["metadata"]["resourceVersion"].clone();
+        Ok(self.change(Method::PATCH, path, &patch, deadline).await?.is_some())
+    }
+
+    pub(super) async fn read_pods(&self, deadline: Deadline) -> Result<Vec<MemberPod>, String> {
+        let objects = list_owned_pods(&self.api, &self.set, deadline).await;
+        self.describe_pods(objects.map_err(|trouble| format!("the API server: {trouble}"))?)
+    }
+
+    pub(super) async fn read_pod(&self, name: &str, deadline: Deadline) -> Result<MemberPod, String> {
+        let found = self.read_pods(deadline).await?.into_iter().find(|pod| pod.name == name);
+        found.ok_or_else(|| format!("the StatefulSet has no pod {name}"))
+    }
+
+    /// As soon as its controller makes pods from its present template.
+    async fn read_settled_set(&self, hold: &ContainerHold, deadline: Deadline) -> Result<Value, String> {
+        loop {
+            let set = self.read_set(deadline).await?;
+            let mark = read_mark(&set);
+            if !mark.is_null() && mark["run"] != hold.run.as_str() {
+                return Err(format!("the recovery {} holds the StatefulSet", read_text(&mark["run"])));
+            }
+            if set["status"]["observedGeneration"].as_u64() >= set["metadata"]["generation"].as_u64() {
+                return Ok(set);
+            }
+            if deadline.remaining() <= POLL * 10 {
+                return Err("the controller of StatefulSets has not seen the last change".into());
+            }
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// With OrderedReady, the controller creates no pod and no claim after a pod that is not ready.
+    async fn create_missing_claims(&self, set: &Value, deadline: Deadline) -> Result<(), String> {
+        for pod in self.read_pods(deadline).await?.iter().filter(|pod| !pod.exists) {
+            for claim in template::make_claims(set, &pod.name) {
+                if self
+                    .read_object(&self.object_path("persistentvolumeclaims", read_name(&claim)), deadline)
+                    .await?
+                    .is_none()
+                {
+                    self.change(Method::POST, &path_beside(set, "persistentvolumeclaims"), &claim, deadline)
+                        .await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// False if the pod has to be read again.
+    async fn try_start(&self, pod: &MemberPod, deadline: Deadline) -> Result<bool, String> {
+        if pod.exists && !is_gated(pod) {
+            return Ok(pod.object["metadata"]["deletionTimestamp"].is_null());
+        }
+        let node = self.find_helper_node(&pod.name, deadline).await;
+        let affinity = node.map(|node| bind_to_node(&pod.object["spec"], &node));
+        if pod.exists {
+            let mut patch = json!({ "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) } });
+            affinity.into_iter().for_each(|affinity| patch["spec"]["affinity"] = affinity);
+            return self.patch(&self.object_path("pods", &pod.name), &pod.object, patch, deadline).await;
+        }
+        let set = self.read_set(deadline).await?;
+        let mut new = template::make_owned_pod(&set, &pod.name);
+        new["spec"]["schedulingGates"] = list_other_gates(&new["spec"]);
+        affinity
+            .into_iter()
+            .for_each(|own| new["spec"]["affinity"]["nodeAffinity"] = own["nodeAffinity"].clone());
+        Ok(self.change(Method::POST, &path_beside(&set, "pods"), &new, deadline).await?.is_some())
+    }
+
+    /// They differ from the template only by the gate. With the label of their own revision, the controller would replace them all.
+    /// False if they have to be read again.
+    async fn release_pods(&self, set: &Value, deadline: Deadline) -> Result<bool, String> {
+        let mut is_done = true;
+        for pod in self.read_pods(deadline).await? {
+            if pod.exists && pod.object["metadata"]["annotations"][GATE].is_string() {
+                let mut patch = json!({
+                    "metadata": { "annotations": { GATE: null }, "labels": { REVISION: set["status"]["updateRevision"] } },
+                    "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) },
+                });
+                if is_gated(&pod)
+                    && let Some(node) = self.find_helper_node(&pod.name, deadline).await
+                {
+                    patch["spec"]["affinity"] = bind_to_node(&pod.object["spec"], &node);
+                }
+                is_done &=
+                    self.patch(&self.object_path("pods", &pod.name), &pod.object, patch, deadline).await?;
+            }
+        }
+        Ok(is_done)
+    }
+
+    async fn find_newest_claim(&self, deadline: Deadline) -> Result<Option<Timestamp>, String> {
+        let mut newest = None;
+        for pod in self.read_pods(deadline).await? {
+            for name in pod.list_claims(&self.container).collect::<Vec<_>>() {
+                let claim =
+                    self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
+                newest = newest.max(claim.as_ref().and_then(super::stateful_set::read_creation));
+            }
+        }
+        Ok(newest)
+    }
+
+    async fn forget_pods(&self) {
+        *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
+    }
+}
+
+#[async_trait]
+impl ContainerRuntime for StatefulSetPods {
+    fn place(&self) -> String {
+        self.api.url.clone()
+    }
+
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String> {
+        let set = self.read_set(deadline).await?;
+        Ok(HoldCheck {
+            before: describe_before(&set).to_string(),
+            obstacles: self.find_obstacles(&set, deadline).await?,
+        })
+    }
+
+    async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
+        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+        let mark = json!({ "version": 1, "run": hold.run, "machine": hold.machine, "journal": hold.journal, "strategy": before["strategy"] });
+        let set = loop {
+            let set = self.read_settled_set(hold, deadline).await?;
+            match (read_mark(&set).is_null(), is_held(&set)) {
+                (false, true) => break set,
+                (true, _) if describe_before(&set) != before => {
+                    return Err("the StatefulSet has changed since the plan was made".into());
+                }
+                _ => {
+                    self.patch(&self.set_path(), &set, make_hold_patch(&set, &mark.to_string()), deadline)
+                        .await?
+                }
+            };
+        };
+        self.create_missing_claims(&set, deadline).await?;
+        self.end_helpers(|helper| helper.has_stand_in, deadline).await;
+        Ok(())
+    }
+
+    async fn release(
+        &self,
+        _: &Consent,
+        hold: &ContainerHold,
+        is_recovered: bool,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+        loop {
+            let set = self.read_settled_set(hold, deadline).await?;
+            let spec = &set["spec"]["template"]["spec"];
+            let patch = if has_gate(spec) {
+                self.remove_other_helpers(deadline).await;
+                let template = json!({ "metadata": { "annotations": { GATE: null } }, "spec": { "schedulingGates": list_other_gates(spec) } });
+                json!({ "spec": { "template": template } })
+            } else if !self.release_pods(&set, deadline).await? {
+                continue;
+            } else if read_mark(&set).is_null() {
+                self.forget_pods().await;
+                return Ok(());
+            } else {
+                let filled = if is_recovered { self.find_newest_claim(deadline).await? } else { None };
+                json!({ "metadata": { "annotations": { MARK: null, FILLED: filled } }, "spec": { "updateStrategy": before["strategy"] } })
+            };
+            self.patch(&self.set_path(), &set, patch, deadline).await?;
+        }
+    }
+
+    async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, String> {
+        let pod = self.read_pod(name, deadline).await?;
+        let runs = pod.read_activity(&self.container) == ServerActivity::Running;
+        match pod.find_node() {
+            Some(node) if self.is_node_lost(&pod) => {
+                Err(format!("the node {node} of the pod {name} does not report"))
+            }
+            Some(_) if runs && pod.object["metadata"]["deletionTimestamp"].is_null() => {
+                Ok(ContainerState::Running)
+            }
+            None if (is_gated(&pod) || !pod.exists) && is_held(&self.read_set(deadline).await?) => {
+                self.forget_pods().await;
+                Ok(ContainerState::Stopped)
+            }
+            _ => Ok(ContainerState::Changing),
+        }
+    }
+
+    async fn stop(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+        if !is_held(&self.read_set(deadline).await?) {
+            return Err("something has removed the gate from the StatefulSet, so the pod would start again: pause what changes it, and roll back".into());
+        }
+        let pod = self.read_pod(name, deadline).await?;
+        let metadata = &pod.object["metadata"];
+        if pod.exists
+            && !is_gated(&pod)
+            && metadata["deletionGracePeriodSeconds"].as_u64().is_none_or(|grace| grace > GRACE_SECONDS)
+        {
+            if let Some(obstacle) = self.check_claims(std::slice::from_ref(&pod), deadline).await?.pop() {
+                return Err(obstacle.why);
+            }
+            let options =
+                json!({ "gracePeriodSeconds": GRACE_SECONDS, "preconditions": { "uid": metadata["uid"] } });
+            self.change(Method::DELETE, &self.object_path("pods", name), &options, deadline).await?;
+        }
+        Ok(())
+    }
+
+    async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
+        while !self.try_start(&self.read_pod(name, deadline).await?, deadline).await? {
+            tokio::time::sleep(POLL).await;
+        }
+        self.forget_pods().await;
+        Ok(())
+    }
+
+    fn name_commands(&self, name: &str) -> [Vec<String>; 2] {
+        let command = |words: &[&str]| {
+            self.kubectl.iter().cloned().chain(words.iter().map(|word| (*word).to_owned())).collect()
+        };
+        [
+            command(&["delete", "pod", name, "--grace-period=1", "--wait=false"]),
+            command(&["patch", "pod", name, "--type=merge", "-p", r#"{"spec":{"schedulingGates":null}}"#]),
+        ]
+    }
+
+    async fn open_helper(&self, name: &str, deadline: Deadline) -> Result<Box<dyn HelperStream>, String> {
+        self.open_pod_helper(name, deadline).await
+    }
+
+    async fn remove_helpers(&self, deadline: Deadline) {
+        self.end_helpers(|_| true, deadline).await;
+        self.remove_ended_helpers(deadline).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_is_added_to_each_term_that_a_pod_has() {
+        let terms = |spec: &Value| {
+            bind_to_node(spec, "a")["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"].clone()
+        };
+        let field = json!([{ "key": "metadata.name", "operator": "In", "values": ["a"] }]);
+        assert_eq!(terms(&json!({})), json!([{ "matchFields": field }]));
+        let own = json!({ "nodeSelectorTerms": [{ "matchExpressions": [1] }, { "matchExpressions": [2] }] });
+        let spec = json!({ "affinity": { "nodeAffinity": { "requiredDuringSchedulingIgnoredDuringExecution": own } } });
+        assert_eq!(terms(&spec)[1], json!({ "matchExpressions": [2], "matchFields": field }));
+    }
+
+    #[test]
+    fn the_gates_of_others_stay() {
+        let set = json!({ "spec": { "template": { "spec": { "schedulingGates": [{ "name": "other" }] } } } });
+        let spec = &make_hold_patch(&set, "")["spec"]["template"]["spec"];
+        assert!(has_gate(spec));
+        assert_eq!(list_other_gates(spec), json!([{ "name": "other" }]));
+    }
+}

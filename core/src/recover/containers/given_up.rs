@@ -1,0 +1,223 @@
+//! Which members lose their data: those that have none, and those that the operator names. Pure.
+
+use crate::address::Address;
+use crate::facts::{
+    BackendKind, Facts, Member, Observed, QuorumRead, ServerContainer, Trouble, TroubleKind, Workload,
+    is_among_hosts,
+};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{Position, SeenCopy};
+use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::quote::shell_join;
+use crate::recover::planning::OperatorInput;
+use crate::site::Site;
+use std::collections::BTreeMap;
+
+/// A member that is stopped first, and whose data is not used.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct GivenUp {
+    pub(super) member: String,
+    pub(super) container: String,
+    pub(super) hosts: Vec<String>,
+    /// Where its log ends; `None` if it has no write of a cluster.
+    pub(super) data: Option<Option<Position>>,
+    /// Whether it is in a quorum.
+    pub(super) serves: bool,
+}
+
+fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
+    [&container.name, &container.member_name]
+        .into_iter()
+        .chain(&container.hosts)
+        .any(|name| dead.contains(name))
+}
+
+/// Those that follow a leader, in whichever cluster.
+pub(super) fn list_serving<'a>(facts: &Facts, workload: &'a Workload) -> Vec<&'a ServerContainer> {
+    let common = &facts.common;
+    let has_quorum = assess_quorum(common).state.is_serving();
+    let is_led = |member: &&Member| member.leader.known().is_none_or(Option::is_some);
+    let own = list_serving_voters(common).filter(is_led).filter(|_| has_quorum);
+    own.filter_map(|member| workload.find_container(member)).collect()
+}
+
+/// A quorum ends only if it has formed on new volumes, and the operator gives up its members by name. Other containers can be stopped
+/// by hand.
+pub(super) fn check_quorum(
+    facts: &Facts,
+    workload: &Workload,
+    operator: OperatorInput<'_>,
+) -> Result<(), Refusal> {
+    let quorum = assess_quorum(&facts.common);
+    if !quorum.state.is_serving() {
+        return Ok(());
+    }
+    let refuse = |why: String, instead: String| Err(Refusal::new(RefusalRule::HasQuorum, why, instead));
+    let has_quorum = format!("the cluster has a quorum: {}", quorum.why);
+    let serving = list_serving(facts, workload);
+    let has_backup = operator.snapshot.is_some();
+    let found = workload.find_new_volumes();
+    let is_kept = |container: &ServerContainer| !is_dead(container, operator.dead);
+    let to_name: Vec<&ServerContainer> = match found {
+        // etcd and ZooKeeper let a member with other data follow a leader.
+        Some(found)
+            if found.old.iter().any(|old| {
+                is_kept(old) && (facts.common.backend != BackendKind::Consul || !serving.contains(old))
+            }) =>
+        {
+            if has_backup {
+                let old: Vec<&str> = found.old.iter().map(|one| one.name.as_str()).collect();
+                let why = format!(
+                    "{} has the old volume, and may have newer data than the backup",
+                    old.join(" and ")
+                );
+                return refuse(why, "Leave out --snapshot. Only if that data is lost too, name all members with --assume-dead.".into());
+            }
+            found.new
+        }
+        _ if has_backup && workload.stateful_set.is_some() => serving.clone(),
+        _ if workload.stateful_set.is_none() => {
+            let instead = "If a member is lost, replace it: `quorate member replace`. If members have started empty and serve \
+                           without your data, stop their containers, and name them with --assume-dead.";
+            return refuse(has_quorum, instead.into());
+        }
+        _ => {
+            let instead = "If a member is lost, replace it: `quorate member replace`. If the cluster has started empty, add --snapshot FILE.";
+            return refuse(has_quorum, instead.into());
+        }
+    };
+    if !to_name.is_empty() && to_name.iter().all(|one| is_dead(one, operator.dead)) {
+        return Ok(());
+    }
+    let names: Vec<&str> = to_name.iter().map(|one| one.name.as_str()).collect();
+    let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
+    let (why, data) = match has_backup {
+        true => (has_quorum, "the backup"),
+        false => (
+            format!("{} have a quorum, on volumes that are newer than the cluster", names.join(" and ")),
+            "the data on the old volume",
+        ),
+    };
+    refuse(
+        why,
+        format!(
+            "If they have your data, recover nothing. If they have started empty, add `{option}`: what clients have written to them is set aside, and the cluster continues with {data}."
+        ),
+    )
+}
+
+/// etcd and Consul write their first member list in term 1.
+fn has_writes(backend: BackendKind, end: Position) -> bool {
+    match backend {
+        BackendKind::Zookeeper => end > Position::default(),
+        BackendKind::Etcd | BackendKind::Consul => end.term > 1,
+    }
+}
+
+pub(super) fn choose_members(
+    facts: &Facts,
+    workload: &Workload,
+    sites: &BTreeMap<String, Site>,
+    copies: &BTreeMap<String, SeenCopy>,
+    dead: &[String],
+) -> Vec<GivenUp> {
+    let serving = list_serving(facts, workload);
+    let choose = |(name, site): (&String, &Site)| {
+        let container = workload.containers.iter().find(|one| one.name == site.host)?;
+        let end = copies.get(name)?.position;
+        // A database of etcd can have keys without a log of them: one that was restored, or whose log is lost.
+        let database = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known()?.database.as_ref());
+        let is_empty = database.is_none_or(|database| database.revision <= 1)
+            && end.is_some_and(|end| !has_writes(site.backend, end));
+        (is_empty || is_dead(container, dead)).then(|| GivenUp {
+            member: name.clone(),
+            container: container.name.clone(),
+            hosts: container.hosts.clone(),
+            data: (!is_empty).then_some(end),
+            serves: serving.contains(&container),
+        })
+    };
+    sites.iter().filter_map(choose).collect()
+}
+
+/// Without a backup, one member must keep its data.
+pub(super) fn check_data_left(given_up: &[GivenUp], members: usize) -> Result<(), Refusal> {
+    let named: Vec<&str> =
+        given_up.iter().filter(|one| one.data.is_some()).map(|one| one.container.as_str()).collect();
+    let (why, instead) = match named.is_empty() {
+        _ if given_up.len() < members => return Ok(()),
+        true => ("no member has data".to_owned(), "Use a backup: `--snapshot FILE`."),
+        false => (
+            format!("--assume-dead names every member that has data: {}", named.join(", ")),
+            "Leave out the member whose data the cluster is to continue with.",
+        ),
+    };
+    Err(Refusal::new(RefusalRule::NoSurvivor, why, instead))
+}
+
+impl GivenUp {
+    pub(super) fn is_named(&self, name: &str) -> bool {
+        self.member == name || self.container == name || self.hosts.iter().any(|host| host == name)
+    }
+
+    /// Its directories are still there, to be set aside.
+    pub(super) fn show_as_stopped(
+        &self,
+        sites: &mut BTreeMap<String, Site>,
+        copies: &mut BTreeMap<String, SeenCopy>,
+    ) {
+        copies.remove(&self.member);
+        let Some(site) = sites.get_mut(&self.member) else { return };
+        site.running = Observed::Known(false);
+        site.is_in_use = Observed::Known(false);
+        if let Observed::Known(Some(disk)) = &mut site.disk {
+            disk.db_bytes = 0;
+            disk.copy = Observed::Known(Box::default());
+        }
+    }
+}
+
+/// Whether the facts may have something from these members.
+pub(super) fn are_heard(facts: &Facts, given_up: &[GivenUp]) -> bool {
+    let is_theirs = |url: &str| {
+        let address = Address::parse(url.rsplit("://").next().unwrap_or(url), false, 1);
+        address.is_ok_and(|address| given_up.iter().any(|one| is_among_hosts(&one.hosts, &address.host)))
+    };
+    let mut theirs = facts.common.endpoints.iter().filter(|endpoint| is_theirs(&endpoint.url));
+    theirs.any(|endpoint| !endpoint.reach.trouble().is_some_and(|trouble| trouble.kind.proves_down()))
+}
+
+/// What was seen while the members that are given up still ran.
+pub(super) fn adjust_facts(facts: &mut Facts, given_up: &[GivenUp], sites: &BTreeMap<String, Site>) {
+    let common = &mut facts.common;
+    if common.backend == BackendKind::Consul && common.voters().count() == sites.len() {
+        // A server that has restarted knows the lost ones only by their ids. Any container can take the place of any of them.
+        let mut free: Vec<&GivenUp> = given_up
+            .iter()
+            .filter(|one| common.members.iter().all(|member| member.name != one.member))
+            .collect();
+        for member in
+            common.members.iter_mut().filter(|member| !member.reachable && !sites.contains_key(&member.name))
+        {
+            member.name = free.pop().map_or(member.name.clone(), |one| one.member.clone());
+        }
+    }
+    let ends_quorum = given_up.iter().any(|one| one.serves);
+    for member in &mut common.members {
+        if given_up.iter().any(|one| one.member == member.name) {
+            member.trouble = Some(Trouble::new(TroubleKind::ConnectionRefused, "it is stopped first"));
+            // The next container to start may get that address.
+            if common.backend == BackendKind::Consul {
+                member.peer_urls.clear();
+            }
+        } else if ends_quorum && (sites.len() - given_up.len()) * 2 <= sites.len() {
+            // ZooKeeper drops its connections each time that it refuses their leader.
+            let runs = sites.get(&member.name).is_some_and(|site| site.running.known() == Some(&true));
+            if runs && common.backend == BackendKind::Zookeeper {
+                (member.reachable, member.trouble) = (true, None);
+            }
+            member.leader = Observed::Known(None);
+            member.quorum_read = Observed::<QuorumRead>::default();
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Recovery in pods and containers. A lost member does not stay down there: it is started again, on an empty volume. So a plan first
+//! holds all containers, and stops those whose data is given up. From there on it is the plan for machines, made from how the cluster
+//! will look then.
+
+mod given_up;
+mod steps;
+#[cfg(test)]
+mod tests;
+
+use super::observe::{SeenCluster, complete_situation};
+use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
+use super::situation::Situation;
+use crate::backend::consul::Consul;
+use crate::backend::{ObserveOptions, open_backend};
+use crate::facts::{BackendKind, Facts};
+use crate::failure::Failure;
+use crate::host::volumes::{HoldObstacle, ObstacleKind};
+use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::plan::LOCAL_HOST;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::runs::RunDirs;
+use crate::site::Site;
+use crate::site::gather::{self, FileReading};
+use crate::target::{Containers, Target};
+use crate::transport::Deadline;
+use given_up::GivenUp;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// What a plan does before and after the steps for machines.
+pub(super) struct HeldCluster {
+    place: String,
+    /// See [`crate::host::volumes::ContainerHold::before`].
+    before: String,
+    is_stateful_set: bool,
+    given_up: Vec<GivenUp>,
+    /// Owners that the operator has called paused, as phrases.
+    paused: Vec<String>,
+    /// Directories that no entry script has made yet, by host.
+    missing_dirs: Vec<(String, PathBuf)>,
+}
+
+/// The situation is that after the members whose data is given up have been stopped.
+pub(super) async fn observe_containers(
+    target: &Target,
+    containers: &Containers,
+    operator: OperatorInput<'_>,
+    run_dirs: &RunDirs,
+    here: &Surroundings<'_>,
+) -> Result<(Situation, HeldCluster), PlanningError> {
+    let now = (here.clock)();
+    // What was remembered may be of the cluster that the empty members have made.
+    let state_dir = here.state_dir.clone().filter(|_| operator.dead.is_empty());
+    let ask =
+        ObserveOptions { timeout: target.extend_timeout(QUERY_TIMEOUT), ..observe_options(state_dir, now) };
+    let runtime = &containers.volumes.runtime;
+    let backend = open_backend(target).map_err(Failure::from)?;
+    let (facts, check) =
+        tokio::join!(backend.observe(&ask), runtime.check_hold(Deadline::after(HOST_TIMEOUT)));
+    let check = check.map_err(Failure::failed)?;
+    let (paused, obstacles): (Vec<_>, Vec<_>) = check
+        .obstacles
+        .into_iter()
+        .partition(|one| operator.assume_paused && one.kind == ObstacleKind::UnseenOwner);
+    if let Some(other) = obstacles.iter().find(|one| one.kind == ObstacleKind::OtherRun) {
+        return Err(PlanningError::Refused(to_refusal(other)));
+    }
+    let workload = containers.platform.describe();
+    given_up::check_quorum(&facts, &workload, operator).map_err(PlanningError::Refused)?;
+    Refusal::join(obstacles.iter().map(|one| Err(to_refusal(one)))).map_err(PlanningError::Refused)?;
+
+    if workload.containers.iter().any(|one| one.name == LOCAL_HOST) {
+        let refusal = Refusal::new(
+            RefusalRule::Unsupported,
+            format!("a container is named {LOCAL_HOST}, as this machine is in a plan"),
+            "Rename it.",
+        );
+        return Err(PlanningError::Refused(refusal));
+    }
+
+    let mut target = target.clone();
+    let configs = gather::declare_containers(&mut target, containers).await;
+    let hosts = Hosts::new(HOST_TIMEOUT).with_volumes(Some(containers.volumes.clone()));
+    let scratch = run_dirs.create_scratch_dir()?;
+    let mut sites =
+        gather::inspect_sites(&hosts, target.backend, &target.members, FileReading::All(scratch.path()))
+            .await;
+    for (name, config) in configs {
+        sites.entry(name).and_modify(|site| site.server_config = crate::facts::Observed::Known(config));
+    }
+    check_sites(&target, &sites).map_err(PlanningError::Refused)?;
+    let mut copies = gather::read_copies(&hosts, &mut sites).await;
+    let given_up = given_up::choose_members(&facts, &workload, &sites, &copies, operator.dead);
+    if operator.snapshot.is_none() {
+        given_up::check_data_left(&given_up, sites.len()).map_err(PlanningError::Refused)?;
+    }
+    target.dialer = target.dialer.without_hosts(given_up.iter().flat_map(|one| one.hosts.clone()).collect());
+    given_up.iter().for_each(|one| one.show_as_stopped(&mut sites, &mut copies));
+    // A member that follows their leader moves until they are stopped.
+    let followers = given_up::list_serving(&facts, &workload);
+    copies.retain(|_, copy| followers.iter().all(|one| one.name != copy.at.host));
+    let mut facts = match given_up::are_heard(&facts, &given_up) {
+        true => {
+            open_backend(&target)
+                .map_err(Failure::from)?
+                .observe(&ObserveOptions { timeout: choose_timeout(&target, &given_up), ..ask.clone() })
+                .await
+        }
+        false => facts,
+    };
+    if target.backend == BackendKind::Consul && facts.common.unconfirmed_membership_reason().is_some() {
+        facts = observe_stored_members(&target, &hosts, &sites, &ask, scratch.path()).await?.unwrap_or(facts);
+    }
+    given_up::adjust_facts(&mut facts, &given_up, &sites);
+
+    let is_elsewhere = |name: &&String| given_up.iter().all(|one| !one.is_named(name));
+    let dead: Vec<String> = operator.dead.iter().filter(is_elsewhere).cloned().collect();
+    let alone = target.backend == BackendKind::Consul && operator.snapshot.is_none();
+    let missing_dirs = find_missing_dirs(&hosts, &sites).await;
+    let seen = SeenCluster { now, facts, sites, copies };
+    let operator = OperatorInput { dead: &dead, alone, ..operator };
+    let situation =
+        complete_situation(seen, &target, operator, (&hosts, Some(scratch.path())), run_dirs, here).await?;
+    let paused = paused.into_iter().map(|one| one.why).collect();
+    let is_stateful_set = workload.stateful_set.is_some();
+    Ok((
+        situation,
+        HeldCluster {
+            place: runtime.place(),
+            before: check.before,
+            is_stateful_set,
+            given_up,
+            paused,
+            missing_dirs,
+        },
+    ))
+}
+
+fn to_refusal(obstacle: &HoldObstacle) -> Refusal {
+    let rule = if obstacle.kind == ObstacleKind::OtherRun {
+        RefusalRule::Unfinished
+    } else {
+        RefusalRule::CannotStart
+    };
+    Refusal::new(rule, &obstacle.why, &obstacle.instead)
+}
+
+/// No container is left out: its platform would start it with old data, or with none.
+fn check_sites(target: &Target, sites: &BTreeMap<String, Site>) -> Result<(), Refusal> {
+    target.members.keys().try_for_each(|name| {
+        let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
+            Some(None) => return Ok(()),
+            Some(Some(why)) if why.contains("exceeded quota") => {
+                (why, "Raise the quota: each member needs one more pod and one ConfigMap.")
+            }
+            Some(Some(why)) => (
+                why,
+                "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.",
+            ),
+            None => (
+                "its data directory is not known",
+                "Set `data_dir` of that member in the config file, to the path in its container.",
+            ),
+        };
+        Err(Refusal::new(RefusalRule::NoSite, format!("the data of {name} cannot be read: {why}"), instead))
+    })
+}
+
+/// A ZooKeeper server that refuses the leader of empty members answers nothing, and its files tell all.
+fn choose_timeout(target: &Target, given_up: &[GivenUp]) -> Duration {
+    match target.backend == BackendKind::Zookeeper && given_up.iter().any(|one| one.serves) {
+        true => Duration::from_secs(1),
+        false => target.extend_timeout(QUERY_TIMEOUT),
+    }
+}
+
+/// Consul, with the members that its files list. `None` if they do not.
+async fn observe_stored_members(
+    target: &Target,
+    hosts: &Hosts,
+    sites: &BTreeMap<String, Site>,
+    ask: &ObserveOptions,
+    scratch: &Path,
+) -> Result<Option<Facts>, Failure> {
+    let Some(members) = gather::read_consul_members(hosts, sites).await else { return Ok(None) };
+    let ask = ObserveOptions { state_dir: ask.state_dir.clone().or(Some(scratch.to_owned())), ..ask.clone() };
+    Consul::open(target.clone())?.remember_members(members, &ask);
+    Ok(Some(open_backend(target)?.observe(&ask).await))
+}
+
+/// etcd makes its own.
+async fn find_missing_dirs(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Vec<(String, PathBuf)> {
+    let mut missing = Vec::new();
+    for site in sites.values().filter(|site| site.backend != BackendKind::Etcd) {
+        let Ok(host) = hosts.open(&site.spec) else { continue };
+        for dir in
+            std::iter::once(site.data_dir.as_path()).chain(site.wal_dir.as_ref().and_then(|log| log.parent()))
+        {
+            if matches!(host.stat(dir, Deadline::after(QUERY_TIMEOUT)).await, Ok(None)) {
+                missing.push((site.host.clone(), dir.to_owned()));
+            }
+        }
+    }
+    missing
+}

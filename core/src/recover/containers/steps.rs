@@ -1,0 +1,237 @@
+//! The steps around the plan for machines. Pure.
+
+use super::HeldCluster;
+use super::given_up::GivenUp;
+use crate::facts::BackendKind;
+use crate::host::volumes::ContainerHold;
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{
+    AnyCondition, AnyOperation, DataLoss, EtcdCondition, HoldContainers, LOCAL_HOST, MakeDir, PLAN_SCHEMA,
+    Phase, Plan, Statement, Step, StepList, Undo,
+};
+use crate::recover::situation::Situation;
+use crate::site::steps::{path_absent, path_exists};
+
+/// A leader steps down within some election timeouts.
+const STEP_DOWN_S: u32 = 30;
+
+impl HeldCluster {
+    pub(in crate::recover) fn plan_recovery(&self, situation: &Situation) -> Result<Plan, Refusal> {
+        let mut plan = crate::recover::plan_recovery(situation)
+            .map_err(|refusal| self.explain_missing_containers(refusal))?;
+        let mut steps = StepList::default();
+        let first = plan.steps.first().map(|step| step.pre.clone()).unwrap_or_default();
+        let is_about_quorum = |condition: &AnyCondition| {
+            matches!(condition, AnyCondition::QuorumLost(_) | AnyCondition::Etcd(EtcdCondition::Stuck(_)))
+        };
+        let (stuck, unchanged): (Vec<_>, Vec<_>) = first.into_iter().partition(is_about_quorum);
+        self.add_hold(&mut steps, situation, unchanged.clone());
+        // The first entry of a new leader of Consul shows in the survivor's log. Empty servers take seconds to say that they have none.
+        let asks_quorum = situation.facts.common.backend != BackendKind::Consul
+            && self.given_up.iter().all(|one| !one.serves);
+        let pre = if asks_quorum { [unchanged, stuck.clone()].concat() } else { unchanged };
+        for one in &self.given_up {
+            add_stop(&mut steps, situation, one, pre.clone());
+        }
+        // That stays so, unlike the loss of the quorum in a cluster that goes on as the same one.
+        if let Some(last) = steps.0.last_mut().filter(|_| !self.given_up.is_empty()) {
+            last.effect
+                .extend(stuck.into_iter().filter(|condition| matches!(condition, AnyCondition::Etcd(_))));
+            last.settle_s = last.settle_s.max(STEP_DOWN_S);
+        }
+        add_running_survivors(&mut steps, situation, &plan.steps);
+        self.add_missing_dirs(&mut steps);
+        if let Some(step) = plan.steps.first_mut() {
+            step.pre.extend(self.list_still_absent(situation));
+        }
+        for step in std::mem::take(&mut plan.steps) {
+            let slug = step.id.split_once('-').map_or("", |(_, slug)| slug);
+            steps.0.push(Step { id: format!("{:02}-{slug}", steps.0.len() + 1), ..step });
+        }
+        self.add_release(&mut steps, situation);
+        self.add_words(&mut plan, situation);
+        Ok(Plan { schema: PLAN_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
+    }
+
+    /// The volume of a container that was removed can still have the newest data.
+    fn explain_missing_containers(&self, refusal: Refusal) -> Refusal {
+        let names: Vec<&str> =
+            refusal.list_reasons().flat_map(|reason| &reason.unproven).map(String::as_str).collect();
+        if names.is_empty() {
+            return refusal;
+        }
+        let (kind, create) = match self.is_stateful_set {
+            true => ("pod", "Scale the StatefulSet up to its old size"),
+            false => (
+                "container",
+                "Create the containers again, and start none: `docker compose create --no-recreate`",
+            ),
+        };
+        Refusal::new(
+            RefusalRule::NotProvenDead,
+            format!("there is no {kind} for {}, whose volumes may have the newest data", names.join(" and ")),
+            format!(
+                "{create}. Then make the plan again. Use --assume-dead only for a member that is off, has no volume left, and is not \
+                 to come back."
+            ),
+        )
+    }
+
+    /// The operation, and its effect.
+    fn change_hold(
+        &self,
+        situation: &Situation,
+        holds: bool,
+        record: &str,
+    ) -> (HoldContainers, AnyCondition) {
+        let hold = ContainerHold {
+            place: self.place.clone(),
+            run: situation.run_id.clone(),
+            machine: situation.machine.clone(),
+            journal: situation.run_dir.clone(),
+            before: self.before.clone(),
+        };
+        let record = situation.run_dir.join(format!("{record}.json"));
+        let effect = path_exists(LOCAL_HOST, &record);
+        (
+            HoldContainers {
+                hold,
+                holds,
+                is_recovered: false,
+                hosts: situation.sites.values().map(|site| site.host.clone()).collect(),
+                record,
+            },
+            effect,
+        )
+    }
+
+    fn add_hold(&self, steps: &mut StepList, situation: &Situation, pre: Vec<AnyCondition>) {
+        let (hold, effect) = self.change_hold(situation, true, "held");
+        let (release, released) = self.change_hold(situation, false, "hold-undone");
+        steps.add("hold", Phase::Fence, LOCAL_HOST, hold, |step| {
+            step.what = match self.is_stateful_set {
+                true => {
+                    "Give the StatefulSet a scheduling gate, the strategy OnDelete, and the mark of this run"
+                        .into()
+                }
+                false => "Clear the restart policies of the containers".into(),
+            };
+            step.why = "A member that is stopped then stays so. None is stopped by this.".into();
+            step.pre = pre;
+            step.effect = vec![effect];
+            step.undo = Undo::by(release, Vec::new(), released);
+        });
+    }
+
+    fn add_release(&self, steps: &mut StepList, situation: &Situation) {
+        let (mut release, effect) = self.change_hold(situation, false, "released");
+        release.is_recovered = true;
+        let (hold, held) = self.change_hold(situation, true, "release-undone");
+        steps.add("release", Phase::Finish, LOCAL_HOST, release, |step| {
+            step.what = match self.is_stateful_set {
+                true => "Give the StatefulSet its own spec back".into(),
+                false => "Give the containers their restart policies back".into(),
+            };
+            step.why = "No member restarts for that.".into();
+            step.effect = vec![effect];
+            step.undo = Undo::by(hold, Vec::new(), held);
+        });
+    }
+
+    fn add_missing_dirs(&self, steps: &mut StepList) {
+        for (host, path) in &self.missing_dirs {
+            let make = MakeDir { host: host.clone(), path: path.clone(), mode: 0o750 };
+            steps.add(&format!("make-dir-{host}"), Phase::Fence, host, make, |step| {
+                step.what = format!("Create {}", path.display());
+                step.why = "No server has run on this volume yet.".into();
+                step.effect = vec![path_exists(host, path)];
+            });
+        }
+    }
+
+    /// A member that started after the plan has made a directory that no step sets aside. That must show before the survivor is stopped.
+    fn list_still_absent(&self, situation: &Situation) -> Vec<AnyCondition> {
+        let sites = self.given_up.iter().filter_map(|one| situation.sites.get(&one.member));
+        sites
+            .filter(|site| matches!(site.disk.known(), Some(None)))
+            .map(|site| path_absent(&site.host, &site.data_part()))
+            .collect()
+    }
+
+    fn add_words(&self, plan: &mut Plan, situation: &Situation) {
+        let backend = situation.facts.common.backend;
+        for one in &self.given_up {
+            let Some(end) = one.data else { continue };
+            let name = &one.container;
+            plan.statements.push(Statement {
+                member: None,
+                says: format!("the data of {name} is given up (--assume-dead)"),
+            });
+            let end = end.map_or_else(
+                || "cannot be read".to_owned(),
+                |end| format!("ends at {}", end.describe(backend)),
+            );
+            let entry =
+                format!("The data of {name} is set aside on its volume, and is not used. Its log {end}.");
+            match &mut plan.loss {
+                Some(DataLoss::AtRisk { entries, .. }) => entries.push(entry),
+                _ => {
+                    plan.loss =
+                        Some(DataLoss::AtRisk { why: format!("{name} is given up"), entries: vec![entry] })
+                }
+            }
+        }
+        let paused =
+            self.paused.iter().map(|why| format!("it is not so that {why}: it is paused (--assume-paused)"));
+        plan.statements.extend(paused.map(|says| Statement { member: None, says }));
+        if !self.given_up.is_empty() {
+            let names: Vec<&str> = self.given_up.iter().map(|one| one.container.as_str()).collect();
+            plan.notes.push(format!(
+                "Stopped first, so that they form no cluster without the data: {}.",
+                names.join(", ")
+            ));
+        }
+        if self.is_stateful_set {
+            plan.notes.push(
+                "The StatefulSet is changed until the run ends. Do not upgrade or scale it meanwhile.".into(),
+            );
+        }
+    }
+}
+
+fn add_stop(steps: &mut StepList, situation: &Situation, one: &GivenUp, pre: Vec<AnyCondition>) {
+    let Some(site) = situation.sites.get(&one.member) else { return };
+    let record = situation.run_dir.join(format!("stopped-{}.json", one.container));
+    let stop = site.stop_service(Some(record.clone()));
+    steps.add(&format!("stop-empty-{}", one.container), Phase::Fence, &site.host, stop, |step| {
+        step.what = format!("Stop {}, and keep it from starting", one.container);
+        step.why = "Members without the data can outvote the one that has it.".into();
+        step.pre = pre;
+        step.effect = vec![path_exists(LOCAL_HOST, &record)];
+        step.undo = Undo::NotNeeded("it runs again when the hold ends".into());
+    });
+}
+
+/// A pod that is evicted during the run comes back behind the gate. With this step, a resume or a rollback starts it.
+fn add_running_survivors(steps: &mut StepList, situation: &Situation, later: &[Step]) {
+    let is_stopped = |host: &String| {
+        later.iter().any(|step| matches!(&step.action, AnyOperation::StopService(stop) if stop.host == *host))
+    };
+    for site in
+        situation.sites.values().filter(|site| site.running.known() == Some(&true) && !is_stopped(&site.host))
+    {
+        steps.add(
+            &format!("keep-running-{}", site.host),
+            Phase::Fence,
+            &site.host,
+            site.start_service(),
+            |step| {
+                step.what = format!("Make sure that {} runs", site.host);
+                step.why = "It keeps its data, and is not stopped.".into();
+                step.effect = vec![site.running_condition()];
+                step.settle_s = site.start_limit(0);
+                step.undo = site.undo_stop();
+            },
+        );
+    }
+}

@@ -1,0 +1,130 @@
+use super::*;
+use crate::facts::{Observed, QuorumRead, ServerContainer, StatefulSet, Workload};
+use crate::plan::{AnyOperation, Plan, Position, SeenCopy, Undo};
+use crate::recover::testing::sample_situation;
+
+/// The pods n1 to n3, whose claims were created so many seconds after their StatefulSet.
+fn make_workload(seconds: [i64; 3]) -> Workload {
+    let at = |second| jiff::Timestamp::from_second(second).ok();
+    let pod = |(number, second)| {
+        let name = format!("n{number}");
+        ServerContainer {
+            member_name: name.clone(),
+            name,
+            volume_created_at: at(second),
+            ..Default::default()
+        }
+    };
+    let stateful_set = Some(StatefulSet { created_at: at(0), ..Default::default() });
+    Workload { containers: (1..).zip(seconds).map(pod).collect(), stateful_set, ..Default::default() }
+}
+
+fn make_serving_facts() -> Facts {
+    let mut facts = sample_situation().facts;
+    let leader = facts.common.members[1].id.clone();
+    for member in &mut facts.common.members {
+        (member.reachable, member.trouble) = (true, None);
+        member.leader = Observed::Known(Some(leader.clone()));
+        member.quorum_read = Observed::Known(QuorumRead::Served { ms: 1.0 });
+    }
+    facts
+}
+
+#[test]
+fn a_quorum_ends_only_if_its_members_are_new_and_named() {
+    let check = |seconds, dead: &[&str], snapshot: Option<&str>| {
+        let dead: Vec<String> = dead.iter().map(|name| (*name).to_owned()).collect();
+        let operator =
+            OperatorInput { dead: &dead, snapshot: snapshot.map(AsRef::as_ref), ..Default::default() };
+        given_up::check_quorum(&make_serving_facts(), &make_workload(seconds), operator)
+            .map_err(|refusal| refusal.instead)
+    };
+    assert!(check([0, 0, 0], &["n2", "n3"], None).is_err(), "all have their first volumes");
+    assert!(
+        check([0, 900, 900], &["n2"], None).is_err_and(|instead| instead.contains("--assume-dead=n2,n3"))
+    );
+    assert_eq!(check([0, 900, 900], &["n2", "n3"], None), Ok(()));
+    assert!(check([900, 900, 900], &["n1", "n2", "n3"], None).is_err(), "no data is left to continue with");
+    assert!(
+        check([0, 900, 900], &["n2", "n3"], Some("backup"))
+            .is_err_and(|instead| instead.starts_with("Leave out"))
+    );
+    assert!(check([900, 900, 900], &["n1", "n2"], Some("backup")).is_err());
+    assert_eq!(check([900, 900, 900], &["n1", "n2", "n3"], Some("backup")), Ok(()));
+}
+
+fn choose(ends: [Option<(u64, u64)>; 3], dead: &[String]) -> (Situation, Vec<GivenUp>) {
+    let mut situation = sample_situation();
+    for ((name, site), end) in situation.sites.iter_mut().zip(ends) {
+        site.host.clone_from(name);
+        let position = end.map(|(term, index)| Position { term, index });
+        situation.copies.insert(
+            name.clone(),
+            SeenCopy { member: name.clone(), at: site.copy_dirs(), position, stamp: "seen".into() },
+        );
+    }
+    let chosen = given_up::choose_members(
+        &situation.facts,
+        &make_workload([0; 3]),
+        &situation.sites,
+        &situation.copies,
+        dead,
+    );
+    (situation, chosen)
+}
+
+#[test]
+fn only_a_log_that_was_read_and_has_no_write_is_given_up_unasked() {
+    let names =
+        |ends, dead: &[String]| choose(ends, dead).1.into_iter().map(|one| one.member).collect::<Vec<_>>();
+    assert_eq!(names([Some((2, 9)), Some((1, 3)), Some((0, 0))], &[]), ["n2", "n3"]);
+    assert!(names([Some((2, 9)), Some((2, 4)), None], &[]).is_empty());
+    assert_eq!(names([Some((2, 9)), Some((2, 4)), None], &["n3".into()]), ["n3"]);
+}
+
+#[test]
+fn the_hold_comes_first_and_empty_members_stop_before_the_survivor() {
+    let (mut situation, given_up) = choose([Some((2, 9)), Some((0, 0)), Some((3, 50))], &["n3".into()]);
+    given_up.iter().for_each(|one| one.show_as_stopped(&mut situation.sites, &mut situation.copies));
+    let (place, before) = Default::default();
+    let held = HeldCluster {
+        place,
+        before,
+        is_stateful_set: true,
+        given_up,
+        paused: Vec::new(),
+        missing_dirs: Vec::new(),
+    };
+    let plan: Plan = held.plan_recovery(&situation).expect("a plan");
+    let stops = plan.steps.iter().filter(|step| matches!(step.action, AnyOperation::StopService(_)));
+    assert_eq!(stops.map(|step| step.host.as_str()).collect::<Vec<_>>(), ["n2", "n3", "n2", "n3", "n1"]);
+    for (step, holds) in [(&plan.steps[0], true), (&plan.steps[plan.steps.len() - 1], false)] {
+        let Undo::By { action: undo, .. } = &step.undo else { unreachable!("{} has no undo", step.id) };
+        assert!(
+            matches!((&step.action, &**undo), (AnyOperation::HoldContainers(one), AnyOperation::HoldContainers(other))
+            if one.holds == holds && other.holds != holds)
+        );
+    }
+    assert!(plan.is_intact() && plan.steps.is_sorted_by_key(|step| &step.id));
+    let loss = plan.loss.expect("a loss");
+    assert!(loss.entries().iter().any(|entry| entry.starts_with("The data of n3 is set aside")), "{loss:?}");
+}
+
+#[test]
+fn a_database_with_keys_is_not_empty_although_its_log_is() {
+    let (mut situation, before) = choose([Some((0, 0)), Some((2, 9)), Some((2, 9))], &[]);
+    let Some(Observed::Known(Some(disk))) = situation.sites.get_mut("n1").map(|site| &mut site.disk) else {
+        unreachable!("a sample")
+    };
+    let mut copy = crate::offline::EtcdFiles { database: Some(Default::default()), ..Default::default() };
+    copy.database.iter_mut().for_each(|database| database.revision = 7);
+    disk.copy = Observed::Known(Box::new(copy));
+    let after = given_up::choose_members(
+        &situation.facts,
+        &make_workload([0; 3]),
+        &situation.sites,
+        &situation.copies,
+        &[],
+    );
+    assert_eq!((before.len(), after.len()), (1, 0));
+}
