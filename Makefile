@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes test-pods bench dist static lint completions
+.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static lint completions
 
 host = $(shell rustc -vV | sed -n 's/^host: //p')
 
@@ -48,6 +48,12 @@ test-pods:
 bench:
 	@scripts/setup all
 	@scripts/bench
+
+# the same against kubectl, and the recoveries by hand. Needs root.
+bench-pods:
+	@scripts/setup all
+	cargo build --release
+	@QUORATE=$(CURDIR)/target/release/quorate scripts/test-pods --pattern 'bench_*.py'
 
 # what is handed out, in dist/: the static program as an archive, a .deb, an .rpm and a container image
 dist: static

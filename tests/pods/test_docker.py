@@ -4,16 +4,26 @@ import json
 from harness import SLOW, Clusters, causes, failures, on, status
 
 
-class Compose(Clusters):
+class Project(Clusters):
     host = "docker1"
 
-    def start(self, name, target):
-        compose = f"docker compose --progress quiet -f manifests/compose-{name}.yaml"
-        self.addCleanup(on, "docker1", f"{compose} down --volumes --timeout 1")
-        on("docker1", f"{compose} up --detach")
+    def start(self, name, target, *services):
+        self.compose = f"docker compose --progress quiet -f manifests/compose-{name}.yaml"
+        self.addCleanup(on, "docker1", f"{self.compose} down --volumes --timeout 1")
+        on("docker1", f"{self.compose} up --detach {' '.join(services)}")
         self.target = target
         return self.wait_until_healthy()
 
+    def use_ssh(self):
+        key = on("laptop", "[ -e ~/.ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519; cat ~/.ssh/id_ed25519.pub").stdout
+        on("docker1", "mkdir -p ~/.ssh && cat >~/.ssh/authorized_keys", stdin=key)
+        on("laptop", "ssh-keyscan 10.78.0.32 >~/.ssh/known_hosts")
+        text = '[clusters.store]\nbackend = "etcd"\nendpoints = ["docker://store"]\ndocker_host = "ssh://root@10.78.0.32"\n'
+        on("laptop", "cat >/var/tmp/store.toml", stdin=text)
+        self.host, self.target = "laptop", "store --config /var/tmp/store.toml"
+
+
+class Compose(Project):
     def list_starts(self):
         return set(on("docker1", "docker inspect --format '{{.State.StartedAt}}' $(docker ps -aq)").stdout.split())
 
@@ -52,12 +62,7 @@ class Compose(Clusters):
 
     def test_over_ssh(self):
         self.start("etcd", "docker://store")
-        key = on("laptop", "[ -e ~/.ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519; cat ~/.ssh/id_ed25519.pub").stdout
-        on("docker1", "mkdir -p ~/.ssh && cat >~/.ssh/authorized_keys", stdin=key)
-        on("laptop", "ssh-keyscan 10.78.0.32 >~/.ssh/known_hosts")
-        text = '[clusters.store]\nbackend = "etcd"\nendpoints = ["docker://store"]\ndocker_host = "ssh://root@10.78.0.32"\n'
-        on("laptop", "cat >/var/tmp/store.toml", stdin=text)
-        self.host, self.target = "laptop", "store --config /var/tmp/store.toml"
+        self.use_ssh()
         self.wait_until_healthy()
         self.save_snapshot()
         self.run_here("DOCKER_HOST=ssh://root@10.78.0.32 quorate restart docker://store --members etcd1 --yes")

@@ -1,18 +1,7 @@
 """StatefulSets, from a laptop that reaches only the API server."""
 import json
 
-from harness import MANIFESTS, ROOT, SLOW, Pods, causes, failures, on, status, wait
-
-WITH_TLS = [
-    ("{name: SCHEME, value: http}", """{name: SCHEME, value: https}
-        - {name: ETCD_CERT_FILE, value: /tls/tls.crt}
-        - {name: ETCD_KEY_FILE, value: /tls/tls.key}
-        - {name: ETCD_TRUSTED_CA_FILE, value: /tls/ca.crt}
-        - {name: ETCD_CLIENT_CERT_AUTH, value: "true"}
-        - {name: ETCD_ROOT_PASSWORD, valueFrom: {secretKeyRef: {name: login, key: password}}}"""),
-    ("mountPath: /var/lib/etcd}]", """mountPath: /var/lib/etcd}, {name: tls, mountPath: /tls}]
-      volumes: [{name: tls, secret: {secretName: tls}}]"""),
-]
+from harness import MANIFESTS, ROOT, SLOW, WITH_TLS, Pods, causes, failures, on, status, wait
 
 
 class Healthy(Pods):
@@ -52,17 +41,7 @@ class Healthy(Pods):
 
 class Access(Pods):
     def test_etcd_with_tls_and_a_password_from_secrets(self):
-        new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365"
-        names = f"subjectAltName=DNS:*.etcd-headless.{self.namespace}.svc.cluster.local,DNS:localhost"
-        self.run_here(f"""set -e; cd $(mktemp -d); {new} -subj /CN=ca -keyout ca.key -out ca.crt
-            {new} -subj /CN=server -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext '{names}'
-            kubectl -n {self.namespace} create secret generic tls --from-file=ca.crt --from-file=tls.crt --from-file=tls.key
-            rm -r $PWD""")
-        self.kubectl("create secret generic login --from-literal=password=canary")
-        self.apply("etcd", *WITH_TLS)
-        etcdctl = "exec etcd-0 -- etcdctl --endpoints=https://localhost:2379 --cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key"
-        for command in ["user add root:canary", "user grant-role root root", "auth enable"]:
-            self.kubectl(f"{etcdctl} --command-timeout=30s {command}")
+        self.apply_etcd_with_tls()
         cluster = self.wait_until_healthy()
         self.assertTrue(all("simple tokens" in finding["summary"] for finding in failures(cluster, "auth")))
         for check in ["client-tls", "client-cert-auth", "db-quota"]:

@@ -1,0 +1,72 @@
+"""Recoveries of compose projects."""
+import json
+import uuid
+
+from harness import SLOW, on, wait
+from test_docker import Project
+
+POLICY = '{{or .HostConfig.RestartPolicy.Name "no"}}'
+NAMES = {"etcd": "store-etcd{}-1", "zookeeper": "others-zoo{}-1", "consul": "others-consul{}-1"}
+
+
+class Recovery(Project):
+    def begin(self, system):
+        self.system = system
+        on("docker1", "rm -rf ~/.local/state/quorate")
+        self.containers = [NAMES[system].format(number) for number in (1, 2, 3)]
+        self.services = [name.split("-")[1] for name in self.containers]
+        self.start("etcd" if system == "etcd" else "others", f"docker://{self.containers[2]}", *self.services)
+        self.policies = self.inspect(POLICY)
+        return self.start_writer("docker1", system, self.list_addresses()[2])()
+
+    def inspect(self, template):
+        return on("docker1", f"docker inspect --format '{template}' {' '.join(self.containers)}").stdout.split()
+
+    def list_addresses(self):
+        return self.inspect("{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}")
+
+    def lose(self, count, verb):
+        lost = " ".join(self.containers[:count])
+        on("docker1", f"""set -e; volumes=$(docker inspect --format '{{{{range .Mounts}}}}{{{{.Name}}}} {{{{end}}}}' {lost})
+            docker rm --force {lost}; docker volume rm $volumes; {self.compose} {verb} {' '.join(self.services[:count])}""")
+
+    def recover(self, keys, options=""):
+        self.run_here(f"quorate recover run {self.target} {options} --yes")
+        self.wait_until_healthy()
+        self.assert_keys("docker1", self.system, self.list_addresses(), keys)
+        self.assertEqual(self.inspect(POLICY), self.policies)
+        wait("the helpers are gone", lambda: len(on("docker1", "docker ps --all --quiet").stdout.split()) == 3, 20)
+
+    def recover_twice(self, system, verb):
+        """From the survivor, then from a backup."""
+        keys = self.begin(system)
+        self.lose(2, verb)
+        self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
+        self.recover(keys)
+        place = f"/var/tmp/{uuid.uuid4()}/"
+        [saved] = json.loads(self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}").stdout)["snapshots"]
+        self.lose(3, "create")
+        self.recover(keys, f"--snapshot {saved['path']}")
+
+    def test_etcd(self):
+        self.recover_twice("etcd", "up --detach")
+
+    def test_zookeeper(self):
+        self.recover_twice("zookeeper", "create")
+
+    def test_consul(self):
+        self.recover_twice("consul", "create")
+
+    def test_a_removed_container_whose_volume_is_left(self):
+        self.begin("etcd")
+        on("docker1", f"docker rm --force {self.containers[0]} {self.containers[1]} && docker volume rm store_etcd1")
+        refusal = " ".join(self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr.split())
+        self.assertNotIn("--assume-dead=", refusal)
+        on("docker1", refusal.split("`")[1].replace("docker compose", self.compose))
+        self.assertIn("its data is intact", self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr)
+
+    def test_etcd_over_ssh(self):
+        keys = self.begin("etcd")
+        self.lose(2, "up --detach")
+        self.use_ssh()
+        self.recover(keys)
