@@ -46,7 +46,7 @@ fn a_report_of_the_prober_that_lags_behind_a_repair_is_no_cause() {
     assert!(name_causes(&[BEGINS, expired, &dialled, expired, expired]).is_empty());
     for (lines, why) in [
         (vec![dialled.as_str(), expired, expired, expired], "it goes on"),
-        (vec![&dialled, &stream("lost", "a1", "stream-reader-type"), expired], "it began anew"),
+        (vec![&dialled, &stream("lost", "a1", "stream-reader-type"), expired], "it started again"),
         (vec![&stream("established", "b2", "stream-reader-type"), expired], "another peer"),
         (vec![&stream("established", "a1", "stream-writer-type"), expired], "the other direction"),
     ] {

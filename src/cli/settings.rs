@@ -287,7 +287,10 @@ pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<
         .clusters
         .get(name)
         .ok_or_else(|| Failure::failed(format!("there is no cluster `{name}` in {}", path.display())))?;
-    declared_target(name, cluster, &TargetArgs::default())
+    let args = &TargetArgs::default();
+    let declared = declared_target(name, cluster, args)?;
+    // A machine for drills may not reach the pods or containers.
+    Ok(ContainerSearch::new(args, context).complete_declared(declared.clone(), cluster).unwrap_or(declared))
 }
 
 fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Result<Vec<Target>, Failure> {

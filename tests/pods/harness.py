@@ -103,6 +103,13 @@ class Clusters(unittest.TestCase):
         for host in hosts:
             wait(f"{host} has all keys", lambda host=host: keys <= set(on(machine, f"./client list {system} {host}").stdout.split()), 10)
 
+    def keep_snapshot(self):
+        """Returns its path."""
+        place = f"/var/tmp/{uuid.uuid4()}/"
+        saved = self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}")
+        [snapshot] = json.loads(saved.stdout)["snapshots"]
+        return snapshot["path"]
+
     def save_snapshot(self):
         place = f"/var/tmp/{uuid.uuid4()}/"
         saved = json.loads(self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}").stdout)
@@ -139,14 +146,19 @@ class Pods(Clusters):
         if ready:
             self.kubectl(f"rollout status statefulset/{self.name} --timeout=300s")
 
-    def apply_etcd_with_tls(self):
-        """And with a password."""
+    def create_certificates(self, service):
+        """The Secret `tls`, for the pods of a headless Service."""
         new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365"
-        names = f"subjectAltName=DNS:*.etcd-headless.{self.namespace}.svc.cluster.local,DNS:localhost"
+        names = f"subjectAltName=DNS:*.{service}.{self.namespace}.svc.cluster.local,DNS:localhost"
         self.run_here(f"""set -e; cd $(mktemp -d); {new} -subj /CN=ca -keyout ca.key -out ca.crt
             {new} -subj /CN=server -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext '{names}'
-            kubectl -n {self.namespace} create secret generic tls --from-file=ca.crt --from-file=tls.crt --from-file=tls.key
+            cat tls.key tls.crt >tls.pem
+            kubectl -n {self.namespace} create secret generic tls --from-file=ca.crt --from-file=tls.crt --from-file=tls.key --from-file=tls.pem
             rm -r $PWD""")
+
+    def apply_etcd_with_tls(self):
+        """And with a password."""
+        self.create_certificates("etcd-headless")
         self.kubectl("create secret generic login --from-literal=password=canary")
         self.apply("etcd", *WITH_TLS)
         etcdctl = "exec etcd-0 -- etcdctl --endpoints=https://localhost:2379 --cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key"

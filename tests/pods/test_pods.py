@@ -25,7 +25,7 @@ class Healthy(Pods):
         self.run_here(f"quorate restart {self.target} --yes")
         self.assertEqual(self.list_uids() & before, set())
         self.wait_until_healthy()
-        self.assertIn("in containers", self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr)
+        self.assertIn("has a quorum", self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr)
 
     def test_etcd(self):
         self.check_and_maintain("etcd")

@@ -1,8 +1,7 @@
 """Recoveries of StatefulSets, from the laptop. The clients run on the node."""
 import json
-import uuid
 
-from harness import ROOT, SLOW, Pods, on, status, wait
+from harness import ROOT, Pods, on, status, wait
 
 SERVICES = {"etcd": "etcd-headless", "zookeeper": "zk-headless", "consul": "consul-server"}
 RESTRICTED = ("securityContext: {runAsUser:", "securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}, runAsUser:")
@@ -88,14 +87,13 @@ class EachSystem:
 
     def test_from_a_backup(self):
         keys = self.write()()
-        place = f"/var/tmp/{uuid.uuid4()}/"
-        [saved] = json.loads(self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}").stdout)["snapshots"]
+        saved = self.keep_snapshot()
         self.lose(0, 1, 2)
         self.wait_until_healthy()
         end = self.write()
         dead = f"--assume-dead={self.name}-0,{self.name}-1,{self.name}-2"
-        self.assertIn(dead, self.recover("run", f"--snapshot {saved['path']} --yes", codes=[4]).stderr)
-        self.recover("run", f"--snapshot {saved['path']} {dead} --yes")
+        self.assertIn(dead, self.recover("run", f"--snapshot {saved} --yes", codes=[4]).stderr)
+        self.recover("run", f"--snapshot {saved} {dead} --yes")
         end()
         self.assert_recovered(keys)
 
@@ -175,28 +173,25 @@ class Traps(Recovery):
         self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
         self.assert_recovered(keys)
 
-    def test_a_chart_with_a_hook_and_a_probe_that_kills_the_survivor(self):
+    def start_chart(self, patch):
         self.apply("etcd", ("replicas: 3", "replicas: 0"), ready=False)
-        self.kubectl("patch statefulset etcd --patch-file manifests/etcd-chart.patch.yaml")
+        self.kubectl(f"patch statefulset etcd --patch-file manifests/{patch}.patch.yaml")
         self.kubectl("scale statefulset etcd --replicas=3")
         self.adopt("etcd")
+
+    def test_a_chart_that_deletes_data_after_a_trial_start(self):
+        self.start_chart("etcd-chart-11")
+        self.recover_from_survivor()
+        for ordinal in range(3):
+            self.assertNotIn("deleted", self.kubectl(f"exec etcd-{ordinal} -- ls /var/lib/etcd"))
+
+    def test_a_chart_with_a_hook_and_a_probe_that_kills_the_survivor(self):
+        self.start_chart("etcd-chart")
         end = self.write()
         self.lose_two()
         wait("the probe kills it", lambda: self.kubectl("get pod etcd-2 -o 'jsonpath={..restartCount}'") != "0")
         self.recover("run", "--yes")
         self.assert_recovered(end())
-
-    def test_etcd_with_tls_and_a_password(self):
-        self.apply_etcd_with_tls()
-        self.adopt("etcd")
-        etcdctl = "etcdctl --endpoints=https://localhost:2379 --cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key --user=root:canary"
-        self.kubectl(f"exec etcd-2 -- {etcdctl} --command-timeout=30s put kept value")
-        self.lose_two()
-        self.recover("run", "--yes")
-        self.wait_until_healthy()
-        self.assertIn("value", self.kubectl(f"exec etcd-0 -- {etcdctl} --command-timeout=30s get kept"))
-        self.assert_untouched()
-        self.run_here("grep -rl canary ~/.local/state", codes=[1])
 
     def test_owners_and_missing_rights_are_found_before_a_change(self):
         self.start("etcd")
@@ -238,14 +233,13 @@ class Traps(Recovery):
         self.start("zookeeper", ("preAllocSize=1024", "preAllocSize=1024 snapCount=10"))
         keys = self.write()()
         self.write()()
-        place = f"/var/tmp/{uuid.uuid4()}/"
-        [saved] = json.loads(self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}").stdout)["snapshots"]
+        saved = self.keep_snapshot()
         self.signal(2, "SIGSTOP")
         self.lose(0, 1)
         wait("the empty pair serves", lambda: on("node1", f"./client list zookeeper {self.hosts[0]}"))
         self.signal(2, "SIGCONT")
         self.wait_until_healthy()
-        self.assertIn("zk-2 has the old volume", self.recover("plan", f"--snapshot {saved['path']}", codes=[4]).stderr)
+        self.assertIn("zk-2 has the old volume", self.recover("plan", f"--snapshot {saved}", codes=[4]).stderr)
         self.assertIn("--assume-dead=zk-0,zk-1`", self.recover("plan", codes=[4]).stderr)
         self.recover("run", "--assume-dead=zk-0,zk-1 --yes")
         self.assert_recovered(keys)

@@ -1,8 +1,5 @@
 """Recoveries of compose projects."""
-import json
-import uuid
-
-from harness import SLOW, on, wait
+from harness import on, wait
 from test_docker import Project
 
 POLICY = '{{or .HostConfig.RestartPolicy.Name "no"}}'
@@ -43,10 +40,9 @@ class Recovery(Project):
         self.lose(2, verb)
         self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
         self.recover(keys)
-        place = f"/var/tmp/{uuid.uuid4()}/"
-        [saved] = json.loads(self.run_here(f"mkdir {place}; quorate snapshot save {self.target} {place} -o json {SLOW}").stdout)["snapshots"]
+        saved = self.keep_snapshot()
         self.lose(3, "create")
-        self.recover(keys, f"--snapshot {saved['path']}")
+        self.recover(keys, f"--snapshot {saved}")
 
     def test_etcd(self):
         self.recover_twice("etcd", "up --detach")
@@ -70,3 +66,11 @@ class Recovery(Project):
         self.lose(2, "up --detach")
         self.use_ssh()
         self.recover(keys)
+
+    def test_a_member_that_has_lost_its_volume_is_replaced(self):
+        keys = self.begin("etcd")
+        self.lose(1, "up --detach")
+        self.run_here(f"quorate member replace {self.target} etcd1 --yes")
+        self.wait_until_healthy()
+        self.assert_keys("docker1", "etcd", self.list_addresses(), keys)
+        self.assertEqual(self.inspect(POLICY), self.policies)

@@ -115,7 +115,7 @@ pub trait Host: Send + Sync {
         self.run(consent, &argv, Some(bytes), deadline).await?.require_success(self, &argv).map(drop)
     }
 
-    /// Gives files a second name in `dir`. Directories are made anew there, with such names in them.
+    /// Gives files a second name in `dir`. Directories are created again there, with such names in them.
     async fn link_trees(
         &self,
         consent: &Consent,

@@ -29,7 +29,7 @@ impl Hosts {
 
     /// For a cluster in pods or containers.
     #[must_use]
-    pub(crate) fn with_volumes(self, volumes: Option<Arc<VolumeHosts>>) -> Hosts {
+    pub fn with_volumes(self, volumes: Option<Arc<VolumeHosts>>) -> Hosts {
         Hosts { volumes, ..self }
     }
 

@@ -8,11 +8,12 @@ use crate::membership::MembershipChange;
 use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
 use crate::plan::{
-    AnyCondition, AwaitMember, ChangeMembers, ChangesAllowed, DirectoryOf, JoinGossip, LOCAL_HOST,
-    MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose, SeedJoiner, SeedMember,
-    StepList, Undo, WriteFile,
+    AnyCondition, AwaitMember, CONTAINER_MEMBER_SCHEMA, ChangeMembers, ChangesAllowed, DirectoryOf,
+    JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose,
+    SeedJoiner, SeedMember, StepList, Undo, WriteFile,
 };
 use crate::site::Site;
+use crate::site::container_hold::PlannedHold;
 use crate::site::planned_rename::PlannedRename;
 use crate::site::steps::path_exists;
 
@@ -43,6 +44,8 @@ pub struct Joining<'a> {
     pub old_machine: Option<&'a Machine>,
     /// The place of a member that serves: new files get the same owner.
     pub model: Option<&'a Site>,
+    /// For a pod or a container.
+    pub hold: Option<&'a PlannedHold>,
 }
 
 /// Changes only the member list. Each change has its words.
@@ -93,6 +96,10 @@ pub fn plan_joining(
         }
         BackendKind::Consul => true,
     };
+    if let Some(hold) = joining.hold {
+        let pre = list.still_allowed();
+        hold.add_hold(&mut list.steps, pre);
+    }
     if stops_first {
         list.hold_servers(list.still_allowed());
     }
@@ -108,6 +115,11 @@ pub fn plan_joining(
     let outcome =
         |member: &Member| if is_old(member) { MemberOutcome::Rejoins } else { MemberOutcome::Unchanged };
     let plan = upkeep.new_plan(Purpose::Members, list.steps, outcome);
+    if joining.hold.is_some() {
+        let notes =
+            vec!["Nothing is deleted. Do not upgrade or scale the cluster until the run ends.".to_owned()];
+        return Ok(Plan { schema: CONTAINER_MEMBER_SCHEMA.to_owned(), notes, ..plan }.with_hash());
+    }
     let mut notes = vec!["Nothing is deleted, and no file of the service is edited.".to_owned()];
     let site = &joining.machine.site;
     if joining.has_old_data() && matches!(site.disk.known(), Some(None)) {
@@ -260,9 +272,14 @@ impl<'a> JoinSteps<'a> {
         }
     }
 
+    /// A container writes its own.
     fn write_server_id(&mut self) {
         let site = self.site();
-        let Some(id) = self.joining.server_id.filter(|_| self.joining.machine.identity.is_none()) else {
+        let Some(id) = self
+            .joining
+            .server_id
+            .filter(|_| self.joining.machine.identity.is_none() && !site.is_container())
+        else {
             return;
         };
         let path = site.data_dir.join("myid");
@@ -297,7 +314,11 @@ impl<'a> JoinSteps<'a> {
             step.settle_s = site.start_limit(START_TIMEOUT_S);
             step.undo = Undo::Impossible("the new member has started".into());
         });
-        self.join_gossip();
+        match self.joining.hold {
+            // Before the wait: until the hold ends, another pod that is evicted does not come back.
+            Some(hold) => hold.add_release(&mut self.steps),
+            None => self.join_gossip(),
+        }
         let started = site.start_service();
         let keeps_line = self.upkeep.target.backend == BackendKind::Zookeeper && self.changes.is_empty();
         if let Some(old) = old.filter(|_| keeps_line) {

@@ -7,13 +7,14 @@ use crate::backend::etcd::Etcd;
 use crate::backend::{Backend, choose_voter};
 use crate::facts::{BackendKind, EtcdFiles, Facts, Member, Observed};
 use crate::failure::Failure;
-use crate::host::Hosts;
+use crate::host::volumes::ObstacleKind;
+use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::condition::find_open_port;
 use crate::plan::operation::read_log_identity;
 use crate::site::Site;
 use crate::site::gather::{FileReading, inspect_sites};
 use crate::snapshot::receive_snapshot;
-use crate::target::Target;
+use crate::target::{Containers, Target};
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,6 +30,15 @@ pub async fn find_sites(
     let mut declared = target.members.clone();
     declared.retain(|name, _| names.contains(&name.as_str()));
     inspect_sites(hosts, target.backend, &declared, reading).await
+}
+
+/// What the hold of a run has to put back. The error says why its containers cannot be held.
+pub async fn check_hold(containers: &Containers, assume_paused: bool) -> Result<String, String> {
+    let check = containers.volumes.runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await?;
+    let obstacles =
+        check.obstacles.iter().filter(|one| !assume_paused || one.kind != ObstacleKind::UnseenOwner);
+    let reasons: Vec<String> = obstacles.map(|one| format!("{}. {}", one.why, one.instead)).collect();
+    if reasons.is_empty() { Ok(check.before) } else { Err(reasons.join(" And ")) }
 }
 
 /// What is in the data directory of an etcd member. `scratch` is a private directory.

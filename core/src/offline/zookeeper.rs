@@ -57,12 +57,14 @@ struct FileReader {
     more: u64,
     /// Known if its `zoo.cfg` was given.
     start_files: Option<ZookeeperStartFiles>,
+    /// Whether the manifest says that the server had no log: then none is missing.
+    was_saved_without_log: bool,
 }
 
 impl FileReader {
     fn new(path: &Path) -> FileReader {
         let facts = ZookeeperFiles { path: path.display().to_string(), ..ZookeeperFiles::default() };
-        FileReader { facts, damages: Vec::new(), more: 0, start_files: None }
+        FileReader { facts, damages: Vec::new(), more: 0, start_files: None, was_saved_without_log: false }
     }
 
     fn add_file_damage(&mut self, file: &str, damage: &Damage) {
@@ -127,6 +129,13 @@ impl FileReader {
                 ),
             ));
         }
+        self.was_saved_without_log = super::read_manifest(path).ok().flatten().is_some_and(|saved| {
+            let files = saved.content.files;
+            !files.is_empty()
+                && files
+                    .iter()
+                    .all(|file| !matches!(parse_file_name(file.path.as_ref()), Some(FileName::Log(_))))
+        });
         self.facts.myid.clone_from(&layout.myid);
         self.facts.epochs = layout.epochs.to_facts();
         let alone = layout.snapshots.is_empty()
@@ -146,11 +155,10 @@ impl FileReader {
     }
 
     fn finish(mut self) -> ZookeeperFiles {
-        let is_undecided = self
-            .facts
-            .start
-            .as_ref()
-            .is_some_and(|start| start.snapshot.is_some() && !start.log_seen || !start.risks.is_empty());
+        let is_undecided = self.facts.start.as_ref().is_some_and(|start| {
+            start.snapshot.is_some() && !start.log_seen && !self.was_saved_without_log
+                || !start.risks.is_empty()
+        });
         self.facts.verdict = FilesVerdict::new(!self.damages.is_empty(), is_undecided);
         (self.facts.damages, self.facts.more_damages) = (self.damages, self.more);
         self.facts

@@ -59,7 +59,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Schema of a recovery in pods or containers, and the newest that can be read.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v6";
+pub const PLAN_SCHEMA: &str = "quorate.plan/v7";
+/// Of a new member in a pod or a container.
+pub const CONTAINER_MEMBER_SCHEMA: &str = "quorate.plan/v6";
 /// Of a restart of pods or containers.
 pub const CONTAINER_RESTART_SCHEMA: &str = "quorate.plan/v5";
 /// Of a recovery that unpacks its backup or has a WAL of Consul.
@@ -78,7 +80,7 @@ pub const LOCAL_HOST: &str = "localhost";
 #[serde(deny_unknown_fields)]
 pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
-    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it recovers them. Each has all fields of the versions before it.
+    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]

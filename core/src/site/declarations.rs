@@ -59,7 +59,9 @@ pub(crate) fn check_service_is_own(target: &Target, member: &Member, site: &Site
         ));
     }
     // A unit or a pod can be between two starts.
-    let runs = site.service.standing == ServiceState::Commands && site.running.known() == Some(&true);
+    let runs = site.service.standing == ServiceState::Commands
+        && !site.is_container()
+        && site.running.known() == Some(&true);
     if runs && site.process.is_none() && site.is_in_use.known() == Some(&false) {
         let dir = site.data_dir.display();
         return Err(refuse(

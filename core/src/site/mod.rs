@@ -1,5 +1,6 @@
 //! A member's place: its host, its service and its directories, as they are found, and what steps do there.
 
+pub mod container_hold;
 pub(crate) mod declarations;
 pub mod gather;
 pub(crate) mod joining;

@@ -392,6 +392,18 @@ mod tests {
             unreachable!("its log may be elsewhere")
         };
         assert!(why.contains("set `wal_dir`"), "{why}");
-        assert!(copy(Some(data_dir.clone())).await.is_ok());
+        let whole = copy(Some(data_dir.clone())).await.expect("a snapshot");
+        let place = crate::snapshot::SnapshotDestination::File(to.join("saved"));
+        let describe = |content, file| crate::offline::SnapshotManifest {
+            content,
+            file,
+            ..crate::snapshot::store::testing::sample_manifest(0, 0)
+        };
+        whole.save_with_manifest(&place, jiff::Timestamp::UNIX_EPOCH, false, describe).expect("it is saved");
+        let verdict = |path: &Path| read_zookeeper_files(path, None).expect("it is read").verdict;
+        assert_eq!(
+            (verdict(&to.join("saved")), verdict(&data_dir)),
+            (FilesVerdict::Sound, FilesVerdict::Undecided)
+        );
     }
 }

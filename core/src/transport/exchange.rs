@@ -221,6 +221,33 @@ fn is_tls_alert(reply: &[u8]) -> bool {
     matches!(reply, [0x15, 0x03, 0x00..=0x04, ..])
 }
 
+/// The first bytes of the answer. A `nudge` is a request without an effect that is sent while none comes: see
+/// [`crate::dialer::Network::closes_late`].
+pub async fn request_exactly<const BYTES: usize>(
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    request: &[u8],
+    nudge: Option<&[u8]>,
+) -> std::io::Result<[u8; BYTES]> {
+    const NUDGE_INTERVAL: std::time::Duration = std::time::Duration::from_millis(20);
+    stream.write_all(request).await?;
+    stream.flush().await?;
+    let (mut reader, mut writer) = tokio::io::split(stream);
+    let nudges = async {
+        while let Some(nudge) = nudge {
+            tokio::time::sleep(NUDGE_INTERVAL).await;
+            if writer.write_all(nudge).await.is_err() {
+                break;
+            }
+        }
+        std::future::pending().await
+    };
+    let mut answer = [0; BYTES];
+    tokio::select! {
+        read = reader.read_exact(&mut answer) => read.map(|_| answer),
+        never = nudges => never,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

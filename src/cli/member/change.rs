@@ -1,7 +1,7 @@
 //! `quorate member add`, `remove`, `promote`, `update`, `lead`: one change each.
 
 use super::execute::{ChangeRequest, execute_changes};
-use super::machine::{MachineOptions, NewServer, change_with_machine};
+use super::machine::{MachineOptions, NewServer, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, new_member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -173,8 +173,9 @@ pub(in crate::cli) struct LeadArgs {
 
 pub(super) fn add_member(args: &AddArgs, context: &Context) -> Result<u8, Failure> {
     let (target, name) = split_member(&args.target)?;
-    let subject = ObservedCluster::observe_for_change(&target, context)?;
+    let mut subject = ObservedCluster::observe_for_change(&target, context)?;
     check_peer_urls(subject.target.backend, &args.peer_urls)?;
+    declare_containers(&mut subject, &args.machine)?;
     let new = NewServer {
         name: &name,
         listed_name: &name,

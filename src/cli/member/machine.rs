@@ -3,13 +3,14 @@
 use super::ObservedCluster;
 use super::change::ChangeOptions;
 use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
-use crate::cli::runs::{MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
+use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::facts::{BackendKind, Member};
 use crate::failure::Failure;
 use crate::host::Hosts;
+use crate::host::volumes::ContainerHold;
 use crate::maintain::members::{Joining, Machine, plan_joining};
-use crate::maintain::observe::{find_sites, inspect_machine};
+use crate::maintain::observe::{check_hold, find_sites, inspect_machine};
 use crate::membership::{ChangeOutcome, MembershipChange, has_same_urls};
 use crate::plan::driver::Timeouts;
 use crate::plan::{Plan, Purpose};
@@ -17,7 +18,8 @@ use crate::render;
 use crate::report::membership::ChangeReport;
 use crate::report::upkeep::RunProgress;
 use crate::site::Site;
-use crate::site::gather::FileReading;
+use crate::site::container_hold::PlannedHold;
+use crate::site::gather::{self, FileReading};
 use clap::Args;
 
 #[derive(Debug, Args)]
@@ -25,6 +27,9 @@ pub(super) struct MachineOptions {
     /// Change only the member list, and print how to start the server
     #[arg(long)]
     list_only: bool,
+    /// The operator, Argo CD or Flux that owns the StatefulSet is paused
+    #[arg(long, hide_short_help = true)]
+    assume_paused: bool,
     #[command(flatten)]
     limits: MachineArgs,
 }
@@ -63,6 +68,19 @@ struct Machines {
     old: Option<Machine>,
     model: Option<Site>,
     server_id: Option<String>,
+    /// Of pods and containers: the settings that their hold changes.
+    before_hold: Option<String>,
+}
+
+/// Gives each member its container as its machine.
+pub(super) fn declare_containers(
+    subject: &mut ObservedCluster,
+    options: &MachineOptions,
+) -> Result<(), Failure> {
+    if let Some(containers) = subject.target.containers.clone().filter(|_| !options.list_only) {
+        block_on(gather::declare_containers(&mut subject.target, &containers))?;
+    }
+    Ok(())
 }
 
 /// Without a machine that answers, only the list is changed.
@@ -73,6 +91,7 @@ pub(super) fn change_with_machine(
     how: &ChangeOptions,
     context: &Context,
 ) -> Result<u8, Failure> {
+    let _helpers = HelperGuard::new(&subject.target);
     let word = new.old.map_or_else(|| new.name.to_owned(), Member::label);
     let is_declared = subject
         .target
@@ -113,6 +132,14 @@ pub(super) fn change_with_machine(
     }
     let limits = options.limits.timeouts(how.timeout.unwrap_or(Timeouts::default().ready));
     let run = UpkeepRun::begin(subject, Purpose::Members, how.dry_run, limits, context)?;
+    let hold = machines.before_hold.zip(subject.target.describe_workload()).map(|(before, workload)| {
+        let (run, journal) = (run.upkeep.run_id.clone(), run.upkeep.run_dir.clone());
+        PlannedHold {
+            hosts: workload.containers.into_iter().map(|one| one.name).collect(),
+            is_stateful_set: workload.stateful_set.is_some(),
+            hold: ContainerHold { place: workload.place, run, machine: context.host_name(), journal, before },
+        }
+    });
     let joining = Joining {
         name: new.name,
         server_id: machines.server_id.as_deref(),
@@ -121,6 +148,7 @@ pub(super) fn change_with_machine(
         old: new.old,
         old_machine: machines.old.as_ref(),
         model: machines.model.as_ref(),
+        hold: hold.as_ref(),
     };
     let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
         .map_err(|refusal| run.refuse(&refusal).hint("or change only the member list, with --list-only"))?;
@@ -183,7 +211,12 @@ async fn find_machines(
     options: &MachineOptions,
 ) -> Result<Machines, String> {
     let ObservedCluster { target, facts, .. } = subject;
-    let hosts = Hosts::new(options.limits.host_timeout);
+    let volumes = target.containers.as_ref().map(|containers| containers.volumes.clone());
+    let hosts = Hosts::new(options.limits.host_timeout).with_volumes(volumes);
+    let before_hold = match &target.containers {
+        Some(containers) => Some(check_hold(containers, options.assume_paused).await?),
+        None => None,
+    };
     let old_name = new.old.map(|old| old.name.as_str()).filter(|old| *old != new.name);
     let mut serving =
         facts.common.reachable_members().filter(|member| new.old.is_none_or(|old| old.id != member.id));
@@ -233,7 +266,13 @@ async fn find_machines(
         }
         None => None,
     };
-    Ok(Machines { new: machine, old, model: model_name.and_then(|name| sites.remove(name)), server_id })
+    Ok(Machines {
+        new: machine,
+        old,
+        model: model_name.and_then(|name| sites.remove(name)),
+        server_id,
+        before_hold,
+    })
 }
 
 struct MachineWork<'a> {

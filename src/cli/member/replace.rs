@@ -2,7 +2,7 @@
 //! voter next to a dead one only raises the number of voters that must agree.
 
 use super::change::{ChangeOptions, check_peer_urls};
-use super::machine::{MachineOptions, NewServer, change_with_machine};
+use super::machine::{MachineOptions, NewServer, change_with_machine, declare_containers};
 use super::{ObservedCluster, member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
@@ -14,7 +14,7 @@ use clap::Args;
 /// Replace a dead member
 ///
 /// Removes it, then adds its replacement as a learner. If the config file has `host`, `data_dir` and `service` of the new
-/// member and that machine answers, quorate also stops the old server, renames its data, starts the new one, waits until it
+/// member and that machine answers, or if it is a pod or a container, quorate also stops the old server, renames its data, starts the new one, waits until it
 /// has caught up, and gives it a vote. A ZooKeeper server at the same address keeps its line in the member list.
 ///
 /// Otherwise it prints how to start the new server; then give it a vote with `quorate member promote`.
@@ -53,7 +53,8 @@ pub(in crate::cli) struct ReplaceArgs {
 
 pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> {
     let (target, word) = split_member(&args.target)?;
-    let subject = ObservedCluster::observe_with_machines(&target, context)?;
+    let mut subject = ObservedCluster::observe_with_machines(&target, context)?;
+    declare_containers(&mut subject, &args.machine)?;
     let member = subject.find_member(&word)?;
     if member.reachable && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));

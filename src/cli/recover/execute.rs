@@ -4,8 +4,8 @@ use super::planning::{PlannedRecovery, resolve_target};
 use super::{AbandonArgs, ResumeArgs, RunArgs};
 use crate::cli::Context;
 use crate::cli::runs::{
-    RunMode, RunSession, begin_journal, is_cluster_of, journal_failure, name_consent, next_command,
-    open_driver,
+    HelperGuard, RunMode, RunSession, begin_journal, is_cluster_of, journal_failure, name_consent,
+    next_command, open_driver,
 };
 use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::failure::Failure;
@@ -50,7 +50,7 @@ pub(super) fn execute_new_run(
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
     let target = resolve_target(&args.target, context)?;
-    let _helpers = super::planning::HelperGuard::new(&target);
+    let _helpers = HelperGuard::new(&target);
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let (journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, way.name())?;
     if !plan.purpose.is_recovery() && journal::is_over(journal.lines()) {

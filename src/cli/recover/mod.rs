@@ -14,6 +14,7 @@ use crate::plan::runs::RunDirs;
 
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};
+use crate::cli::runs::HelperGuard;
 use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
@@ -300,7 +301,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
         return Err(Failure::usage("--to is for scripts").hint("add `-o script`"));
     }
     let target = planning::resolve_target(&args.what.target, context)?;
-    let _helpers = planning::HelperGuard::new(&target);
+    let _helpers = HelperGuard::new(&target);
     let purpose =
         if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
@@ -324,7 +325,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     // Read once: a password on standard input is not there a second time.
     let target = planning::resolve_target(&args.what.target, context)?;
-    let _helpers = planning::HelperGuard::new(&target);
+    let _helpers = HelperGuard::new(&target);
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
     refuse_unfinished_recovery(&run_dirs, &target, None, args.dry_run)?;
     warn_about_open_upkeep(&target, context);

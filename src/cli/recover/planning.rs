@@ -17,8 +17,7 @@ use crate::recover::planning::{
 use crate::snapshot::find_saved_name;
 use crate::{offline, quote};
 
-use crate::target::{Containers, Target};
-use crate::transport::Deadline;
+use crate::target::Target;
 use std::path::Path;
 
 /// A plan and what it is for.
@@ -142,24 +141,6 @@ fn check_container_options(args: &PlanningArgs, purpose: PlanPurpose) -> Result<
     ];
     let Some((option, _)) = given.iter().find(|(_, is_given)| *is_given) else { return Ok(()) };
     Err(Failure::usage(format!("{option} is not supported for pods and containers")).hint("leave it out"))
-}
-
-/// Removes the helpers that have worked on the volumes of the target, when it is dropped.
-pub(super) struct HelperGuard(Option<Containers>);
-
-impl HelperGuard {
-    pub(super) fn new(target: &Target) -> HelperGuard {
-        HelperGuard(target.containers.clone())
-    }
-}
-
-impl Drop for HelperGuard {
-    fn drop(&mut self) {
-        if let Some(containers) = &self.0 {
-            // A helper that is left ends by itself.
-            let _ = block_on(containers.volumes.close(Deadline::after(planning::QUERY_TIMEOUT)));
-        }
-    }
 }
 
 /// Asks on the terminal. Returns false without a terminal.

@@ -7,8 +7,8 @@ mod upkeep;
 pub(super) use session::{RunMode, RunSession, begin_journal, journal_failure, name_consent};
 pub(super) use upkeep::{MachineArgs, UpkeepArgs, UpkeepRun, UpkeepWords};
 
-use super::Context;
 use super::observed::observe_options;
+use super::{Context, block_on};
 use crate::failure::Failure;
 use crate::plan::driver::{LiveDriver, Timeouts};
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress};
@@ -19,8 +19,27 @@ use crate::quote;
 use crate::recover::planning;
 use crate::report::upkeep::list_held_members;
 use crate::suggest::suggest_command;
-use crate::target::Target;
+use crate::target::{Containers, Target};
+use crate::transport::Deadline;
 use std::rc::Rc;
+
+/// Removes the helpers that have worked on the volumes of the target, when it is dropped.
+pub(super) struct HelperGuard(Option<Containers>);
+
+impl HelperGuard {
+    pub(super) fn new(target: &Target) -> HelperGuard {
+        HelperGuard(target.containers.clone())
+    }
+}
+
+impl Drop for HelperGuard {
+    fn drop(&mut self) {
+        if let Some(containers) = &self.0 {
+            // A helper that is left ends by itself.
+            let _ = block_on(containers.volumes.close(Deadline::after(planning::QUERY_TIMEOUT)));
+        }
+    }
+}
 
 /// What carries the plan out.
 pub(super) fn open_driver(

@@ -6,10 +6,10 @@ use crate::facts::{ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, O
 use crate::listener::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{connect_probe, connect_tls};
+use crate::transport::exchange::{connect_probe, connect_tls, request_exactly};
 use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite};
 
 /// The client's preface (RFC 9113, 3.4), followed by an empty SETTINGS frame.
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
@@ -42,13 +42,13 @@ pub(super) async fn probe_grpc(
 ) -> Option<Listener> {
     let deadline = dialer.limit_probe(deadline, PROBE_TIMEOUT);
     let mut stream = connect_probe(dialer, &address, deadline).await.ok()?;
-    let plaintext = sends_settings(&mut stream, deadline).await;
+    let plaintext = sends_settings(&mut stream, dialer.closes_late(), deadline).await;
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &["h2"], None);
     let stream = connect_probe(dialer, &address, deadline).await.ok()?;
     let tls = match connect_tls(config, &address.host, stream, deadline).await {
-        Ok(mut stream) => Ok(sends_settings(&mut stream, deadline).await),
+        Ok(mut stream) => Ok(sends_settings(&mut stream, false, deadline).await),
         Err(trouble) => Err(trouble),
     };
     let chain = certificate::parse_chain(&capture.chain());
@@ -86,15 +86,12 @@ pub(super) async fn probe_grpc(
 /// `None` if nothing came back.
 async fn sends_settings(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    closes_late: bool,
     deadline: Deadline,
 ) -> Option<bool> {
-    let exchange = async {
-        stream.write_all(PREFACE).await?;
-        stream.flush().await?;
-        let mut head = [0; FRAME_HEADER_BYTES];
-        stream.read_exact(&mut head).await?;
-        Ok::<_, std::io::Error>(head)
-    };
+    let empty_settings = &PREFACE[PREFACE.len() - FRAME_HEADER_BYTES..];
+    let exchange =
+        request_exactly::<FRAME_HEADER_BYTES>(stream, PREFACE, closes_late.then_some(empty_settings));
     match deadline.run(exchange).await {
         Some(Ok(head)) => Some(head[3] == SETTINGS_FRAME && head[5..] == [0; 4]),
         Some(Err(_)) => Some(false),

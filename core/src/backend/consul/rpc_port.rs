@@ -9,11 +9,11 @@ use crate::listener::anonymous::{self, Socket};
 use crate::listener::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::exchange::{connect_probe, connect_tls};
+use crate::transport::exchange::{connect_probe, connect_tls, request_exactly};
 use crate::transport::tls::{CertificateRequest, ChainCapture, anonymous_config};
 use std::net::SocketAddr;
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite};
 
 /// `RPCMultiplexV2` in Consul's agent/pool/conn.go.
 const MULTIPLEX_V2: u8 = 4;
@@ -29,6 +29,9 @@ const PONG: [u8; 12] = [0, 2, 0, 2, 0, 0, 0, 0, 0x71, 0x75, 0x6f, 0x72];
 
 /// Longest wait for a connection or an answer: a check must not wait for its whole deadline where a firewall drops packets.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The work of a handshake, without its round trips.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone)]
 pub(super) struct RpcPort {
@@ -47,6 +50,7 @@ pub(super) struct RpcPort {
 pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: Deadline) -> RpcPort {
     let deadline = dialer.limit_probe(deadline, PROBE_TIMEOUT);
     let mut listener = unknown_listener(&address, "");
+    let mut tls_limit = PROBE_TIMEOUT.max(deadline.remaining());
     let (socket, plain) = match connect_probe(dialer, &address, deadline).await {
         Err(trouble) => {
             let listener = unknown_listener(&address, &trouble.to_string());
@@ -60,18 +64,24 @@ pub(super) async fn probe_rpc_port(dialer: &Dialer, address: Address, deadline: 
         }
         Ok(mut stream) => {
             let ping = [&[MULTIPLEX_V2][..], &PING].concat();
-            (stream.peer_addr().ok(), send_ping(&mut stream, &ping, deadline).await)
+            let began = Deadline::after(Duration::ZERO);
+            let reply = send_ping(&mut stream, &ping, dialer.closes_late(), deadline).await;
+            if dialer.closes_late() && reply == PingReply::Answered {
+                // A port without TLS closes the connection, and a handshake cannot be nudged.
+                tls_limit = HANDSHAKE_TIMEOUT + Duration::from_secs_f64(began.elapsed_ms() / 1000.0) * 3;
+            }
+            (stream.peer_addr().ok(), reply)
         }
     };
     let capture = ChainCapture::default();
     let request = CertificateRequest::default();
     let config = anonymous_config(&capture, &request, &[MULTIPLEX_ALPN], None);
     let connected = match connect_probe(dialer, &address, deadline).await {
-        Ok(stream) => connect_tls(config, &address.host, stream, deadline).await,
+        Ok(stream) => connect_tls(config, &address.host, stream, deadline.limited_to(tls_limit)).await,
         Err(trouble) => Err(trouble),
     };
     let pong = match connected {
-        Ok(mut stream) => Ok(send_ping(&mut stream, &PING, deadline).await),
+        Ok(mut stream) => Ok(send_ping(&mut stream, &PING, false, deadline).await),
         Err(trouble) => Err(trouble),
     };
     let chain = certificate::parse_chain(&capture.chain());
@@ -138,15 +148,10 @@ enum PingReply {
 async fn send_ping(
     stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
     request: &[u8],
+    closes_late: bool,
     deadline: Deadline,
 ) -> PingReply {
-    let exchange = async {
-        stream.write_all(request).await?;
-        stream.flush().await?;
-        let mut answer = [0; PONG.len()];
-        stream.read_exact(&mut answer).await?;
-        Ok::<_, std::io::Error>(answer)
-    };
+    let exchange = request_exactly(stream, request, closes_late.then_some(&PING));
     match deadline.run(exchange).await {
         Some(Ok(PONG)) => PingReply::Answered,
         Some(_) => PingReply::Refused,

@@ -26,7 +26,7 @@ pub(super) async fn find_servers_behind(
     agent: &Agent,
     deadline: Deadline,
 ) -> Vec<String> {
-    if is_own_address(address, agent) {
+    if consul.connection.target.containers.is_some() || is_own_address(address, agent) {
         return Vec::new();
     }
     let deadline = deadline.limited_to(deadline.remaining().mul_f64(TIME_SHARE));

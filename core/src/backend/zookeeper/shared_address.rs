@@ -51,6 +51,7 @@ async fn find_servers_behind(
     };
     let listed = listed_at_address(response, list, &ResolvedHosts::default());
     if response.origin != EndpointOrigin::Given
+        || zookeeper.connection.target.containers.is_some()
         || list.servers.len() < 2
         || listed.is_some_and(|id| has_session_byte(&id, first))
     {

@@ -86,7 +86,7 @@ pub(super) fn find_client_files(reader: &ServerReader<'_>, server: &ServerTls, e
 }
 
 /// The name of a pod may be in no certificate, because clients use that of a Service. `None` if the certificate has the endpoint's.
-fn choose_server_name(certificate: &Certificate, endpoint: &str) -> Option<String> {
+pub(super) fn choose_server_name(certificate: &Certificate, endpoint: &str) -> Option<String> {
     let host = Address::parse(endpoint.rsplit("://").next()?, false, 1).ok()?.host;
     let wildcard = host.split_once('.').map(|(_, domain)| format!("*.{domain}"));
     if certificate.names.iter().any(|name| *name == host || Some(name) == wildcard.as_ref()) {

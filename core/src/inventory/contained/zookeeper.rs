@@ -1,12 +1,14 @@
-use super::credentials::{ServerLogin, ServerTls, find_client_files};
+use super::credentials::{ServerLogin, ServerTls, choose_server_name, find_client_files};
 use super::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
 use crate::address::Address;
 use crate::backend::zookeeper::parse::{parse_member_list, parse_settings};
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
 use crate::inventory::zookeeper::{config_paths, is_server, read_properties};
+use crate::listener::certificate::parse_certificate;
 use crate::target::{Auth, Secret, TlsFiles};
 use crate::transport::four_letter::format_server_url;
+use crate::transport::tls_files::{TlsReader, read_tls_file};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -113,14 +115,14 @@ pub(super) fn describe_server(reader: &ServerReader<'_>) -> ContainedServer {
 pub(super) fn find_login(reader: &ServerReader<'_>, server: &ContainedServer) -> ServerLogin {
     let has_tls = server.endpoint.starts_with("zk+tls://");
     let tls = has_tls.then(|| {
-        find_stores(reader)
+        find_stores(reader, &server.endpoint)
             .unwrap_or_else(|| find_client_files(reader, &ServerTls::default(), &server.endpoint))
     });
     ServerLogin { tls: tls.unwrap_or_default(), auth: find_account(reader) }
 }
 
 /// The server's own stores, unless a script makes them when the pod starts.
-fn find_stores(reader: &ServerReader<'_>) -> Option<TlsFiles> {
+fn find_stores(reader: &ServerReader<'_>, endpoint: &str) -> Option<TlsFiles> {
     let settings = read_settings(reader);
     let mut files = TlsFiles::default();
     let mut add = |store: &str| {
@@ -137,13 +139,17 @@ fn find_stores(reader: &ServerReader<'_>) -> Option<TlsFiles> {
     };
     let (ca, truststore_password) = add("trustStore")?;
     let (cert, keystore_password) = add("keyStore").unzip();
-    Some(TlsFiles {
+    let files = TlsFiles {
         ca: Some(ca),
         truststore_password,
         cert,
         keystore_password: keystore_password.flatten(),
         ..files
-    })
+    };
+    let own = TlsReader { files: &files, read: &read_tls_file }
+        .read_leaf()
+        .and_then(|der| parse_certificate(&der).ok());
+    Some(TlsFiles { server_name: own.and_then(|own| choose_server_name(&own, endpoint)), ..files })
 }
 
 /// That of Bitnami's variables, else the section `Client` of a JAAS file.

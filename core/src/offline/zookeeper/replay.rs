@@ -191,7 +191,7 @@ impl StartReplay {
         if layout.logs_ignored {
             let what = "the logs are not in its directory version-2: a server does not read them";
             reading.add_damage("dataLogDir".to_owned(), what.to_owned());
-        } else if !self.start.log_seen && self.start.snapshot.is_some() {
+        } else if !self.start.log_seen && self.start.snapshot.is_some() && !reading.was_saved_without_log {
             reading.add_note(match layout.has_log_dir {
                 true => "the dataLogDir contains no transaction log: a server starts without the transactions after the snapshot",
                 false => "there is no transaction log; if the server has a dataLogDir, name it with --wal-dir DIR",

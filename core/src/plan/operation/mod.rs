@@ -31,6 +31,7 @@ mod start_alone;
 mod start_service;
 mod stop_member;
 mod stop_service;
+mod switch_containers;
 mod unpack_backup;
 mod verify_quorum;
 mod write_file;
@@ -63,6 +64,7 @@ pub use self::{
     start_service::StartService,
     stop_member::StopMember,
     stop_service::StopService,
+    switch_containers::SwitchContainers,
     unpack_backup::UnpackBackup,
     verify_quorum::VerifyQuorum,
     write_file::WriteFile,
@@ -109,6 +111,7 @@ variants! {
         RestartContainer(RestartContainer),
         AwaitContainer(AwaitContainer),
         HoldContainers(HoldContainers),
+        SwitchContainers(SwitchContainers),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }

@@ -64,6 +64,7 @@ impl Operation for PutFilesBack {
         }
         if is_needed {
             self.start_server().apply(driver, consent).await?;
+            self.wait_for_container(driver).await;
         }
         driver.write_record(&self.record, &serde_json::json!({ "restarted": is_put_back }), consent).await
     }
@@ -91,6 +92,18 @@ impl Operation for PutFilesBack {
 impl PutFilesBack {
     fn start_server(&self) -> StartService {
         StartService { host: self.host.clone(), service: self.service.clone() }
+    }
+
+    /// Its platform starts it seconds after the order. One that does not start shows in the steps that follow.
+    async fn wait_for_container(&self, driver: &LiveDriver) {
+        let running = crate::plan::ServiceRunning { host: self.host.clone(), service: self.service.clone() };
+        let limit = Deadline::after(driver.limits.service);
+        while driver.target.containers.is_some()
+            && running.check(driver).await != Ok(CheckResult::Yes)
+            && !limit.remaining().is_zero()
+        {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 
     fn stop_server(&self) -> StopService {

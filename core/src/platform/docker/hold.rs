@@ -49,7 +49,7 @@ fn find_obstacle(container: &Container) -> Option<HoldObstacle> {
     let (why, instead) = if container.0["HostConfig"]["AutoRemove"] == true {
         (
             "was started with --rm: a stop would remove it",
-            "Save a snapshot of it, and start the cluster anew without --rm.",
+            "Save a snapshot of it, and create the containers again without --rm.",
         )
     } else if container.0["Config"]["Labels"]["com.docker.swarm.service.id"].is_string() {
         (

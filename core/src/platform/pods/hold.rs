@@ -152,7 +152,7 @@ impl StatefulSetPods {
             let set = self.read_set(deadline).await?;
             let mark = read_mark(&set);
             if !mark.is_null() && mark["run"] != hold.run.as_str() {
-                return Err(format!("the recovery {} holds the StatefulSet", read_text(&mark["run"])));
+                return Err(format!("the run {} holds the StatefulSet", read_text(&mark["run"])));
             }
             if set["status"]["observedGeneration"].as_u64() >= set["metadata"]["generation"].as_u64() {
                 return Ok(set);
@@ -297,7 +297,10 @@ impl ContainerRuntime for StatefulSetPods {
                 self.forget_pods().await;
                 return Ok(());
             } else {
-                let filled = if is_recovered { self.find_newest_claim(deadline).await? } else { None };
+                let filled = match is_recovered {
+                    true => json!(self.find_newest_claim(deadline).await?),
+                    false => set["metadata"]["annotations"][FILLED].clone(),
+                };
                 json!({ "metadata": { "annotations": { MARK: null, FILLED: filled } }, "spec": { "updateStrategy": before["strategy"] } })
             };
             self.patch(&self.set_path(), &set, patch, deadline).await?;

@@ -183,7 +183,7 @@ impl StatefulSetPods {
         let [run, journal, machine] = ["run", "journal", "machine"].map(|key| read_text(&mark[key]));
         Some(HoldObstacle {
             kind: ObstacleKind::OtherRun,
-            why: format!("recovery {run} is unfinished: the StatefulSet has its annotation {MARK}"),
+            why: format!("run {run} is unfinished: the StatefulSet has its annotation {MARK}"),
             instead: format!(
                 "Its journal is in {journal} on {machine}: continue there, or roll it back. If that journal is lost: `quorate runbook show pods`."
             ),
@@ -236,9 +236,7 @@ impl StatefulSetPods {
             let why = format!("{} would undo the changes to the StatefulSet", owner.name);
             match object {
                 Some(object) if is_paused(&object) => {}
-                Some(_) => {
-                    found.push(obstacle(why, format!("{} Undo that after the recovery.", owner.pause)))
-                }
+                Some(_) => found.push(obstacle(why, format!("{} Undo that afterwards.", owner.pause))),
                 None => found.push(HoldObstacle {
                     kind: ObstacleKind::UnseenOwner,
                     why,

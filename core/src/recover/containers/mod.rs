@@ -6,6 +6,7 @@ mod given_up;
 mod steps;
 #[cfg(test)]
 mod tests;
+mod together;
 
 use super::observe::{SeenCluster, complete_situation};
 use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings, observe_options};
@@ -27,6 +28,8 @@ use given_up::GivenUp;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+const GLANCE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a plan does before and after the steps for machines.
 pub(super) struct HeldCluster {
@@ -56,8 +59,13 @@ pub(super) async fn observe_containers(
         ObserveOptions { timeout: target.extend_timeout(QUERY_TIMEOUT), ..observe_options(state_dir, now) };
     let runtime = &containers.volumes.runtime;
     let backend = open_backend(target).map_err(Failure::from)?;
+    // Empty servers of Consul hold a request for 7 s. The plan is made from a second look, without them.
+    let is_glance =
+        target.backend == BackendKind::Consul && operator.dead.is_empty() && operator.snapshot.is_none();
+    let first =
+        ObserveOptions { timeout: if is_glance { GLANCE_TIMEOUT } else { ask.timeout }, ..ask.clone() };
     let (facts, check) =
-        tokio::join!(backend.observe(&ask), runtime.check_hold(Deadline::after(HOST_TIMEOUT)));
+        tokio::join!(backend.observe(&first), runtime.check_hold(Deadline::after(HOST_TIMEOUT)));
     let check = check.map_err(Failure::failed)?;
     let (paused, obstacles): (Vec<_>, Vec<_>) = check
         .obstacles
@@ -100,7 +108,7 @@ pub(super) async fn observe_containers(
     // A member that follows their leader moves until they are stopped.
     let followers = given_up::list_serving(&facts, &workload);
     copies.retain(|_, copy| followers.iter().all(|one| one.name != copy.at.host));
-    let mut facts = match given_up::are_heard(&facts, &given_up) {
+    let mut facts = match is_glance || given_up::are_heard(&facts, &given_up) {
         true => {
             open_backend(&target)
                 .map_err(Failure::from)?

@@ -6,10 +6,12 @@ use crate::facts::BackendKind;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, DataLoss, EtcdCondition, HoldContainers, LOCAL_HOST, MakeDir, PLAN_SCHEMA,
-    Phase, Plan, Statement, Step, StepList, Undo,
+    AnyCondition, AnyOperation, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir, PLAN_SCHEMA, Phase, Plan,
+    Statement, Step, StepList, SwitchContainers, Undo,
 };
 use crate::recover::situation::Situation;
+use crate::site::Site;
+use crate::site::container_hold::PlannedHold;
 use crate::site::steps::{path_absent, path_exists};
 
 /// A leader steps down within some election timeouts.
@@ -25,20 +27,20 @@ impl HeldCluster {
             matches!(condition, AnyCondition::QuorumLost(_) | AnyCondition::Etcd(EtcdCondition::Stuck(_)))
         };
         let (stuck, unchanged): (Vec<_>, Vec<_>) = first.into_iter().partition(is_about_quorum);
-        self.add_hold(&mut steps, situation, unchanged.clone());
+        let hold = self.plan_hold(situation);
+        hold.add_hold(&mut steps, unchanged.clone());
         // The first entry of a new leader of Consul shows in the survivor's log. Empty servers take seconds to say that they have none.
         let asks_quorum = situation.facts.common.backend != BackendKind::Consul
             && self.given_up.iter().all(|one| !one.serves);
         let pre = if asks_quorum { [unchanged, stuck.clone()].concat() } else { unchanged };
-        for one in &self.given_up {
-            add_stop(&mut steps, situation, one, pre.clone());
-        }
+        add_stops(&mut steps, situation, &self.given_up, pre);
         // That stays so, unlike the loss of the quorum in a cluster that goes on as the same one.
         if let Some(last) = steps.0.last_mut().filter(|_| !self.given_up.is_empty()) {
             last.effect
                 .extend(stuck.into_iter().filter(|condition| matches!(condition, AnyCondition::Etcd(_))));
             last.settle_s = last.settle_s.max(STEP_DOWN_S);
         }
+        super::together::start_together(&mut plan, situation);
         add_running_survivors(&mut steps, situation, &plan.steps);
         self.add_missing_dirs(&mut steps);
         if let Some(step) = plan.steps.first_mut() {
@@ -48,7 +50,7 @@ impl HeldCluster {
             let slug = step.id.split_once('-').map_or("", |(_, slug)| slug);
             steps.0.push(Step { id: format!("{:02}-{slug}", steps.0.len() + 1), ..step });
         }
-        self.add_release(&mut steps, situation);
+        hold.add_release(&mut steps);
         self.add_words(&mut plan, situation);
         Ok(Plan { schema: PLAN_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
     }
@@ -77,13 +79,7 @@ impl HeldCluster {
         )
     }
 
-    /// The operation, and its effect.
-    fn change_hold(
-        &self,
-        situation: &Situation,
-        holds: bool,
-        record: &str,
-    ) -> (HoldContainers, AnyCondition) {
+    fn plan_hold(&self, situation: &Situation) -> PlannedHold {
         let hold = ContainerHold {
             place: self.place.clone(),
             run: situation.run_id.clone(),
@@ -91,51 +87,8 @@ impl HeldCluster {
             journal: situation.run_dir.clone(),
             before: self.before.clone(),
         };
-        let record = situation.run_dir.join(format!("{record}.json"));
-        let effect = path_exists(LOCAL_HOST, &record);
-        (
-            HoldContainers {
-                hold,
-                holds,
-                is_recovered: false,
-                hosts: situation.sites.values().map(|site| site.host.clone()).collect(),
-                record,
-            },
-            effect,
-        )
-    }
-
-    fn add_hold(&self, steps: &mut StepList, situation: &Situation, pre: Vec<AnyCondition>) {
-        let (hold, effect) = self.change_hold(situation, true, "held");
-        let (release, released) = self.change_hold(situation, false, "hold-undone");
-        steps.add("hold", Phase::Fence, LOCAL_HOST, hold, |step| {
-            step.what = match self.is_stateful_set {
-                true => {
-                    "Give the StatefulSet a scheduling gate, the strategy OnDelete, and the mark of this run"
-                        .into()
-                }
-                false => "Clear the restart policies of the containers".into(),
-            };
-            step.why = "A member that is stopped then stays so. None is stopped by this.".into();
-            step.pre = pre;
-            step.effect = vec![effect];
-            step.undo = Undo::by(release, Vec::new(), released);
-        });
-    }
-
-    fn add_release(&self, steps: &mut StepList, situation: &Situation) {
-        let (mut release, effect) = self.change_hold(situation, false, "released");
-        release.is_recovered = true;
-        let (hold, held) = self.change_hold(situation, true, "release-undone");
-        steps.add("release", Phase::Finish, LOCAL_HOST, release, |step| {
-            step.what = match self.is_stateful_set {
-                true => "Give the StatefulSet its own spec back".into(),
-                false => "Give the containers their restart policies back".into(),
-            };
-            step.why = "No member restarts for that.".into();
-            step.effect = vec![effect];
-            step.undo = Undo::by(hold, Vec::new(), held);
-        });
+        let hosts = situation.sites.values().map(|site| site.host.clone()).collect();
+        PlannedHold { hold, hosts, is_stateful_set: self.is_stateful_set }
     }
 
     fn add_missing_dirs(&self, steps: &mut StepList) {
@@ -181,8 +134,7 @@ impl HeldCluster {
                 }
             }
         }
-        let paused =
-            self.paused.iter().map(|why| format!("it is not so that {why}: it is paused (--assume-paused)"));
+        let paused = self.paused.iter().map(|why| format!("{why}, but it is paused (--assume-paused)"));
         plan.statements.extend(paused.map(|says| Statement { member: None, says }));
         if !self.given_up.is_empty() {
             let names: Vec<&str> = self.given_up.iter().map(|one| one.container.as_str()).collect();
@@ -199,17 +151,38 @@ impl HeldCluster {
     }
 }
 
-fn add_stop(steps: &mut StepList, situation: &Situation, one: &GivenUp, pre: Vec<AnyCondition>) {
-    let Some(site) = situation.sites.get(&one.member) else { return };
-    let record = situation.run_dir.join(format!("stopped-{}.json", one.container));
-    let stop = site.stop_service(Some(record.clone()));
-    steps.add(&format!("stop-empty-{}", one.container), Phase::Fence, &site.host, stop, |step| {
-        step.what = format!("Stop {}, and keep it from starting", one.container);
+fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {
+    let sites: Vec<&Site> = given_up.iter().filter_map(|one| situation.sites.get(&one.member)).collect();
+    if sites.is_empty() {
+        return;
+    }
+    let undo = || Undo::NotNeeded("it runs again when the hold ends".into());
+    let hosts: Vec<String> = sites.iter().map(|site| site.host.clone()).collect();
+    let record = situation.run_dir.join("stopping.json");
+    let stop = SwitchContainers { hosts: hosts.clone(), runs: false, record: Some(record.clone()) };
+    steps.add("stop-empty", Phase::Fence, LOCAL_HOST, stop, |step| {
+        step.what = format!("Stop {}", hosts.join(" and "));
         step.why = "Members without the data can outvote the one that has it.".into();
         step.pre = pre;
         step.effect = vec![path_exists(LOCAL_HOST, &record)];
-        step.undo = Undo::NotNeeded("it runs again when the hold ends".into());
+        step.undo = undo();
     });
+    for site in sites {
+        let name = &site.host;
+        let record = situation.run_dir.join(format!("stopped-{name}.json"));
+        steps.add(
+            &format!("stop-empty-{name}"),
+            Phase::Fence,
+            name,
+            site.stop_service(Some(record.clone())),
+            |step| {
+                step.what = format!("Wait until {name} has stopped, and cannot start");
+                step.why = "Only its platform proves that.".into();
+                step.effect = vec![path_exists(LOCAL_HOST, &record)];
+                step.undo = undo();
+            },
+        );
+    }
 }
 
 /// A pod that is evicted during the run comes back behind the gate. With this step, a resume or a rollback starts it.

@@ -78,6 +78,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     Ok(plan.with_hash())
 }
 
+pub(super) const SURVIVORS_RUN: &str = "The survivors keep running.";
+
 /// Who is left, and who gets new data.
 struct ReseedChoice<'a> {
     situation: &'a Situation,
@@ -274,7 +276,7 @@ impl ReseedChoice<'_> {
         };
         notes.extend(match self.alone {
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
-            None => Some("The survivors keep running.".into()),
+            None => Some(SURVIVORS_RUN.into()),
             Some(alone) if self.list_returning().next().is_some() => Some(format!(
                 "{} restarts as the only voter. The others then join it, empty.",
                 alone.member.label()
