@@ -114,6 +114,10 @@ class EachSystem:
         self.run_here(f"./interrupt verify-online {self.target} {options}")
         other_laptop = self.run_here(f"XDG_STATE_HOME=$(mktemp -d) quorate recover run {self.target} {options} --yes", codes=[4])
         self.assertIn("is unfinished", other_laptop.stderr)
+        if self.system == "zookeeper":
+            self.assertIn("would join them and drop its data", self.recover("rollback", "--yes", codes=[4]).stderr)
+            self.recover("resume", "--yes")
+            return self.assert_recovered(keys)
         self.recover("rollback", "--yes")
         self.assert_untouched()
         wait("all have run", lambda: "Creating" not in (pods := self.kubectl("get pods")) and "Pending" not in pods)

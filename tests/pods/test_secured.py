@@ -6,6 +6,7 @@ JAAS = """Server {org.apache.zookeeper.server.auth.DigestLoginModule required us
 Client {org.apache.zookeeper.server.auth.DigestLoginModule required username="ann" password="canary";};"""
 ZOOKEEPER_FLAGS = " ".join([
     "-Djava.security.auth.login.config=/login/jaas.conf",
+    "-Dzookeeper.fips-mode=false",
     "-Dzookeeper.ssl.keyStore.location=/tls/tls.pem",
     "-Dzookeeper.ssl.trustStore.location=/tls/ca.crt",
     "-Dzookeeper.ssl.trustStore.type=PEM",

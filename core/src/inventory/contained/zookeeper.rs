@@ -12,6 +12,10 @@ use crate::transport::tls_files::{TlsReader, read_tls_file};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+/// Java itself and the start scripts take options from them. A later one wins.
+const JVM_VARIABLES: [&str; 5] =
+    ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"];
+
 /// Where the images of Apache, Bitnami and Confluent have their configuration.
 const IMAGE_CONFIGS: [&str; 3] =
     ["/conf/zoo.cfg", "/opt/bitnami/zookeeper/conf/zoo.cfg", "/etc/kafka/zookeeper.properties"];
@@ -50,7 +54,11 @@ fn read_settings(reader: &ServerReader<'_>) -> BTreeMap<String, String> {
     for (key, value) in words.filter_map(|word| word.trim_matches(['"', '\'']).split_once('=')) {
         settings.extend(keep_literal(value).map(|value| (key.to_owned(), value.to_owned())));
     }
-    let properties = read_properties(&reader.command).into_iter();
+    let flags = JVM_VARIABLES.into_iter().filter_map(|name| reader.var(name)).flat_map(str::split_whitespace);
+    let of_variables = flags.filter_map(|word| word.strip_prefix("-D")?.split_once('='));
+    let properties = of_variables
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .chain(read_properties(&reader.command));
     settings.extend(
         properties.filter_map(|(key, value)| Some((key.strip_prefix("zookeeper.")?.to_owned(), value))),
     );
@@ -137,8 +145,9 @@ fn find_stores(reader: &ServerReader<'_>, endpoint: &str) -> Option<TlsFiles> {
             }),
         ))
     };
-    let (ca, truststore_password) = add("trustStore")?;
+    // Both are asked for, so that both are fetched if they are missed.
     let (cert, keystore_password) = add("keyStore").unzip();
+    let (ca, truststore_password) = add("trustStore")?;
     let files = TlsFiles {
         ca: Some(ca),
         truststore_password,

@@ -143,12 +143,23 @@ impl HeldCluster {
                 names.join(", ")
             ));
         }
+        if stops_ensemble(situation, &self.given_up) {
+            plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
+        }
         if self.is_stateful_set {
             plan.notes.push(
                 "The StatefulSet is changed until the run ends. Do not upgrade or scale it meanwhile.".into(),
             );
         }
     }
+}
+
+const NEW_EPOCH: &str =
+    "the empty servers would begin a new epoch, and the survivor would join them and drop its data";
+
+/// A survivor stays out of an ensemble only while that has a lower epoch.
+fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
+    situation.facts.common.backend == BackendKind::Zookeeper && given_up.iter().any(|one| one.serves)
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {
@@ -165,7 +176,10 @@ fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], 
         step.why = "Members without the data can outvote the one that has it.".into();
         step.pre = pre;
         step.effect = vec![path_exists(LOCAL_HOST, &record)];
-        step.undo = undo();
+        step.undo = match stops_ensemble(situation, given_up) {
+            true => Undo::Impossible(NEW_EPOCH.into()),
+            false => undo(),
+        };
     });
     for site in sites {
         let name = &site.host;
