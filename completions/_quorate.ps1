@@ -80,6 +80,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--before-restart', '--before-restart', [CompletionResultType]::ParameterName, 'Check if this member may restart now')
             [CompletionResult]::new('--save-facts', '--save-facts', [CompletionResultType]::ParameterName, 'Save all data that was read, to check it again with --facts')
             [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Check a snapshot or data directory')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'With --snapshot: log directory, if it is separate')
             [CompletionResult]::new('--facts', '--facts', [CompletionResultType]::ParameterName, 'Check the data that --save-facts saved')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
@@ -130,6 +131,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'With --log: only keys with this prefix')
             [CompletionResult]::new('--type', '--type', [CompletionResultType]::ParameterName, 'With --log: only entries of these types')
             [CompletionResult]::new('--voters', '--voters', [CompletionResultType]::ParameterName, 'With --survivors: number of voters in the cluster, if the copies do not contain it')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
@@ -498,6 +500,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--voter', '--voter', [CompletionResultType]::ParameterName, 'Add it as a voter at once')
             [CompletionResult]::new('--list-only', '--list-only', [CompletionResultType]::ParameterName, 'Change only the member list, and print how to start the server')
+            [CompletionResult]::new('--assume-paused', '--assume-paused', [CompletionResultType]::ParameterName, 'The operator, Argo CD or Flux that owns the StatefulSet is paused')
             [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the effect and the steps; change nothing')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
@@ -595,6 +598,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--even-if-alive', '--even-if-alive', [CompletionResultType]::ParameterName, 'Replace it even if it answers')
             [CompletionResult]::new('--list-only', '--list-only', [CompletionResultType]::ParameterName, 'Change only the member list, and print how to start the server')
+            [CompletionResult]::new('--assume-paused', '--assume-paused', [CompletionResultType]::ParameterName, 'The operator, Argo CD or Flux that owns the StatefulSet is paused')
             [CompletionResult]::new('--yes', '--yes', [CompletionResultType]::ParameterName, 'Do not ask for confirmation')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show the effect and the steps; change nothing')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
@@ -777,11 +781,13 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('save', 'save', [CompletionResultType]::ParameterValue, 'Save a snapshot and verify it')
+            [CompletionResult]::new('follow', 'follow', [CompletionResultType]::ParameterValue, 'Save snapshots, and every change between them')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Write the snapshot of one moment of a repository')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
-            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
@@ -802,6 +808,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Output file or directory, instead of the second argument')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Member to save from')
+            [CompletionResult]::new('--encrypt-to', '--encrypt-to', [CompletionResultType]::ParameterName, 'Encrypt to this public key of age, or to those in a file')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit to start the stream')
             [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Maximum pause of the stream')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
@@ -818,8 +825,54 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
+        'quorate;snapshot;follow' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: that of the scheme or the port, else etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key, if it is not in the file of --cert')
+            [CompletionResult]::new('--keystore-password-file', '--keystore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cert or --key, or - for stdin')
+            [CompletionResult]::new('--truststore-password-file', '--truststore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cacert, if that is another')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--jaas-file', '--jaas-file', [CompletionResultType]::ParameterName, 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
+            [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
+            [CompletionResult]::new('--encrypt-to', '--encrypt-to', [CompletionResultType]::ParameterName, 'Encrypt to this public key of age, or to those in a file')
+            [CompletionResult]::new('--every', '--every', [CompletionResultType]::ParameterName, 'Time between full snapshots [default: 1h; Consul: 5m]')
+            [CompletionResult]::new('--hash-every', '--hash-every', [CompletionResultType]::ParameterName, 'etcd: time between hashes, with which a rebuild is compared')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
+        'quorate;snapshot;rebuild' {
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'Name or id of the cluster, if several share the repository')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            break
+        }
         'quorate;snapshot;verify' {
             [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'Log directory, if it is separate')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
@@ -832,6 +885,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;snapshot;inspect' {
             [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'Log directory, if it is separate')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
@@ -857,6 +913,11 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
+            [CompletionResult]::new('--from-time', '--from-time', [CompletionResultType]::ParameterName, 'With a repository: the first moment, such as 2026-03-01T14:03:00Z or "10m ago"')
+            [CompletionResult]::new('--from-revision', '--from-revision', [CompletionResultType]::ParameterName, 'With a repository: the first revision, raft index or zxid')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('--examples', '--examples', [CompletionResultType]::ParameterName, 'Number of keys to show')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit for each member')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
@@ -885,6 +946,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;snapshot;prune' {
             [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Keep the newest N of each cluster')
             [CompletionResult]::new('--keep-days', '--keep-days', [CompletionResultType]::ParameterName, 'Keep those younger than D days')
+            [CompletionResult]::new('--keep-hourly', '--keep-hourly', [CompletionResultType]::ParameterName, 'Keep the last one of each of N hours')
+            [CompletionResult]::new('--keep-daily', '--keep-daily', [CompletionResultType]::ParameterName, 'Keep the last one of each of N days')
+            [CompletionResult]::new('--keep-weekly', '--keep-weekly', [CompletionResultType]::ParameterName, 'Keep the last one of each of N weeks')
+            [CompletionResult]::new('--keep-monthly', '--keep-monthly', [CompletionResultType]::ParameterName, 'Keep the last one of each of N months')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
@@ -898,15 +963,23 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;snapshot;help' {
             [CompletionResult]::new('save', 'save', [CompletionResultType]::ParameterValue, 'Save a snapshot and verify it')
+            [CompletionResult]::new('follow', 'follow', [CompletionResultType]::ParameterValue, 'Save snapshots, and every change between them')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Write the snapshot of one moment of a repository')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
-            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
             break
         }
         'quorate;snapshot;help;save' {
+            break
+        }
+        'quorate;snapshot;help;follow' {
+            break
+        }
+        'quorate;snapshot;help;rebuild' {
             break
         }
         'quorate;snapshot;help;verify' {
@@ -960,7 +1033,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--assume-dead', '--assume-dead', [CompletionResultType]::ParameterName, 'Members that will not come back')
             [CompletionResult]::new('--replace', '--replace', [CompletionResultType]::ParameterName, 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]')
-            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Recover from this snapshot')
+            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Recover from this snapshot, or from a repository')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('--restart-survivor', '--restart-survivor', [CompletionResultType]::ParameterName, 'Consul: restart the server that is left, so that no fencing token is given twice')
             [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
@@ -997,7 +1073,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--assume-dead', '--assume-dead', [CompletionResultType]::ParameterName, 'Members that will not come back')
             [CompletionResult]::new('--replace', '--replace', [CompletionResultType]::ParameterName, 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]')
-            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Recover from this snapshot')
+            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Recover from this snapshot, or from a repository')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('--restart-survivor', '--restart-survivor', [CompletionResultType]::ParameterName, 'Consul: restart the server that is left, so that no fencing token is given twice')
             [CompletionResult]::new('--host-timeout', '--host-timeout', [CompletionResultType]::ParameterName, 'How long an SSH login or one query of a host may take')
             [CompletionResult]::new('--service-timeout', '--service-timeout', [CompletionResultType]::ParameterName, 'How long a service may take to start or stop')
@@ -1405,8 +1484,11 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;drill;run' {
-            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Snapshot that `restore` restores; it is only read')
+            [CompletionResult]::new('--snapshot', '--snapshot', [CompletionResultType]::ParameterName, 'Snapshot or repository that `restore` restores; it is only read')
             [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'Restore the newest snapshot of this cluster')
+            [CompletionResult]::new('--to-time', '--to-time', [CompletionResultType]::ParameterName, 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]')
+            [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
+            [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]')
             [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System: etcd, zookeeper or consul [default: etcd]')
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Server version [default: first one found]')
             [CompletionResult]::new('--nodes', '--nodes', [CompletionResultType]::ParameterName, 'Number of members')
@@ -1836,14 +1918,22 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;help;snapshot' {
             [CompletionResult]::new('save', 'save', [CompletionResultType]::ParameterValue, 'Save a snapshot and verify it')
+            [CompletionResult]::new('follow', 'follow', [CompletionResultType]::ParameterValue, 'Save snapshots, and every change between them')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Write the snapshot of one moment of a repository')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify a snapshot: digest, all pages, all records')
             [CompletionResult]::new('inspect', 'inspect', [CompletionResultType]::ParameterValue, 'Show the content of a snapshot: members, keys, users, alarms')
             [CompletionResult]::new('diff', 'diff', [CompletionResultType]::ParameterValue, 'Compare a snapshot with another one or with a cluster')
-            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory')
-            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory')
+            [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List the snapshots in a directory or a bucket')
+            [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Delete old snapshots in a directory or a bucket')
             break
         }
         'quorate;help;snapshot;save' {
+            break
+        }
+        'quorate;help;snapshot;follow' {
+            break
+        }
+        'quorate;help;snapshot;rebuild' {
             break
         }
         'quorate;help;snapshot;verify' {

@@ -364,6 +364,9 @@ _quorate() {
             quorate__subcmd__help__subcmd__snapshot,diff)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__diff"
                 ;;
+            quorate__subcmd__help__subcmd__snapshot,follow)
+                cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__follow"
+                ;;
             quorate__subcmd__help__subcmd__snapshot,inspect)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__inspect"
                 ;;
@@ -372,6 +375,9 @@ _quorate() {
                 ;;
             quorate__subcmd__help__subcmd__snapshot,prune)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__prune"
+                ;;
+            quorate__subcmd__help__subcmd__snapshot,rebuild)
+                cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__rebuild"
                 ;;
             quorate__subcmd__help__subcmd__snapshot,save)
                 cmd="quorate__subcmd__help__subcmd__snapshot__subcmd__save"
@@ -604,6 +610,9 @@ _quorate() {
             quorate__subcmd__snapshot,diff)
                 cmd="quorate__subcmd__snapshot__subcmd__diff"
                 ;;
+            quorate__subcmd__snapshot,follow)
+                cmd="quorate__subcmd__snapshot__subcmd__follow"
+                ;;
             quorate__subcmd__snapshot,help)
                 cmd="quorate__subcmd__snapshot__subcmd__help"
                 ;;
@@ -616,6 +625,9 @@ _quorate() {
             quorate__subcmd__snapshot,prune)
                 cmd="quorate__subcmd__snapshot__subcmd__prune"
                 ;;
+            quorate__subcmd__snapshot,rebuild)
+                cmd="quorate__subcmd__snapshot__subcmd__rebuild"
+                ;;
             quorate__subcmd__snapshot,save)
                 cmd="quorate__subcmd__snapshot__subcmd__save"
                 ;;
@@ -624,6 +636,9 @@ _quorate() {
                 ;;
             quorate__subcmd__snapshot__subcmd__help,diff)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__diff"
+                ;;
+            quorate__subcmd__snapshot__subcmd__help,follow)
+                cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__follow"
                 ;;
             quorate__subcmd__snapshot__subcmd__help,help)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__help"
@@ -636,6 +651,9 @@ _quorate() {
                 ;;
             quorate__subcmd__snapshot__subcmd__help,prune)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__prune"
+                ;;
+            quorate__subcmd__snapshot__subcmd__help,rebuild)
+                cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__rebuild"
                 ;;
             quorate__subcmd__snapshot__subcmd__help,save)
                 cmd="quorate__subcmd__snapshot__subcmd__help__subcmd__save"
@@ -672,7 +690,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__check)
-            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --output --report --fail-on --only --skip --timeout --window --deep --before-restart --save-facts --snapshot --wal-dir --facts --config --color --verbose --help"
+            opts="-o -v -h --all --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --output --report --fail-on --only --skip --timeout --window --deep --before-restart --save-facts --snapshot --identity --wal-dir --facts --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -775,6 +793,10 @@ _quorate() {
                     return 0
                     ;;
                 --snapshot)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1448,7 +1470,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --snapshot --cluster --allow-network --backend --version --nodes --tls --keep --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --version --nodes --tls --keep --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1459,6 +1481,18 @@ _quorate() {
                     return 0
                     ;;
                 --cluster)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2800,7 +2834,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot)
-            opts="save verify inspect diff list prune"
+            opts="save follow rebuild verify inspect diff list prune"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2814,6 +2848,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot__subcmd__diff)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__snapshot__subcmd__follow)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -2856,6 +2904,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help__subcmd__snapshot__subcmd__prune)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__snapshot__subcmd__rebuild)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -2912,7 +2974,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__inspect)
-            opts="-o -v -h --wal-dir --log --from --to --key --type --values --survivors --voters --output --config --color --verbose --help"
+            opts="-o -v -h --wal-dir --log --from --to --key --type --values --survivors --voters --identity --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2939,6 +3001,10 @@ _quorate() {
                     return 0
                     ;;
                 --voters)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3894,7 +3960,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__add)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --peer-urls --voter --list-only --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --peer-urls --voter --list-only --assume-paused --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4478,7 +4544,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__member__subcmd__replace)
-            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --peer-urls --name --even-if-alive --list-only --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
+            opts="-o -v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --peer-urls --name --even-if-alive --list-only --assume-paused --service-timeout --host-timeout --yes --dry-run --timeout --output --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5176,7 +5242,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__plan)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --allow-foreign-snapshot --alone --restart-survivor --host-timeout --output --to --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --allow-foreign-snapshot --alone --restart-survivor --host-timeout --output --to --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5247,6 +5313,18 @@ _quorate() {
                     return 0
                     ;;
                 --snapshot)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5482,7 +5560,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__run)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --allow-foreign-snapshot --alone --restart-survivor --host-timeout --dry-run --yes --service-timeout --idle --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --allow-foreign-snapshot --alone --restart-survivor --host-timeout --dry-run --yes --service-timeout --idle --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5553,6 +5631,18 @@ _quorate() {
                     return 0
                     ;;
                 --snapshot)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5966,7 +6056,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot)
-            opts="-v -h --config --color --verbose --help save verify inspect diff list prune help"
+            opts="-v -h --config --color --verbose --help save follow rebuild verify inspect diff list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5988,7 +6078,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__diff)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --examples --timeout --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --from-time --from-revision --to-time --to-revision --identity --examples --timeout --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6050,6 +6140,26 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --from-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --examples)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6081,8 +6191,98 @@ _quorate() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        quorate__subcmd__snapshot__subcmd__follow)
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --encrypt-to --every --hash-every --all --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --backend)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --endpoints)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cacert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keystore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --truststore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --server-name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --user)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --jaas-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubeconfig)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --context)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --encrypt-to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --hash-every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         quorate__subcmd__snapshot__subcmd__help)
-            opts="save verify inspect diff list prune help"
+            opts="save follow rebuild verify inspect diff list prune help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6096,6 +6296,20 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__help__subcmd__diff)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__snapshot__subcmd__help__subcmd__follow)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -6165,6 +6379,20 @@ _quorate() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        quorate__subcmd__snapshot__subcmd__help__subcmd__rebuild)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         quorate__subcmd__snapshot__subcmd__help__subcmd__save)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
@@ -6194,13 +6422,25 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__inspect)
-            opts="-o -v -h --wal-dir --output --config --color --verbose --help"
+            opts="-o -v -h --wal-dir --identity --to-time --to-revision --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --wal-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6258,7 +6498,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__prune)
-            opts="-o -v -h --keep --keep-days --yes --output --config --color --verbose --help"
+            opts="-o -v -h --keep --keep-days --keep-hourly --keep-daily --keep-weekly --keep-monthly --yes --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6269,6 +6509,22 @@ _quorate() {
                     return 0
                     ;;
                 --keep-days)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keep-hourly)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keep-daily)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keep-weekly)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keep-monthly)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6295,8 +6551,54 @@ _quorate() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        quorate__subcmd__snapshot__subcmd__rebuild)
+            opts="-o -v -h --to-revision --cluster --output --to-time --identity --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --to-revision)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cluster)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         quorate__subcmd__snapshot__subcmd__save)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --to --from --all-members --force --timeout --idle --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --to --from --all-members --encrypt-to --force --timeout --idle --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6366,6 +6668,10 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --encrypt-to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6398,13 +6704,25 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__verify)
-            opts="-o -v -h --wal-dir --output --config --color --verbose --help"
+            opts="-o -v -h --wal-dir --identity --to-time --to-revision --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --wal-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --identity)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --to-revision)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

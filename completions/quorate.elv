@@ -76,6 +76,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --before-restart 'Check if this member may restart now'
             cand --save-facts 'Save all data that was read, to check it again with --facts'
             cand --snapshot 'Check a snapshot or data directory'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand --wal-dir 'With --snapshot: log directory, if it is separate'
             cand --facts 'Check the data that --save-facts saved'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -124,6 +125,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --key 'With --log: only keys with this prefix'
             cand --type 'With --log: only entries of these types'
             cand --voters 'With --survivors: number of voters in the cluster, if the copies do not contain it'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -459,6 +461,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --voter 'Add it as a voter at once'
             cand --list-only 'Change only the member list, and print how to start the server'
+            cand --assume-paused 'The operator, Argo CD or Flux that owns the StatefulSet is paused'
             cand --yes 'Do not ask for confirmation'
             cand --dry-run 'Show the effect and the steps; change nothing'
             cand --all 'All clusters in the config file'
@@ -553,6 +556,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --even-if-alive 'Replace it even if it answers'
             cand --list-only 'Change only the member list, and print how to start the server'
+            cand --assume-paused 'The operator, Argo CD or Flux that owns the StatefulSet is paused'
             cand --yes 'Do not ask for confirmation'
             cand --dry-run 'Show the effect and the steps; change nothing'
             cand --all 'All clusters in the config file'
@@ -721,11 +725,13 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
             cand save 'Save a snapshot and verify it'
+            cand follow 'Save snapshots, and every change between them'
+            cand rebuild 'Write the snapshot of one moment of a repository'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
-            cand list 'List the snapshots in a directory'
-            cand prune 'Delete old snapshots in a directory'
+            cand list 'List the snapshots in a directory or a bucket'
+            cand prune 'Delete old snapshots in a directory or a bucket'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;snapshot;save'= {
@@ -745,6 +751,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --to 'Output file or directory, instead of the second argument'
             cand --from 'Member to save from'
+            cand --encrypt-to 'Encrypt to this public key of age, or to those in a file'
             cand --timeout 'Time limit to start the stream'
             cand --idle 'Maximum pause of the stream'
             cand -o 'Output: table or json'
@@ -760,8 +767,52 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
         }
+        &'quorate;snapshot;follow'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand --encrypt-to 'Encrypt to this public key of age, or to those in a file'
+            cand --every 'Time between full snapshots [default: 1h; Consul: 5m]'
+            cand --hash-every 'etcd: time between hashes, with which a rebuild is compared'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;snapshot;rebuild'= {
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --cluster 'Name or id of the cluster, if several share the repository'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
         &'quorate;snapshot;verify'= {
             cand --wal-dir 'Log directory, if it is separate'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -773,6 +824,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;snapshot;inspect'= {
             cand --wal-dir 'Log directory, if it is separate'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -797,6 +851,11 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
+            cand --from-time 'With a repository: the first moment, such as 2026-03-01T14:03:00Z or "10m ago"'
+            cand --from-revision 'With a repository: the first revision, raft index or zxid'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand --examples 'Number of keys to show'
             cand --timeout 'Time limit for each member'
             cand -o 'Output: table or json'
@@ -823,6 +882,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;snapshot;prune'= {
             cand --keep 'Keep the newest N of each cluster'
             cand --keep-days 'Keep those younger than D days'
+            cand --keep-hourly 'Keep the last one of each of N hours'
+            cand --keep-daily 'Keep the last one of each of N days'
+            cand --keep-weekly 'Keep the last one of each of N weeks'
+            cand --keep-monthly 'Keep the last one of each of N months'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -835,14 +898,20 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;snapshot;help'= {
             cand save 'Save a snapshot and verify it'
+            cand follow 'Save snapshots, and every change between them'
+            cand rebuild 'Write the snapshot of one moment of a repository'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
-            cand list 'List the snapshots in a directory'
-            cand prune 'Delete old snapshots in a directory'
+            cand list 'List the snapshots in a directory or a bucket'
+            cand prune 'Delete old snapshots in a directory or a bucket'
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;snapshot;help;save'= {
+        }
+        &'quorate;snapshot;help;follow'= {
+        }
+        &'quorate;snapshot;help;rebuild'= {
         }
         &'quorate;snapshot;help;verify'= {
         }
@@ -888,7 +957,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --assume-dead 'Members that will not come back'
             cand --replace 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]'
-            cand --snapshot 'Recover from this snapshot'
+            cand --snapshot 'Recover from this snapshot, or from a repository'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand --restart-survivor 'Consul: restart the server that is left, so that no fencing token is given twice'
             cand --host-timeout 'How long an SSH login or one query of a host may take'
             cand -o 'Output format'
@@ -924,7 +996,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --assume-dead 'Members that will not come back'
             cand --replace 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]'
-            cand --snapshot 'Recover from this snapshot'
+            cand --snapshot 'Recover from this snapshot, or from a repository'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand --restart-survivor 'Consul: restart the server that is left, so that no fencing token is given twice'
             cand --host-timeout 'How long an SSH login or one query of a host may take'
             cand --service-timeout 'How long a service may take to start or stop'
@@ -1296,8 +1371,11 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;drill;run'= {
-            cand --snapshot 'Snapshot that `restore` restores; it is only read'
+            cand --snapshot 'Snapshot or repository that `restore` restores; it is only read'
             cand --cluster 'Restore the newest snapshot of this cluster'
+            cand --to-time 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]'
+            cand --to-revision 'With a repository: the last revision, raft index or zxid'
+            cand --identity 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]'
             cand --backend 'System: etcd, zookeeper or consul [default: etcd]'
             cand --version 'Server version [default: first one found]'
             cand --nodes 'Number of members'
@@ -1666,13 +1744,19 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;help;snapshot'= {
             cand save 'Save a snapshot and verify it'
+            cand follow 'Save snapshots, and every change between them'
+            cand rebuild 'Write the snapshot of one moment of a repository'
             cand verify 'Verify a snapshot: digest, all pages, all records'
             cand inspect 'Show the content of a snapshot: members, keys, users, alarms'
             cand diff 'Compare a snapshot with another one or with a cluster'
-            cand list 'List the snapshots in a directory'
-            cand prune 'Delete old snapshots in a directory'
+            cand list 'List the snapshots in a directory or a bucket'
+            cand prune 'Delete old snapshots in a directory or a bucket'
         }
         &'quorate;help;snapshot;save'= {
+        }
+        &'quorate;help;snapshot;follow'= {
+        }
+        &'quorate;help;snapshot;rebuild'= {
         }
         &'quorate;help;snapshot;verify'= {
         }

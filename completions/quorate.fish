@@ -87,6 +87,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l window -d 'Que
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l before-restart -d 'Check if this member may restart now' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l save-facts -d 'Save all data that was read, to check it again with --facts' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l snapshot -d 'Check a snapshot or data directory' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l wal-dir -d 'With --snapshot: log directory, if it is separate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l facts -d 'Check the data that --save-facts saved' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -159,6 +160,7 @@ reconfig\t''
 multi\t''
 error\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l voters -d 'With --survivors: number of voters in the cluster, if the copies do not contain it' -r
+complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -429,6 +431,7 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l voter -d 'Add it as a voter at once'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l list-only -d 'Change only the member list, and print how to start the server'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l assume-paused -d 'The operator, Argo CD or Flux that owns the StatefulSet is paused'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l dry-run -d 'Show the effect and the steps; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from add" -l all -d 'All clusters in the config file'
@@ -517,6 +520,7 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l even-if-alive -d 'Replace it even if it answers'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l list-only -d 'Change only the member list, and print how to start the server'
+complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l assume-paused -d 'The operator, Argo CD or Flux that owns the StatefulSet is paused'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l dry-run -d 'Show the effect and the steps; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand member; and __fish_seen_subcommand_from replace" -l all -d 'All clusters in the config file'
@@ -650,19 +654,21 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do n
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "save" -d 'Save a snapshot and verify it'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "list" -d 'List the snapshots in a directory'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "prune" -d 'Delete old snapshots in a directory'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save verify inspect diff list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "save" -d 'Save a snapshot and verify it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "follow" -d 'Save snapshots, and every change between them'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and not __fish_seen_subcommand_from save follow rebuild verify inspect diff list prune help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
@@ -679,6 +685,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l from -d 'Member to save from' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l encrypt-to -d 'Encrypt to this public key of age, or to those in a file' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit to start the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l idle -d 'Maximum pause of the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -693,7 +700,47 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l encrypt-to -d 'Encrypt to this public key of age, or to those in a file' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l every -d 'Time between full snapshots [default: 1h; Consul: 5m]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l hash-every -d 'etcd: time between hashes, with which a rebuild is compared' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from follow" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l cluster -d 'Name or id of the cluster, if several share the repository' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from rebuild" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l wal-dir -d 'Log directory, if it is separate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -703,6 +750,9 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l wal-dir -d 'Log directory, if it is separate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from inspect" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -725,6 +775,11 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l from-time -d 'With a repository: the first moment, such as 2026-03-01T14:03:00Z or "10m ago"' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l from-revision -d 'With a repository: the first revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l examples -d 'Number of keys to show' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit for each member' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from diff" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -747,6 +802,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep -d 'Keep the newest N of each cluster' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-days -d 'Keep those younger than D days' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-hourly -d 'Keep the last one of each of N hours' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-daily -d 'Keep the last one of each of N days' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-weekly -d 'Keep the last one of each of N weeks' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-monthly -d 'Keep the last one of each of N months' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -757,11 +816,13 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "save" -d 'Save a snapshot and verify it'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "follow" -d 'Save snapshots, and every change between them'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the snapshots in a directory'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete old snapshots in a directory'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
@@ -792,7 +853,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l snapshot -d 'Recover from this snapshot' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l snapshot -d 'Recover from this snapshot, or from a repository' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -829,7 +893,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Members that will not come back' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l snapshot -d 'Recover from this snapshot' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l snapshot -d 'Recover from this snapshot, or from a repository' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l restart-survivor -d 'Consul: restart the server that is left, so that no fencing token is given twice' -r -f -a "true\t''
 false\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l host-timeout -d 'How long an SSH login or one query of a host may take' -r
@@ -1131,8 +1198,11 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l snapshot -d 'Snapshot that `restore` restores; it is only read' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l snapshot -d 'Snapshot or repository that `restore` restores; it is only read' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l cluster -d 'Restore the newest snapshot of this cluster' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-time -d 'With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l backend -d 'System: etcd, zookeeper or consul [default: etcd]' -r -f -a "etcd\t''
 zookeeper\t''
 consul\t''"
@@ -1395,11 +1465,13 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from member" -f -a "lead" -d 'Make another voter the leader'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "save" -d 'Save a snapshot and verify it'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "follow" -d 'Save snapshots, and every change between them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "rebuild" -d 'Write the snapshot of one moment of a repository'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "verify" -d 'Verify a snapshot: digest, all pages, all records'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "inspect" -d 'Show the content of a snapshot: members, keys, users, alarms'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "diff" -d 'Compare a snapshot with another one or with a cluster'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "list" -d 'List the snapshots in a directory'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "prune" -d 'Delete old snapshots in a directory'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "list" -d 'List the snapshots in a directory or a bucket'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from snapshot" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "run" -d 'Plan a recovery, ask for confirmation, and run it'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from recover" -f -a "resume" -d 'Continue an interrupted recovery, or other run'

@@ -10,8 +10,8 @@ use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
+use crate::repository::{Access, observe_backups};
 use crate::site::machine::{Doubt, MachineLook, add_members_here, find_damage, look_at_machines};
-use crate::snapshot::backups::observe_backups;
 use crate::target::Target;
 use crate::transport::Deadline;
 use jiff::Timestamp;
@@ -25,7 +25,12 @@ const DAMAGE_TIMEOUT: Duration = Duration::from_millis(500);
 /// A peer of etcd that is refused tries again after 100 ms.
 const CALLER_WAIT: Duration = Duration::from_millis(500);
 
+/// For one request to a bucket.
+const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
+
 pub struct Survey {
+    /// `None` if backups do not matter.
+    access: Option<Access>,
     environments: LocalEnvironments,
     machine: String,
     evidence_dir: Option<PathBuf>,
@@ -38,15 +43,24 @@ impl Survey {
         targets: &[Target],
         machine: String,
         evidence_dir: Option<PathBuf>,
+        access: Option<Access>,
         now: Timestamp,
     ) -> std::io::Result<Survey> {
-        Ok(Survey { environments: LocalEnvironments::start_listing(targets)?, machine, evidence_dir, now })
+        let access = access.map(|access| Access { time_limit: Some(BUCKET_TIMEOUT), ..access });
+        Ok(Survey {
+            access,
+            environments: LocalEnvironments::start_listing(targets)?,
+            machine,
+            evidence_dir,
+            now,
+        })
     }
 
     pub fn complete(&mut self, target: &Target, facts: &mut Facts) {
         observe_data_dirs(target, facts);
         let cluster = ClusterOrigin::from_facts(facts, &self.machine);
-        facts.common.backups = observe_backups(target, &cluster, self.now);
+        facts.common.backups =
+            self.access.as_ref().and_then(|access| observe_backups(target, &cluster, access, self.now));
         facts.common.drills =
             self.evidence_dir.as_deref().and_then(|dir| observe_drills(facts.common.backend, dir));
         self.environments.observe(facts);

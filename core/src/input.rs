@@ -23,6 +23,9 @@ pub enum InputPurpose {
     Certificates(&'static str),
     StorePassword,
     Jaas,
+    /// Private keys of age.
+    Identity,
+    Recipients,
 }
 
 impl fmt::Display for InputPurpose {
@@ -33,6 +36,8 @@ impl fmt::Display for InputPurpose {
             InputPurpose::Certificates(what) => what,
             InputPurpose::StorePassword => "password of a key store",
             InputPurpose::Jaas => "JAAS configuration",
+            InputPurpose::Identity => "identity",
+            InputPurpose::Recipients => "list of recipients",
         })
     }
 }

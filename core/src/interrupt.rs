@@ -15,6 +15,7 @@ use tokio::signal::unix::{SignalKind, signal};
 static IS_REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 static CATCHES_CTRL_C: Once = Once::new();
 static CATCHES_TERM: Once = Once::new();
+static HAS_STOPPED_CATCHING: AtomicBool = AtomicBool::new(false);
 static SCRATCH_DIRS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// From now on the first Ctrl-C does not end this process. If no handler can be installed, it still does.
@@ -32,6 +33,11 @@ pub fn catch_ctrl_c_and_term() {
     CATCHES_TERM.call_once(|| {
         let _ = flag::register(SIGTERM, Arc::clone(&IS_REQUESTED));
     });
+}
+
+/// For blocking work after a wait for signals: while a [`RemovalOnSignal`] lives, the next one ends the process again.
+pub fn stop_catching() {
+    HAS_STOPPED_CATCHING.store(true, Ordering::SeqCst);
 }
 
 /// Whether a signal was caught at any time so far.
@@ -95,7 +101,7 @@ fn watch_signal(signal: i32, caught: &'static Once) -> io::Result<()> {
     let (mut wakes, handler) = UnixStream::pair()?;
     std::thread::Builder::new().spawn(move || {
         while wakes.read_exact(&mut [0]).is_ok() {
-            if caught.is_completed() {
+            if caught.is_completed() && !HAS_STOPPED_CATCHING.load(Ordering::SeqCst) {
                 continue;
             }
             // Held to the end: the command must not go on and report the missing files.

@@ -40,6 +40,7 @@ pub mod snapshot;
 pub mod lab;
 pub mod probe;
 pub mod hints;
+pub mod repository;
 pub mod plan;
 pub mod site;
 pub mod recover;

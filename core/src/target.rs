@@ -28,7 +28,7 @@ pub struct Target {
     pub lock_scope: LockScope,
     /// Prefix of Kubernetes objects in etcd, `/…/`, if it is not a usual one.
     pub kubernetes_prefix: Option<String>,
-    /// Directory of its snapshots, if the config file declares it.
+    /// Directory or bucket of its snapshots, if the config file declares it.
     pub snapshots: Option<PathBuf>,
     /// Members in the config file, or found on this machine, by name.
     pub members: BTreeMap<String, DeclaredMember>,

@@ -6,6 +6,7 @@ mod outputs;
 
 pub(super) use outputs::is_plugin_run;
 
+use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
 use super::inspect::read_all_files;
 use super::settings::{load_config, load_settings, open_all_clusters};
@@ -20,6 +21,7 @@ use crate::finding::Finding;
 use crate::nearest::closest_match;
 use crate::report::waivers::note_expired_waivers;
 use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer};
+use crate::snapshot::OpenedBackup;
 use crate::survey::Survey;
 use crate::target::Target;
 use crate::{quote, render};
@@ -117,6 +119,8 @@ pub(super) struct CheckArgs {
     /// Consul snapshots and data directories: age, readable secrets, Vault data, whether they can be restored.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["facts", "save_facts", "targets", "endpoints", "all"])]
     snapshot: Option<PathBuf>,
+    #[command(flatten)]
+    keys: IdentityArgs,
     /// With --snapshot: log directory, if it is separate
     ///
     /// The value of --wal-dir (etcd) or dataLogDir (ZooKeeper).
@@ -150,7 +154,8 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
     if let Some(path) = &args.snapshot {
         let config = load_config(context)?;
         let gate = Gate::new(args, &config, None)?;
-        let judged = check_file((path, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
+        let backup = BackupReader::new(&args.keys, context)?.open(path)?;
+        let judged = check_file((&backup, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
         super::inspect::warn_about_owner(path, context);
         run.add_report(0, ClusterReport::new(&judged, gate.fail_on.severity()), gate.fail_on);
     } else if let Some(path) = &args.facts {
@@ -215,7 +220,13 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         }
     }
     let evidence_dir = super::drill::default_evidence_dir(context);
-    let mut survey = Survey::start(&targets, context.host_name(), evidence_dir, run.began)?;
+    let mut survey = Survey::start(
+        &targets,
+        context.host_name(),
+        evidence_dir,
+        Some(context.repository_access()),
+        run.began,
+    )?;
     let options = ObserveOptions {
         timeout: gate::DEFAULT_TIMEOUT,
         deep: args.deep,
@@ -344,12 +355,12 @@ fn check_before_restart(member: &str, facts: &Facts, config: &Config) -> Result<
 
 /// Runs the checks that a file can answer.
 fn check_file(
-    (path, log_dir): (&Path, Option<&Path>),
+    (backup, log_dir): (&OpenedBackup, Option<&Path>),
     config: &Config,
     selection: &Selection,
     now: jiff::Timestamp,
 ) -> Result<JudgedCluster, Failure> {
-    let files = read_all_files(path, log_dir, now)?;
+    let files = read_all_files(backup, log_dir, now)?;
     let usable = match &files {
         FileFacts::Etcd(files) => files.verdict() != FilesVerdict::Damaged && files.has_readable_database(),
         // A data directory has several snapshots: damage to the newest one is a finding.
@@ -357,12 +368,10 @@ fn check_file(
         FileFacts::Consul(files) => files.verdict != FilesVerdict::Damaged,
     };
     if !usable {
-        let details = quote::command_line("quorate inspect", &[&path.display().to_string()]);
-        return Err(Failure::failed(format!(
-            "{} is damaged or incomplete, and cannot be checked",
-            path.display()
-        ))
-        .hint(format!("see details with `{details}`")));
+        let name = backup.name();
+        let details = quote::command_line("quorate inspect", &[&name]);
+        return Err(Failure::failed(format!("{name} is damaged or incomplete, and cannot be checked"))
+            .hint(format!("see details with `{details}`")));
     }
     let facts = Facts::from_files(&files, now);
     let mut findings =

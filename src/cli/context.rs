@@ -94,6 +94,10 @@ impl Context {
         base.map(|dir| dir.join("quorate"))
     }
 
+    pub fn repository_access(&self) -> crate::repository::Access {
+        crate::repository::Access { env: self.env.clone(), state_dir: self.state_dir(), time_limit: None }
+    }
+
     /// How text is drawn on this stdout.
     pub fn style(&self) -> Style {
         Style { color: self.has_color(), width: self.width, verbose: self.options.verbose }

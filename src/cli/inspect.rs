@@ -3,6 +3,7 @@
 mod server_log;
 mod zookeeper;
 
+use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
 use crate::facts::{BackendKind, FileFacts, FilesVerdict};
 use crate::failure::{Failure, FailureKind};
@@ -96,6 +97,8 @@ pub(super) struct InspectArgs {
         hide_short_help = true,
     )]
     voters: Option<u16>,
+    #[command(flatten)]
+    keys: IdentityArgs,
     /// Output: table or json
     ///
     /// With --log, JSON has one entry per line.
@@ -138,7 +141,7 @@ const OPERATION_NAMES: [&str; 29] = [
 ];
 
 /// An index in decimal, or a zxid in hex as ZooKeeper prints it.
-fn parse_index(text: &str) -> Result<u64, String> {
+pub(super) fn parse_index(text: &str) -> Result<u64, String> {
     let number = match text.strip_prefix("0x") {
         Some(hex) => u64::from_str_radix(hex, 16),
         None => text.parse(),
@@ -160,10 +163,10 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     {
         return Ok(code);
     }
+    let backup = BackupReader::new(&args.keys, context)?.open(path)?;
     if !args.log {
-        return inspect_files(args, path, context);
+        return inspect_files(args, path, &backup, context);
     }
-    let backup = OpenedBackup::open(path)?;
     let played = match offline::detect_backend(backup.path()) {
         Some(BackendKind::Consul) => Err(reject_for_consul("--log")),
         Some(BackendKind::Zookeeper) => zookeeper::play_back_log(args, backup.path(), context),
@@ -172,9 +175,14 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     played.map_err(|failure| backup.relabel_failure(failure))
 }
 
-fn inspect_files(args: &InspectArgs, path: &Path, context: &Context) -> Result<u8, Failure> {
+fn inspect_files(
+    args: &InspectArgs,
+    path: &Path,
+    backup: &OpenedBackup,
+    context: &Context,
+) -> Result<u8, Failure> {
     let now = context.now();
-    let files = read_all_files(path, args.wal_dir.as_deref(), now)?;
+    let files = read_all_files(backup, args.wal_dir.as_deref(), now)?;
     print_files(&files, &FilesReport::new(&files, now), FilesDetail::Full, args.output, context)?;
     warn_about_owner(path, context);
     Ok(verdict_exit_code(files.verdict()))
@@ -193,11 +201,10 @@ pub(super) fn warn_about_owner(path: &Path, context: &Context) {
 
 /// Reads files of any system. `log_dir` is refused where it has no meaning.
 pub(super) fn read_all_files(
-    path: &Path,
+    backup: &OpenedBackup,
     log_dir: Option<&Path>,
     now: jiff::Timestamp,
 ) -> Result<FileFacts, Failure> {
-    let backup = OpenedBackup::open(path)?;
     if log_dir.is_some() && offline::detect_backend(backup.path()) == Some(BackendKind::Consul) {
         return Err(reject_for_consul("--wal-dir"));
     }
@@ -300,11 +307,12 @@ fn play_back_log(args: &InspectArgs, path: &Path, context: &Context) -> Result<u
 }
 
 fn rank_survivors(args: &InspectArgs, context: &Context) -> Result<u8, Failure> {
+    let reader = BackupReader::new(&args.keys, context)?;
     let copies = args
         .paths
         .iter()
-        .map(|path| OpenedBackup::open(path)?.read_as_etcd())
-        .collect::<Result<Vec<_>, _>>()?;
+        .map(|path| Ok(reader.open(path)?.read_as_etcd()?))
+        .collect::<Result<Vec<_>, Failure>>()?;
     let ranking = rank_copies(&copies, args.voters.map(usize::from))?;
     let unread = copies.iter().any(|copy| !copy.gaps.is_empty());
     let best_damaged = ranking.order.first().is_none_or(|best| best.damaged);

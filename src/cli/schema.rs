@@ -115,6 +115,11 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(snapshot::SaveReport),
     },
     KnownSchema {
+        name: "snapshot-rebuild",
+        about: "quorate snapshot rebuild -o json",
+        make: || schema_for!(snapshot::RebuildReport),
+    },
+    KnownSchema {
         name: "snapshot-verify",
         about: "quorate snapshot verify -o json, and inspect",
         make: || schema_for!(SnapshotReport),

@@ -17,6 +17,7 @@ use crate::host::HostSpec;
 use crate::nearest::closest_match;
 use crate::policy::Policy;
 use crate::quote::shell_join;
+use crate::repository::{Recipients, is_bucket};
 use crate::service::ServiceManager;
 use crate::stored::StoredFormat;
 use crate::target::{DeclaredMember, LockScope, TlsFiles};
@@ -30,7 +31,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 5);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 6);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -72,6 +73,8 @@ pub struct ClusterConfig {
     pub kubernetes_prefix: Option<String>,
     /// Where its snapshots are kept.
     pub snapshots: Option<PathBuf>,
+    /// Public keys of age, or files with some.
+    pub encrypt_to: Vec<String>,
     pub members: BTreeMap<String, DeclaredMember>,
     pub gate: ClusterGate,
 }
@@ -153,6 +156,10 @@ struct ConfigSource<'a> {
 impl ConfigSource<'_> {
     fn line_number(&self, span: &Range<usize>) -> usize {
         self.line_ends.partition_point(|end| *end < span.start) + 1
+    }
+
+    fn resolve_recipient(&self, text: String) -> String {
+        if Recipients::is_key(&text) { text } else { self.resolve_path(text.as_ref()).display().to_string() }
     }
 
     fn format_location(&self, span: Range<usize>) -> String {
@@ -293,7 +300,10 @@ impl ConfigSource<'_> {
             kubernetes_prefix: raw
                 .kubernetes_prefix
                 .map(|prefix| kubernetes::normalize_prefix(prefix.get_ref())),
-            snapshots: raw.snapshots.map(|dir| self.resolve_path(&dir)),
+            snapshots: raw
+                .snapshots
+                .map(|place| if is_bucket(&place) { place } else { self.resolve_path(&place) }),
+            encrypt_to: raw.encrypt_to.into_iter().map(|text| self.resolve_recipient(text)).collect(),
             members,
             gate,
         })

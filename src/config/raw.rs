@@ -61,8 +61,11 @@ pub(super) struct RawCluster {
     /// kube-apiserver's `--etcd-prefix`, where it is not `/registry`
     #[schemars(with = "Option<String>")]
     pub(super) kubernetes_prefix: Option<Spanned<String>>,
-    /// Directory of its snapshots: `check` reports the age of the newest one
+    /// Directory of its snapshots, or `s3://BUCKET/PREFIX`: `check` reports the age of the newest one
     pub(super) snapshots: Option<PathBuf>,
+    /// Public keys of age, or files with some, to which its snapshots are encrypted, as with `--encrypt-to`
+    #[serde(default)]
+    pub(super) encrypt_to: Vec<String>,
     /// `check` runs only these checks, families or groups, as with `--only`
     #[serde(default)]
     #[schemars(with = "Vec<String>")]

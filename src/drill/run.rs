@@ -39,6 +39,8 @@ pub struct DrillRequest {
     pub tls: bool,
     /// The snapshot to restore, for scenarios that need one.
     pub snapshot: Option<PathBuf>,
+    /// What the user calls it, if that is a temporary copy.
+    pub snapshot_name: Option<String>,
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     /// Keep the lab.

@@ -37,7 +37,7 @@ pub use membership::{
 };
 pub use page::Page;
 pub use server_log::write_server_log;
-pub use snapshot::{write_difference, write_manifest, write_stored_snapshots};
+pub use snapshot::{write_content, write_difference, write_manifest, write_stored_snapshots};
 pub use status::write_status;
 pub use survivors::write_survivors;
 pub use text::{display_width, escape, escape_lines, wrap};

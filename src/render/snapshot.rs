@@ -12,6 +12,10 @@ pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
     let from =
         format!("{} ({}) at {}: {}", manifest.member, manifest.role, manifest.endpoint, manifest.chosen);
     page.field("from", &from);
+    write_content(manifest, page);
+}
+
+pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
     let content = &manifest.content;
     let position = describe_position(content);
     let holds = match manifest.behind_entries {
@@ -25,6 +29,13 @@ pub fn write_manifest(manifest: &SnapshotManifest, page: &mut Page) {
         BackendKind::Consul => "checksums, records",
     };
     page.field("verified", &format!("{checked}; sha256 {}", content.sha256));
+    if let Some(stored) = &manifest.stored {
+        let how = match stored.recipients.len() {
+            0 => "not encrypted".to_owned(),
+            keys => format!("encrypted to {}", format_count(keys as u64, "key")),
+        };
+        page.field("stored", &format!("{}, compressed, {how}", format_bytes(stored.size_bytes)));
+    }
     if !content.restorable_by.is_empty() {
         page.field("restore by", &format!("etcd {}", content.restorable_by.join(", ")));
     }

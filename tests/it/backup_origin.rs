@@ -61,7 +61,7 @@ fn assert_kept_apart(one: &Cluster, other: &Cluster, scheme: &str) {
         one.home.run(&["snapshot", "list", one.lab["name"].as_str().expect("a name"), "--config", &config]);
     assert!(listed.exits(0).stdout.contains("one.backup"));
     let verified = one.home.run(&["snapshot", "verify", dir.to_str().expect("a path")]);
-    verified.says(&["a directory of snapshots"]);
+    verified.exits(64).says(&["has snapshots of several clusters"]);
 
     let address = |cluster: &Cluster| cluster.endpoints()[0].split_once("://").expect("a URL").1.to_owned();
     let both = format!("{scheme}://{},{}", address(one), address(other));

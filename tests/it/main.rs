@@ -60,6 +60,7 @@ mod probe;
 mod readers;
 mod recover;
 mod render;
+mod repository;
 mod runbook;
 mod secrets;
 mod small_disk;

@@ -23,6 +23,9 @@ pub struct Backups {
     /// Other entries of the directory, each as `NAME (what it is)`; the first few, then their number.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub passed_over: Vec<String>,
+    /// The newest few of this cluster that are not encrypted; `None` in older facts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_clear_text: Option<Vec<String>>,
 }
 
 /// One snapshot.

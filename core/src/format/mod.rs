@@ -1,6 +1,7 @@
 //! Foreign bytes and text to values. Pure: no I/O, bounded, total on any input.
 
 pub mod base64;
+pub mod changes;
 pub mod consul;
 pub mod java;
 pub mod kubernetes;

@@ -43,6 +43,8 @@ pub enum Signature {
     Packed(Packing),
     /// Too little of it can be inflated to tell its content.
     DamagedGzip,
+    /// With age.
+    Encrypted,
     /// A wrapping that quorate does not remove, as a noun with its article.
     Unsupported(&'static str),
     Empty,
@@ -79,8 +81,6 @@ fn detect_gzip_content(head: &[u8]) -> Signature {
 fn detect_uncompressed(head: &[u8]) -> Signature {
     match head {
         [] => Signature::Empty,
-        // After the header of the first meta page.
-        _ if head.get(16..20) == Some(&0xED0C_DAED_u32.to_le_bytes()) => Signature::Bbolt,
         [b'Z', b'K', b'S', b'N', ..] => Signature::ZookeeperSnapshot(ZookeeperCompression::Plain),
         [b'Z', b'K', b'L', b'G', ..] => Signature::ZookeeperLog,
         _ if head.starts_with(&SNAPPY_MAGIC) => Signature::ZookeeperSnapshot(ZookeeperCompression::Snappy),
@@ -92,7 +92,9 @@ fn detect_uncompressed(head: &[u8]) -> Signature {
         [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => Signature::Unsupported("an xz file"),
         [b'B', b'Z', b'h', b'1'..=b'9', 0x31, 0x41, ..] => Signature::Unsupported("a bzip2 file"),
         [0x04, 0x22, 0x4d, 0x18, ..] => Signature::Unsupported("an lz4 file"),
-        _ if head.starts_with(b"age-encryption.org/") => Signature::Unsupported("a file encrypted with age"),
+        _ if head.starts_with(b"age-encryption.org/") => Signature::Encrypted,
+        // After the header of the first meta page. zstd can leave those bytes at the same offset, so it comes first.
+        _ if head.get(16..20) == Some(&0xED0C_DAED_u32.to_le_bytes()) => Signature::Bbolt,
         _ if head.get(257..262) == Some(b"ustar") => {
             let name = head[..TAR_NAME_BYTES].split(|byte| *byte == 0).next().unwrap_or_default();
             match is_snapshot_file(&String::from_utf8_lossy(name)) {
@@ -115,6 +117,7 @@ impl fmt::Display for Signature {
             Signature::ZookeeperLog => "a ZooKeeper transaction log",
             Signature::Packed(packing) => return write!(f, "a {} file", packing.name()),
             Signature::DamagedGzip => "a damaged gzip file",
+            Signature::Encrypted => "a file encrypted with age",
             Signature::Unsupported(what) => what,
             Signature::Empty => "an empty file",
             Signature::Unknown => "a file in an unknown format",
@@ -145,6 +148,12 @@ mod tests {
         for content in [ETCD, CONSUL, b""] {
             assert_eq!(detect_gzipped(content), Signature::Packed(Packing::Gzip));
         }
+    }
+
+    #[test]
+    fn zstd_that_has_the_magic_of_bbolt_in_its_place_is_zstd() {
+        let head = b"\x28\xb5\x2f\xfd\x04\x48\xb4\x92\x0d\x4c\x17\x1b\0\0\x04\0\xed\xda\x0c\xed\x02\0\0\0";
+        assert_eq!(Signature::detect(head), Signature::Packed(Packing::Zstd));
     }
 
     #[test]

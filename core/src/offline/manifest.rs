@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 pub const MANIFEST_SCHEMA: &str = "quorate.snapshot/v1";
 const MANIFEST_FORMAT: StoredFormat = StoredFormat::with_schema("the manifest", MANIFEST_SCHEMA);
 
-const MAX_MANIFEST_BYTES: u64 = 1 << 20;
+pub const MAX_MANIFEST_BYTES: u64 = 1 << 20;
 
 /// A saved snapshot. Ids are hex, times RFC 3339 UTC.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -63,6 +63,57 @@ pub struct SnapshotManifest {
     pub duration_ms: u64,
     /// Version of quorate.
     pub quorate: String,
+    /// The file as it lies in a repository; absent for a plain snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stored: Option<StoredFile>,
+    /// The history of shipped changes in which it lies; absent unless `snapshot follow` has saved it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<String>,
+    /// A hash of what `snapshot follow` cannot ship as changes: the users and members of etcd, the indexes of Consul.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fingerprint: Option<String>,
+}
+
+/// A snapshot after zstd and age.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoredFile {
+    /// Its length.
+    pub size_bytes: u64,
+    /// Its SHA-256.
+    pub sha256: String,
+    /// Public keys to which it is encrypted; empty if it is only compressed.
+    pub recipients: Vec<String>,
+}
+
+impl SnapshotManifest {
+    /// Length and SHA-256 of the file beside it.
+    pub fn describe_file(&self) -> (u64, &str) {
+        match &self.stored {
+            Some(stored) => (stored.size_bytes, &stored.sha256),
+            None => (self.content.size_bytes, &self.content.sha256),
+        }
+    }
+
+    pub fn is_encrypted(&self) -> bool {
+        self.stored.as_ref().is_some_and(|stored| !stored.recipients.is_empty())
+    }
+
+    /// # Errors
+    /// It is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
+    pub fn parse(bytes: &[u8]) -> io::Result<SnapshotManifest> {
+        let manifest: SnapshotManifest = MANIFEST_FORMAT.parse(bytes)?;
+        if manifest.schema != MANIFEST_SCHEMA {
+            let why = format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema);
+            return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+        }
+        Ok(manifest)
+    }
+
+    pub fn to_bytes(&self) -> io::Result<Vec<u8>> {
+        let mut bytes = serde_json::to_vec_pretty(self)?;
+        bytes.push(b'\n');
+        Ok(bytes)
+    }
 }
 
 /// What a manifest records of the content of a snapshot.
@@ -190,13 +241,7 @@ pub fn manifest_path(snapshot: &Path) -> PathBuf {
 /// # Errors
 /// It cannot be read, is not a manifest of a snapshot, or is newer: see [`NewerFormat::find_in`].
 pub fn read_manifest(snapshot: &Path) -> io::Result<Option<SnapshotManifest>> {
-    let Some(bytes) = read_manifest_bytes(snapshot)? else { return Ok(None) };
-    let manifest: SnapshotManifest = MANIFEST_FORMAT.parse(&bytes)?;
-    if manifest.schema != MANIFEST_SCHEMA {
-        let why = format!("schema {} instead of {MANIFEST_SCHEMA}", manifest.schema);
-        return Err(io::Error::new(io::ErrorKind::InvalidData, why));
-    }
-    Ok(Some(manifest))
+    read_manifest_bytes(snapshot)?.map(|bytes| SnapshotManifest::parse(&bytes)).transpose()
 }
 
 /// `Some` if a newer quorate wrote the manifest next to a snapshot.

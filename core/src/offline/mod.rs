@@ -19,8 +19,9 @@ pub use etcd::{
     verify_open_snapshot, writes_prefix,
 };
 pub use manifest::{
-    MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest, find_newer_manifest,
-    format_file_timestamp, hash_listing, manifest_path, read_manifest, read_taken_at,
+    MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
+    StoredFile, find_newer_manifest, format_file_timestamp, hash_listing, manifest_path, read_manifest,
+    read_taken_at,
 };
 pub use origin::{ClusterOrigin, ClusterTraits, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, read_signature, recognise_etcd_path};

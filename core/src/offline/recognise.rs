@@ -276,6 +276,7 @@ fn identify_foreign_file(signature: Signature, name: &str) -> Option<String> {
             Some("a .snap file of raft; give its data directory".to_owned())
         }
         Signature::Bbolt | Signature::Empty | Signature::Unknown => None,
+        Signature::Encrypted => Some(format!("{signature}: decrypt it first")),
         Signature::Unsupported(_) => {
             Some(format!("{signature}, which quorate does not read: unpack it first"))
         }

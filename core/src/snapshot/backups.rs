@@ -6,9 +6,8 @@ use super::identify::Content;
 use super::packed::{find_saved_name, strip_packing_suffixes};
 use super::scan::{FoundEntry, scan_directory};
 use super::store::count_bytes;
-use crate::facts::{BackendKind, Backup, Backups, Observed, OtherBackup};
+use crate::facts::{BackendKind, Backup, Backups, OtherBackup};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest, read_manifest, read_taken_at};
-use crate::target::Target;
 use jiff::Timestamp;
 use std::io;
 use std::path::Path;
@@ -16,20 +15,7 @@ use std::path::Path;
 /// So many files that are no snapshots are named.
 const MAX_NAMES: usize = 3;
 
-/// Looks through the directory that the config file names; `None` where it names none.
-pub fn observe_backups(
-    target: &Target,
-    cluster: &ClusterOrigin,
-    now: Timestamp,
-) -> Option<Observed<Backups>> {
-    let dir = target.snapshots.as_deref()?;
-    Some(match scan_backups(dir, cluster, now) {
-        Ok(backups) => Observed::Known(backups),
-        Err(error) => Observed::unknown(format!("{}: {error}", dir.display())),
-    })
-}
-
-fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Result<Backups> {
+pub fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Result<Backups> {
     let backend = cluster.backend;
     let mut backups = Backups { dir: dir.display().to_string(), ..Backups::default() };
     let mut found = Vec::new();
@@ -60,22 +46,23 @@ fn scan_backups(dir: &Path, cluster: &ClusterOrigin, now: Timestamp) -> io::Resu
             }
         }
     }
+    sort_into(&mut backups, found, cluster);
+    backups.doubtful = backups.doubtful.into_iter().chain(unknown).max_by_key(|other| other.taken_at);
+    Ok(backups)
+}
+
+/// Also shortens the lists of other files.
+pub(crate) fn sort_into(
+    backups: &mut Backups,
+    mut found: Vec<(Backup, Option<SnapshotManifest>)>,
+    cluster: &ClusterOrigin,
+) {
     backups.broken.sort();
     backups.broken.truncate(MAX_NAMES);
     if let Some(more) = backups.passed_over.len().checked_sub(MAX_NAMES).filter(|more| *more > 0) {
         backups.passed_over.truncate(MAX_NAMES);
         backups.passed_over.push(format!("{more} more"));
     }
-    sort_into(&mut backups, found, cluster);
-    backups.doubtful = backups.doubtful.into_iter().chain(unknown).max_by_key(|other| other.taken_at);
-    Ok(backups)
-}
-
-fn sort_into(
-    backups: &mut Backups,
-    mut found: Vec<(Backup, Option<SnapshotManifest>)>,
-    cluster: &ClusterOrigin,
-) {
     found.sort_by_key(|(backup, manifest)| (backup.taken_at, manifest.as_ref().map(|m| m.content.revision)));
     let mut own = Vec::new();
     for (backup, manifest) in found {
@@ -92,6 +79,11 @@ fn sort_into(
         *slot = origin.map(|origin| OtherBackup { file, taken_at, cluster: origin.describe(), why });
     }
     backups.snapshots = own.len() as u64;
+    let clear = own
+        .iter()
+        .rev()
+        .filter(|(_, manifest)| !manifest.as_ref().is_some_and(SnapshotManifest::is_encrypted));
+    backups.in_clear_text = Some(clear.take(MAX_NAMES).map(|(backup, _)| backup.file.clone()).collect());
     let Some((mut newest, manifest)) = own.pop() else { return };
     if let Some((before, manifest_before)) = own.pop() {
         // A compressed file is smaller without having less.

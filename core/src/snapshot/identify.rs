@@ -5,7 +5,7 @@ use super::packed::MAX_NESTING;
 use super::packed::walk::{Budget, Entry, EntryKind, Walk, WalkError, describe_input_error};
 use crate::facts::BackendKind;
 use crate::format::signature::{Packing, Signature};
-use crate::offline::{Unrecognised, detect_backend, read_signature, recognise_etcd_path};
+use crate::offline::{Unrecognised, detect_backend, read_manifest, read_signature, recognise_etcd_path};
 use crate::trust;
 use std::ffi::OsStr;
 use std::io;
@@ -52,6 +52,7 @@ impl Identifier {
     pub(super) fn identify_file(&mut self, path: &Path) -> Content {
         match read_signature(path) {
             Ok(Signature::Packed(_)) => self.search_packed_file(path),
+            Ok(Signature::Encrypted) => identify_encrypted(path),
             Ok(Signature::Bbolt) => match recognise_etcd_path(path) {
                 Ok(_) => Content::Backup(BackendKind::Etcd),
                 Err(Unrecognised::Other { what, .. }) => Content::Other(what),
@@ -117,6 +118,16 @@ fn search_entry(
             }
             _ => Ok(()),
         },
+    }
+}
+
+/// Only its manifest tells.
+fn identify_encrypted(path: &Path) -> Content {
+    let length = path.metadata().map_or(0, |about| about.len());
+    match read_manifest(path).ok().flatten().filter(|manifest| manifest.is_encrypted()) {
+        Some(manifest) if manifest.describe_file().0 == length => Content::Backup(manifest.content.backend),
+        Some(_) => Content::Other("it has not the length that was saved".to_owned()),
+        None => Content::Other(format!("{}, without a manifest", Signature::Encrypted)),
     }
 }
 

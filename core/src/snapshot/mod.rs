@@ -1,6 +1,7 @@
 //! Snapshots as files that people keep: receive the stream, list a directory, choose what to prune, compare two.
 
 pub mod backups;
+mod clear_text;
 mod compare;
 mod error;
 mod fall;
@@ -15,11 +16,12 @@ pub mod save;
 mod scan;
 pub(crate) mod server_disk;
 mod server_files;
-mod store;
+pub(crate) mod store;
 mod stream;
 mod temporary;
 mod trim_log;
 
+pub use clear_text::ClearTextDir;
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys,
@@ -27,12 +29,18 @@ pub use compare::{
 pub use error::SaveError;
 pub use fall::{describe_fall, find_previous};
 pub use identify::identify_backend;
+pub(crate) use packed::strip_packing_suffixes;
 pub use packed::{OpenError, OpenedBackup, find_saved_name};
-pub use placement::{SavedFile, SnapshotDestination, UnnamedSnapshot, is_snapshot_directory};
+pub use placement::sanitise_name;
+pub use placement::{SavedFile, SnapshotDestination, UnnamedSnapshot, is_snapshot_directory, place_fetched};
 pub use receive::{ReceivedSnapshot, receive_archive, receive_snapshot};
 pub use retention::{Retention, RetentionRule, plan_prune};
+pub use scan::CHANGES_DIR;
 pub use server_disk::{ContainerDisk, HostDisk, ServerDisk};
+pub(crate) use server_files::describe_files;
 pub use server_files::{ServerFiles, ZookeeperNodes, copy_server_files, receive_server_snapshot};
 pub use store::{OtherFiles, SnapshotStore, StoredSnapshot, read_store};
 pub use stream::WRITE_BYTES;
+pub(crate) use stream::check_free_space;
+pub(crate) use temporary::sync_directory;
 pub use temporary::{Placement, TemporaryFile, remove_abandoned_files};

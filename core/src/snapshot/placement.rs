@@ -1,8 +1,10 @@
 //! Puts a verified snapshot and its manifest under their names. What is there already is renamed or stays; nothing is deleted.
 
+use super::OpenedBackup;
 use super::error::{SaveError, file_error};
 use super::temporary::{Placement, TemporaryFile, TemporaryItem, sync_directory};
 use crate::facts::BackendKind;
+use crate::failure::Failure;
 use crate::offline::{
     SnapshotContent, SnapshotManifest, find_newer_manifest, format_file_timestamp, manifest_path,
     read_manifest,
@@ -79,7 +81,7 @@ fn find_free_name(dir: &Path, begin: &str, ending: &str) -> PathBuf {
 }
 
 /// What a cluster's name looks like in a file name.
-fn sanitise_name(name: &str) -> String {
+pub fn sanitise_name(name: &str) -> String {
     let name: String = name
         .replacen("://", "-", 1)
         .chars()
@@ -143,19 +145,43 @@ impl UnnamedSnapshot {
         let beside = write_manifest(dir, &describe(self.content, name))?;
         let set_aside =
             if check_occupied(&path, force)? { Some(set_snapshot_aside(&path, taken_at)?) } else { None };
-        let beside_path = manifest_path(&path);
-        if let Ok(about) = std::fs::symlink_metadata(&beside_path) {
-            if about.is_symlink() || !about.is_file() {
-                return Err(SaveError::Link(beside_path));
-            }
-            // of a snapshot that is no more, or of a run that was killed between the two names
-            rename_aside(&beside_path, taken_at)?;
-        }
-        rename_into_place(beside.into(), &beside_path)?;
+        place_manifest(beside, &path, taken_at)?;
         rename_into_place(self.temporary, &path)?;
         sync_directory(dir).map_err(|error| file_error("sync", dir, error))?;
         Ok(SavedFile { path, set_aside })
     }
+}
+
+/// Gives a name to a backup that was fetched into the directory of `path`, and returns its manifest.
+pub fn place_fetched(
+    backup: &OpenedBackup,
+    path: &Path,
+    now: Timestamp,
+) -> Result<SnapshotManifest, Failure> {
+    let Some(mut manifest) = read_manifest(backup.path())? else {
+        return Err(Failure::usage(format!("{} has no manifest", backup.name()))
+            .hint("`age -d -i KEY FILE | zstd -d` gives the plain snapshot"));
+    };
+    manifest.file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let place = SnapshotDestination::File(path.to_owned());
+    backup.sync_files().map_err(|error| file_error("sync", path, error))?;
+    check_occupied(path, false)?;
+    place_manifest(write_manifest(place.directory(), &manifest)?, path, now)?;
+    rename_without_replacing(backup.path(), path)?;
+    sync_directory(place.directory()).map_err(|error| file_error("sync", place.directory(), error))?;
+    Ok(manifest)
+}
+
+fn place_manifest(manifest: TemporaryFile, snapshot: &Path, now: Timestamp) -> Result<(), SaveError> {
+    let path = manifest_path(snapshot);
+    if let Ok(about) = std::fs::symlink_metadata(&path) {
+        if about.is_symlink() || !about.is_file() {
+            return Err(SaveError::Link(path));
+        }
+        // of a snapshot that is no more, or of a run that was killed between the two names
+        rename_aside(&path, now)?;
+    }
+    rename_into_place(manifest.into(), &path)
 }
 
 pub(super) fn rename_into_place(temporary: TemporaryItem, path: &Path) -> Result<(), SaveError> {
@@ -167,8 +193,7 @@ pub(super) fn rename_into_place(temporary: TemporaryItem, path: &Path) -> Result
 
 fn write_manifest(dir: &Path, manifest: &SnapshotManifest) -> Result<TemporaryFile, SaveError> {
     let temporary = TemporaryFile::create(dir).map_err(|error| file_error("create a file in", dir, error))?;
-    let written = serde_json::to_vec_pretty(manifest).map_err(io::Error::from).and_then(|mut bytes| {
-        bytes.push(b'\n');
+    let written = manifest.to_bytes().and_then(|bytes| {
         temporary.file().write_all(&bytes)?;
         temporary.file().sync_all()
     });

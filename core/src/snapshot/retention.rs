@@ -8,19 +8,28 @@ use crate::value::format_count;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
-/// What to keep. Of both, what either keeps is kept.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// What to keep. What one rule keeps is kept.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RetentionRule {
     /// The newest so many of each cluster.
     pub keep: Option<usize>,
     /// Everything younger than so many days.
     pub keep_days: Option<u32>,
+    /// The last of each of so many hours, days, weeks and months that have one.
+    pub periods: [usize; 4],
 }
+
+/// Their names, and what tells them apart in UTC.
+const PERIODS: [(&str, &str); 4] =
+    [("hour", "%F %H:00"), ("day", "%F"), ("week", "%G-W%V"), ("month", "%Y-%m")];
 
 /// What becomes of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Retention {
+    /// With the changes that were shipped after it.
     Keep(String),
+    /// Only its own moment.
+    KeepAlone(String),
     Delete(String),
 }
 
@@ -54,12 +63,17 @@ pub fn plan_prune(
     let mut is_intact = |at: usize| *verified.entry(at).or_insert_with(|| intact(&store.kept[at]));
     for cluster in group_by_cluster(store) {
         let mut staying = Vec::new();
+        let mut periods: [Vec<String>; 4] = Default::default();
         for (place, candidate) in cluster.newest_first.iter().enumerate() {
+            let of_periods = reason_by_periods(rule, candidate.manifest, &mut periods);
             let why = reason_by_rule(rule, place, candidate.manifest, now)
+                .or_else(|| reason_by_changes(rule, &cluster.newest_first, place, now))
                 .or_else(|| reason_by_history(&cluster.newest_first, place))
                 .or_else(|| reason_not_replaced(candidate, &staying, &mut is_intact));
             let Some(mut why) = why else {
-                fates[candidate.at] = Retention::Delete(reason_to_delete(rule));
+                staying.extend(of_periods.as_ref().map(|_| *candidate));
+                fates[candidate.at] = of_periods
+                    .map_or_else(|| Retention::Delete(reason_to_delete(rule)), Retention::KeepAlone);
                 continue;
             };
             if let Some(doubt) = cluster.doubt.as_ref().filter(|_| place == 0) {
@@ -128,6 +142,46 @@ fn reason_by_rule(
     }
 }
 
+/// `seen` has the periods of newer snapshots.
+fn reason_by_periods(
+    rule: RetentionRule,
+    manifest: &SnapshotManifest,
+    seen: &mut [Vec<String>; 4],
+) -> Option<String> {
+    let Some(taken) = taken_at(manifest) else {
+        return (rule.periods != [0; 4]).then(|| "the time when it was saved is unknown".into());
+    };
+    let mut reasons = Vec::new();
+    for (((name, format), most), seen) in PERIODS.into_iter().zip(rule.periods).zip(seen) {
+        let period = taken.strftime(format).to_string();
+        if seen.len() < most && !seen.contains(&period) {
+            reasons.push(format!("the {name} {period}"));
+            seen.push(period);
+        }
+    }
+    (!reasons.is_empty()).then(|| format!("the last of {}", reasons.join(", ")))
+}
+
+/// The first moments of the days that are kept are rebuilt from a snapshot before them.
+fn reason_by_changes(
+    rule: RetentionRule,
+    newest_first: &[Candidate<'_>],
+    place: usize,
+    now: Timestamp,
+) -> Option<String> {
+    let by_age = RetentionRule { keep_days: Some(rule.keep_days?), ..RetentionRule::default() };
+    let is_base = |one: &Candidate<'_>| {
+        one.manifest.history.is_some() && reason_by_rule(by_age, 0, one.manifest, now).is_none()
+    };
+    let is_needed = place > 0 && newest_first.iter().position(is_base) == Some(place);
+    is_needed.then(|| {
+        format!(
+            "the oldest moments of the last {} begin with it",
+            format_count(by_age.keep_days.unwrap_or_default(), "day")
+        )
+    })
+}
+
 /// Where the position went back, another history begins: it never has the old data, however far it gets. Its first snapshot
 /// stays too, because only that shows the step to the next run.
 fn reason_by_history(newest_first: &[Candidate<'_>], place: usize) -> Option<String> {
@@ -172,6 +226,7 @@ fn describe_last_before(fall: &str) -> String {
 
 fn reason_to_delete(rule: RetentionRule) -> String {
     match (rule.keep, rule.keep_days) {
+        _ if rule.periods != [0; 4] => "no rule keeps it".to_owned(),
         (Some(keep), Some(days)) => {
             format!(
                 "not among the newest {keep} of its cluster, and older than {}",
@@ -190,7 +245,7 @@ mod tests {
     use crate::facts::BackendKind;
     use crate::offline::ClusterTraits;
 
-    const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None };
+    const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None, periods: [0; 4] };
 
     fn now() -> Timestamp {
         "2026-11-24T12:00:00Z".parse().expect("a time")
@@ -205,6 +260,52 @@ mod tests {
         let fates = plan_prune(&store, rule, now(), &mut |kept| intact(&kept.file));
         let goes = store.kept.iter().zip(fates).filter(|(_, fate)| matches!(fate, Retention::Delete(_)));
         goes.map(|(kept, _)| kept.file.clone()).collect()
+    }
+
+    #[test]
+    fn periods_keep_their_last_snapshot_however_many_there_are() {
+        let at = |time: &str| {
+            with_manifest(
+                time,
+                SnapshotManifest { taken_at: format!("2026-{time}:00Z"), ..sample_manifest(5, 1) },
+            )
+        };
+        let times = [
+            "11-24T11:40",
+            "11-24T11:20",
+            "11-24T10:59",
+            "11-24T09:00",
+            "11-22T23:00",
+            "11-22T01:00",
+            "11-21T08:00",
+            "10-31T08:00",
+            "10-01T08:00",
+            "09-30T08:00",
+        ];
+        let deleted = |periods| {
+            deleted_files(times.map(at).into(), RetentionRule { periods, ..Default::default() }, |_| true)
+        };
+        let left = |periods| {
+            times
+                .into_iter()
+                .filter(|time| !deleted(periods).contains(&(*time).to_owned()))
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(left([2, 0, 0, 0]), ["11-24T11:40", "11-24T10:59"]);
+        assert_eq!(left([0, 3, 0, 0]), ["11-24T11:40", "11-22T23:00", "11-21T08:00"]);
+        assert_eq!(left([0, 0, 3, 0]), ["11-24T11:40", "11-22T23:00", "10-31T08:00"]);
+        assert_eq!(left([2, 0, 0, 3]), ["11-24T11:40", "11-24T10:59", "10-31T08:00", "09-30T08:00"]);
+    }
+
+    #[test]
+    fn kept_days_keep_the_snapshot_from_which_their_first_moments_are_rebuilt() {
+        let aged = |days| {
+            let mut one = stored_snapshot(&format!("{days}"), "a", days, now());
+            one.manifest.iter_mut().for_each(|manifest| manifest.history = Some("h".into()));
+            one
+        };
+        let rule = RetentionRule { keep_days: Some(2), ..Default::default() };
+        assert_eq!(deleted_files([0, 1, 3, 4].map(aged).into(), rule, |_| true), ["4"]);
     }
 
     fn with_manifest(file: &str, manifest: SnapshotManifest) -> StoredSnapshot {
@@ -239,7 +340,7 @@ mod tests {
             let saved = [("a0", "a", 0), ("a1", "a", 1), ("b3", "b", 3), ("a9", "a", 9), ("b20", "b", 20)];
             saved.map(|(file, cluster, days)| stored_snapshot(file, cluster, days, now())).to_vec()
         };
-        let rule = |keep, keep_days| RetentionRule { keep, keep_days };
+        let rule = |keep, keep_days| RetentionRule { keep, keep_days, periods: [0; 4] };
         assert_eq!(deleted_files(all(), rule(Some(1), None), |_| true), ["a1", "a9", "b20"]);
         assert_eq!(deleted_files(all(), rule(None, Some(7)), |_| true), ["a9", "b20"]);
         assert_eq!(deleted_files(all(), rule(Some(2), Some(7)), |_| true), ["a9"]);

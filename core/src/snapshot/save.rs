@@ -2,7 +2,7 @@
 
 mod choose;
 mod failures;
-mod own_files;
+pub(crate) mod own_files;
 
 pub use choose::{ChooseError, MemberChoice, SnapshotCandidate, choose_member, rank_candidates};
 
@@ -333,6 +333,9 @@ impl SaveRun<'_> {
             taken_at: at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
             duration_ms: ms,
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
+            stored: None,
+            history: None,
+            fingerprint: None,
         }
     }
 }

@@ -10,6 +10,8 @@ use std::fs::DirEntry;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// Where a repository has the changes between its snapshots.
+pub const CHANGES_DIR: &str = "quorate-changes";
 /// Levels of subdirectories: `HOST/YEAR/MONTH/DAY`.
 const MAX_DEPTH: usize = 4;
 /// No further subdirectory is opened after so many entries.
@@ -103,6 +105,7 @@ fn list_entries(dir: &Path) -> io::Result<Vec<DirEntry>> {
         entries.iter().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
     let described: BTreeSet<&str> =
         names.iter().flat_map(|name| [name.as_str(), strip_packing_suffixes(name)]).collect();
+    entries.retain(|entry| entry.file_name() != CHANGES_DIR);
     entries.retain(|entry| {
         !entry
             .file_name()

@@ -43,6 +43,13 @@ pub struct ServerFiles {
     pub log_dir: Option<PathBuf>,
 }
 
+impl ServerFiles {
+    pub(crate) fn find_log_dir(&self, config: Option<&ServerConfig>) -> PathBuf {
+        let in_config = || config?.settings.get("dataLogDir").map(PathBuf::from);
+        self.log_dir.clone().or_else(in_config).unwrap_or_else(|| self.data_dir.clone())
+    }
+}
+
 /// Copies the files of a server into a new directory in `dir`, and verifies them together.
 pub async fn copy_server_files(
     disk: &dyn ServerDisk,
@@ -141,13 +148,7 @@ impl<'a> FileCopy<'a> {
     async fn copy_all(&mut self, files: &ServerFiles) -> Result<(), SaveError> {
         let config = self.disk.find_config(files, self.deadline).await?;
         let is_log_dir_known = files.log_dir.is_some() || config.is_some();
-        let log_dir = match (&files.log_dir, &config) {
-            (Some(dir), _) => dir.clone(),
-            (None, Some(config)) => {
-                config.settings.get("dataLogDir").map_or_else(|| files.data_dir.clone(), PathBuf::from)
-            }
-            (None, None) => files.data_dir.clone(),
-        };
+        let log_dir = files.find_log_dir(config.as_ref());
         let snapshot = self.copy_newest_snapshot(&files.data_dir.join(VERSION_DIR)).await?;
         let logs = self.copy_logs(&log_dir.join(VERSION_DIR), snapshot.zxid).await?;
         if logs.is_empty() && !is_log_dir_known {
@@ -330,7 +331,10 @@ impl KeySource for ZookeeperNodes {
             .ok_or_else(|| Damage::new(Location::File, format!("{} has no snapshot", dir.display())))?;
         let take: &mut NodeHandler<'_> = &mut |path, written| {
             let state = written.map(|(zxid, time)| hash_parts(&[&zxid.to_le_bytes(), &time.to_le_bytes()]));
-            take(path, state);
+            // Each server writes this node when it starts, without a transaction.
+            if path != b"/zookeeper/config" {
+                take(path, state);
+            }
         };
         read_snapshot_nodes(&FileSource::open(&path).map_err(unreadable)?, compression, take)?;
         logs.sort();
@@ -342,7 +346,7 @@ impl KeySource for ZookeeperNodes {
 }
 
 /// All files below a directory, sorted by path. Each is synced.
-pub(super) fn describe_files(root: &Path) -> io::Result<Vec<SnapshotFile>> {
+pub(crate) fn describe_files(root: &Path) -> io::Result<Vec<SnapshotFile>> {
     let mut files = Vec::new();
     let mut dirs = vec![PathBuf::new()];
     while let Some(below) = dirs.pop() {

@@ -80,7 +80,7 @@ pub fn read_store(dir: &Path, now: Timestamp) -> io::Result<SnapshotStore> {
             store.kept.extend(read_stored_snapshot(dir, name, now)?);
         }
     }
-    store.kept.sort_by(|a, b| (sort_key(b), &a.file).cmp(&(sort_key(a), &b.file)));
+    store.sort_newest_first();
     Ok(store)
 }
 
@@ -98,28 +98,40 @@ fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Op
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     };
-    let (manifest, mut trouble) = match read_manifest(&path) {
-        Ok(manifest) => (manifest, None),
-        Err(error) if NewerFormat::find_in(&error).is_some() => (None, Some(error.to_string())),
-        Err(error) => (None, Some(format!("its manifest cannot be used: {error}"))),
-    };
-    if manifest.is_none() && trouble.is_none() && !name.ends_with(".db") {
-        return Ok(None);
+    Ok(StoredSnapshot::new(name, size_bytes, read_manifest(&path), now))
+}
+
+impl StoredSnapshot {
+    /// `None` for a file that has neither a manifest nor the name of a snapshot.
+    pub(crate) fn new(
+        name: &str,
+        size_bytes: u64,
+        manifest: io::Result<Option<SnapshotManifest>>,
+        now: Timestamp,
+    ) -> Option<StoredSnapshot> {
+        let (manifest, mut trouble) = match manifest {
+            Ok(manifest) => (manifest, None),
+            Err(error) if NewerFormat::find_in(&error).is_some() => (None, Some(error.to_string())),
+            Err(error) => (None, Some(format!("its manifest cannot be used: {error}"))),
+        };
+        if manifest.is_none() && trouble.is_none() && !name.ends_with(".db") {
+            return None;
+        }
+        if let Some((saved, _)) =
+            manifest.as_ref().map(SnapshotManifest::describe_file).filter(|(saved, _)| *saved != size_bytes)
+        {
+            trouble = Some(format!("{saved} bytes were saved"));
+        }
+        let age = |manifest: &SnapshotManifest| Some(now.as_second() - taken_at(manifest)?.as_second());
+        Some(StoredSnapshot {
+            file: name.to_owned(),
+            size_bytes,
+            age_seconds: manifest.as_ref().and_then(age),
+            verified: trouble.is_none() && manifest.as_ref().is_some_and(|manifest| manifest.verified),
+            manifest,
+            trouble,
+        })
     }
-    if let Some(manifest) = &manifest
-        && manifest.content.size_bytes != size_bytes
-    {
-        trouble = Some(format!("{} bytes were saved", manifest.content.size_bytes));
-    }
-    let age = |manifest: &SnapshotManifest| Some(now.as_second() - taken_at(manifest)?.as_second());
-    Ok(Some(StoredSnapshot {
-        file: name.to_owned(),
-        size_bytes,
-        age_seconds: manifest.as_ref().and_then(age),
-        verified: trouble.is_none() && manifest.as_ref().is_some_and(|manifest| manifest.verified),
-        manifest,
-        trouble,
-    }))
 }
 
 /// Bytes of all files below a directory.
@@ -133,11 +145,15 @@ pub(super) fn count_bytes(dir: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-pub(super) fn taken_at(manifest: &SnapshotManifest) -> Option<Timestamp> {
+pub(crate) fn taken_at(manifest: &SnapshotManifest) -> Option<Timestamp> {
     manifest.taken_at.parse().ok()
 }
 
 impl SnapshotStore {
+    pub(crate) fn sort_newest_first(&mut self) {
+        self.kept.sort_by(|a, b| (sort_key(b), &a.file).cmp(&(sort_key(a), &b.file)));
+    }
+
     pub fn find_other_files(&self, now: Timestamp) -> io::Result<OtherFiles> {
         let kept = self.kept.iter().map(|kept| &kept.file);
         let listed: BTreeSet<&String> = kept.chain(&self.orphans).collect();
@@ -182,12 +198,12 @@ impl SnapshotStore {
     /// Whether a snapshot is still byte for byte what was saved.
     pub fn is_intact(&self, kept: &StoredSnapshot) -> bool {
         let Some(manifest) = &kept.manifest else { return false };
-        if !manifest.content.files.is_empty() {
+        if manifest.stored.is_none() && !manifest.content.files.is_empty() {
             return describe_files(&self.dir.join(&kept.file))
                 .is_ok_and(|files| files == manifest.content.files);
         }
         let read = FileSource::open(&self.dir.join(&kept.file)).map(|source| read_digest(&source));
-        matches!(read, Ok(Ok((_, sha256))) if sha256 == manifest.content.sha256)
+        matches!(read, Ok(Ok((_, sha256))) if sha256 == manifest.describe_file().1)
     }
 
     /// Removes a snapshot and then its manifest: a run that is killed between leaves a manifest, which the next one
@@ -225,10 +241,10 @@ impl SnapshotStore {
 }
 
 #[cfg(test)]
-pub(super) mod testing {
+pub(crate) mod testing {
     use super::*;
 
-    pub(in crate::snapshot) fn sample_manifest(revision: i64, keys: u64) -> SnapshotManifest {
+    pub(crate) fn sample_manifest(revision: i64, keys: u64) -> SnapshotManifest {
         let manifest = serde_json::json!({
             "schema": MANIFEST_SCHEMA, "file": "f", "cluster": "c", "cluster_id": "a", "member": "n1",
             "member_id": "1", "endpoint": "http://n1:2379", "role": "follower", "chosen": "", "revision": revision,
@@ -241,12 +257,7 @@ pub(super) mod testing {
     }
 
     /// A snapshot of `cluster` that is `days` old.
-    pub(in crate::snapshot) fn stored_snapshot(
-        file: &str,
-        cluster: &str,
-        days: i64,
-        now: Timestamp,
-    ) -> StoredSnapshot {
+    pub(crate) fn stored_snapshot(file: &str, cluster: &str, days: i64, now: Timestamp) -> StoredSnapshot {
         let taken_at = (now - jiff::SignedDuration::from_hours(days * 24)).to_string();
         let manifest =
             Some(SnapshotManifest { cluster_id: cluster.into(), taken_at, ..sample_manifest(5, 1) });

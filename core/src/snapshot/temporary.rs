@@ -100,6 +100,11 @@ impl TemporaryDirectory {
     pub(super) fn path(&self) -> &Path {
         self.dir.path()
     }
+
+    /// It then stays until abandoned files are removed beside it.
+    pub(super) fn disable_removal(&mut self) {
+        self.dir.disable_cleanup(true);
+    }
 }
 
 /// What gets its name by a rename.
@@ -135,7 +140,7 @@ impl TemporaryItem {
 }
 
 /// Makes what was renamed in `dir` durable.
-pub(super) fn sync_directory(dir: &Path) -> io::Result<()> {
+pub(crate) fn sync_directory(dir: &Path) -> io::Result<()> {
     trust::open_directory(dir)?.sync_all()
 }
 

@@ -21,7 +21,7 @@ use std::path::PathBuf;
 #[derive(Debug, Subcommand)]
 pub(super) enum DrillCommand {
     List(history::ListArgs),
-    Run(run::RunArgs),
+    Run(Box<run::RunArgs>),
     Due(history::DueArgs),
     Show(history::ShowArgs),
 }

@@ -2,6 +2,7 @@
 
 use super::progress::ProgressDisplay;
 use super::{EvidenceArgs, backends, formats, list_formats};
+use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
 use crate::cli::settings::{find_config_file, parse_backend, read_target};
 use crate::cli::{Context, block_on, files, recover};
 use crate::config::values::duration;
@@ -22,8 +23,8 @@ use crate::plan::journal::{self, JOURNAL_FILE};
 use crate::plan::runs::RunDirs;
 use crate::recover::planning::{OperatorInput, plan_recovery};
 use crate::render::{self, Page, Style};
-use crate::snapshot::backups::observe_backups;
-use crate::snapshot::identify_backend;
+use crate::repository::{ClusterFilter, is_bucket, needs_fetching, observe_backups};
+use crate::snapshot::{CHANGES_DIR, OpenedBackup, identify_backend};
 use crate::target::Target;
 use crate::value::format_hex;
 use crate::{interrupt, quote};
@@ -57,14 +58,18 @@ pub(in crate::cli) struct RunArgs {
     /// Scenario; `quorate drill list` describes them
     #[arg(value_name = "SCENARIO", value_parser = scenarios(), hide_possible_values = true)]
     scenario: String,
-    /// Snapshot that `restore` restores; it is only read
+    /// Snapshot or repository that `restore` restores; it is only read
     #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
     snapshot: Option<PathBuf>,
     /// Restore the newest snapshot of this cluster
     ///
-    /// From the directory `snapshots` of the config file.
+    /// From `snapshots` of the config file.
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
+    #[command(flatten)]
+    moment: MomentArgs,
+    #[command(flatten)]
+    keys: IdentityArgs,
     /// Run `restore` even if its server cannot be isolated
     ///
     /// A restored Consul connects to its peers and its Vault, and changes them. Use this only on a machine that cannot
@@ -126,7 +131,8 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
         find_scenario(&args.scenario).ok_or_else(|| Failure::usage("there is no such scenario"))?;
     let format = find_format(&args.output)?;
     let reports = parse_reports(args, context)?;
-    let request = prepare_drill(args, scenario, context)?;
+    let snapshot = find_snapshot(args, scenario, context)?;
+    let request = prepare_drill(args, scenario, snapshot.as_ref(), context)?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;
     let home = LabHome { state_dir, env: &context.env, cwd: &context.cwd };
     let what = format!("This starts, breaks and removes the lab {}.", request.lab);
@@ -179,11 +185,37 @@ fn exit_code(verdict: DrillVerdict) -> u8 {
     }
 }
 
+struct GivenSnapshot {
+    path: PathBuf,
+    /// Set if `path` is a temporary copy.
+    fetched: Option<OpenedBackup>,
+}
+
+/// A file that needs no key is left to the drill: damage is its result.
+fn fetch_snapshot(
+    path: PathBuf,
+    cluster: ClusterFilter<'_>,
+    args: &RunArgs,
+    context: &Context,
+) -> Result<GivenSnapshot, Failure> {
+    if !args.moment.is_given() && !needs_fetching(&path, context.now()) {
+        return Ok(GivenSnapshot { path, fetched: None });
+    }
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    reader.cluster = cluster;
+    let backup = reader.fetch(&path, args.moment.to_moment(context)?)?.backup;
+    Ok(GivenSnapshot { path: backup.path().to_owned(), fetched: Some(backup) })
+}
+
 /// The snapshot to restore; `None` for a scenario that needs none.
-fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Result<Option<PathBuf>, Failure> {
+fn find_snapshot(
+    args: &RunArgs,
+    scenario: &Scenario,
+    context: &Context,
+) -> Result<Option<GivenSnapshot>, Failure> {
     let slug = scenario.slug;
     if !scenario.needs.contains(&Requirement::Snapshot) {
-        return match args.snapshot.is_some() || args.cluster.is_some() {
+        return match args.snapshot.is_some() || args.cluster.is_some() || args.moment.is_given() {
             true => Err(Failure::usage("--snapshot and --cluster work only with the scenario `restore`")),
             false => Ok(None),
         };
@@ -192,10 +224,13 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
         return Err(Failure::usage(format!("{slug} uses one member: leave out --nodes")));
     }
     if let Some(path) = &args.snapshot {
-        let path = context.cwd.join(path);
+        let is_local = !is_bucket(path) && path.as_os_str() != "-";
+        let path = if is_local { context.cwd.join(path) } else { path.clone() };
         return match std::fs::metadata(&path) {
-            Ok(_) => Ok(Some(path)),
-            Err(error) => Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display()))),
+            Err(error) if is_local => {
+                Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display())))
+            }
+            _ => fetch_snapshot(path, ClusterFilter::Any, args, context).map(Some),
         };
     }
     let Some(name) = &args.cluster else {
@@ -208,7 +243,12 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
     })?;
     let target = read_target(&config, name, context)?;
     let cluster = ClusterOrigin::from_target(&target, &context.host_name());
-    let backups = match observe_backups(&target, &cluster, context.now()) {
+    let has_moments =
+        |place: &&PathBuf| is_bucket(place) || args.moment.is_given() || place.join(CHANGES_DIR).is_dir();
+    if let Some(place) = target.snapshots.as_ref().filter(has_moments) {
+        return fetch_snapshot(place.clone(), ClusterFilter::Of(&cluster), args, context).map(Some);
+    }
+    let backups = match observe_backups(&target, &cluster, &context.repository_access(), context.now()) {
         Some(Observed::Known(backups)) => backups,
         Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
         None => {
@@ -235,15 +275,17 @@ fn find_snapshot(args: &RunArgs, scenario: &Scenario, context: &Context) -> Resu
                 .hint(format!("`{list}` names the files that are passed over")));
         }
     };
-    Ok(Some(context.cwd.join(&backups.dir).join(file)))
+    fetch_snapshot(context.cwd.join(&backups.dir).join(file), ClusterFilter::Any, args, context).map(Some)
 }
 
 fn prepare_drill(
     args: &RunArgs,
     scenario: &'static Scenario,
+    snapshot: Option<&GivenSnapshot>,
     context: &Context,
 ) -> Result<DrillRequest, Failure> {
-    let snapshot = find_snapshot(args, scenario, context)?;
+    let snapshot_name = snapshot.and_then(|given| given.fetched.as_ref()).map(OpenedBackup::name);
+    let snapshot = snapshot.map(|given| given.path.clone());
     let given = args.backend.as_deref().map(parse_backend).transpose()?;
     let saved = snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::Etcd));
     if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
@@ -271,6 +313,7 @@ fn prepare_drill(
         // Other users of this machine must not read the restored data.
         tls: args.tls || snapshot.is_some(),
         snapshot,
+        snapshot_name,
         allow_network: args.allow_network,
         keep: args.keep,
         verify_with: args.verify_with.clone(),

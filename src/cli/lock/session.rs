@@ -66,7 +66,7 @@ pub(in crate::cli) fn apply_renewal_pause(held: &mut HeldLock<'_>, context: &Con
 }
 
 /// Unique, and without anything that others must not read.
-fn make_holder() -> Result<String, Failure> {
+pub(in crate::cli) fn make_holder() -> Result<String, Failure> {
     let mut random = [0; 8];
     aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system returned no random bytes"))?;
     let random: String = random.iter().map(|byte| format!("{byte:02x}")).collect();

@@ -1,5 +1,6 @@
 //! Carrying a plan out, going on with one, going back.
 
+use super::fetched::remove_unused_copies;
 use super::planning::{PlannedRecovery, resolve_target};
 use super::{AbandonArgs, ResumeArgs, RunArgs};
 use crate::cli::Context;
@@ -19,6 +20,7 @@ use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::quote;
 use crate::render::{self, Page, Style};
 use crate::report::upkeep::list_held_members;
+use crate::snapshot::OpenedBackup;
 use crate::suggest::suggest_command;
 use crate::target::Target;
 
@@ -27,7 +29,7 @@ const PROMPT_ROWS: usize = 4;
 
 /// Asks, writes the plan down, and begins.
 pub(super) fn execute_new_run(
-    made: &PlannedRecovery,
+    made: PlannedRecovery,
     args: &RunArgs,
     run_dirs: &RunDirs,
     context: &Context,
@@ -35,6 +37,7 @@ pub(super) fn execute_new_run(
     let yes = args.yes;
     let consent = ask_consent(&made.plan, RunMode::Run, yes, context)?;
     let journal = begin_journal(&made.plan, run_dirs, context)?;
+    made.fetched.into_iter().for_each(OpenedBackup::leave_files);
     let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?;
     let work = RunSession {
         plan: &made.plan,
@@ -44,7 +47,9 @@ pub(super) fn execute_new_run(
         yes,
         shows_steps: true,
     };
-    work.run_to_end(journal, &consent, run_dirs, context)
+    let ended = work.run_to_end(journal, &consent, run_dirs, context);
+    remove_unused_copies(&made.target, context);
+    ended
 }
 
 /// Goes on with a run, or back.
@@ -69,7 +74,9 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let driver = open_driver(&plan, &target, limits, context)?;
     let work =
         RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes, shows_steps: true };
-    work.run_to_end(journal, &consent, &run_dirs, context)
+    let ended = work.run_to_end(journal, &consent, &run_dirs, context);
+    remove_unused_copies(&target, context);
+    ended
 }
 
 pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {

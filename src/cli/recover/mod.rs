@@ -3,6 +3,7 @@
 mod commands;
 mod execute;
 
+mod fetched;
 mod planning;
 mod replacement;
 
@@ -68,11 +69,15 @@ struct PlanningArgs {
     /// OLD is then taken for dead. On the new machine, etcd must be installed with a unit that starts it as NAME.
     #[arg(long, value_name = "OLD=NAME,URL", value_parser = replacement::parse_replacement)]
     replace: Vec<replacement::Replacement>,
-    /// Recover from this snapshot
+    /// Recover from this snapshot, or from a repository
     ///
-    /// Use it if no disk has newer data.
+    /// Use it if no disk has newer data. Of a repository, the newest moment is rebuilt, or that of --to-time.
     #[arg(long, value_name = "FILE")]
     snapshot: Option<std::path::PathBuf>,
+    #[command(flatten)]
+    moment: super::backup_source::MomentArgs,
+    #[command(flatten)]
+    keys: super::backup_source::IdentityArgs,
     /// Accept a snapshot that was saved from another cluster
     ///
     /// Also needed if all members have moved to other addresses. A snapshot of etcd must still list the members of this
@@ -339,7 +344,7 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let _cluster = run_dirs.lock_cluster(&made.plan.cluster_id)?;
     refuse_unfinished_recovery(&run_dirs, &made.target, Some(&made.plan.cluster_id), false)?;
     context.print_page(|page| render::recover::write_plan(&made.plan, page))?;
-    execute::execute_new_run(&made, args, &run_dirs, context)
+    execute::execute_new_run(made, args, &run_dirs, context)
 }
 
 fn rehearse_plan(

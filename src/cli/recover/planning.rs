@@ -14,7 +14,7 @@ use crate::plan::runs::RunDirs;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, Surroundings, leave_to_distribution, plan_recovery,
 };
-use crate::snapshot::find_saved_name;
+use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::{offline, quote};
 
 use crate::target::Target;
@@ -24,6 +24,8 @@ use std::path::Path;
 pub(super) struct PlannedRecovery {
     pub(super) plan: Plan,
     pub(super) target: Target,
+    /// The plain copy of a backup that the plan reads.
+    pub(super) fetched: Option<OpenedBackup>,
 }
 
 /// The one cluster that is meant.
@@ -56,7 +58,9 @@ pub(super) fn make_plan(
     }
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     check_options(args, target.backend)?;
-    refuse_newer_files(&target, args.snapshot.as_deref(), context)?;
+    let fetched = super::fetched::fetch_backup(&target, args, purpose, context)?;
+    let snapshot = fetched.as_ref().map(OpenedBackup::path).or(args.snapshot.as_deref());
+    refuse_newer_files(&target, snapshot, context)?;
     for replacement in &args.replace {
         block_on(replacement.declare(&mut target))??;
     }
@@ -68,7 +72,7 @@ pub(super) fn make_plan(
             dead,
             assume_no_jobs: args.assume_no_jobs,
             assume_paused: args.assume_paused,
-            snapshot: args.snapshot.as_deref(),
+            snapshot,
             allow_foreign_snapshot: args.allow_foreign_snapshot,
             replacements: &replacements,
             alone: args.alone,
@@ -90,13 +94,23 @@ pub(super) fn make_plan(
         planned => planned,
     };
     let planned = leave_to_distribution(planned, &target);
-    match planned {
-        Ok(plan) => {
-            Ok(PlannedRecovery { plan: commands::complete_commands_to_add(plan, &target, context), target })
+    let failure = match planned {
+        Ok(mut plan) => {
+            let describe = |backup: &OpenedBackup| {
+                format!(
+                    "The backup is {}. {} Its plain copy is removed when the run has ended.",
+                    backup.name(),
+                    backup.note()
+                )
+            };
+            plan.notes.extend(fetched.as_ref().map(describe));
+            let plan = commands::complete_commands_to_add(plan, &target, context);
+            return Ok(PlannedRecovery { plan, target, fetched });
         }
-        Err(PlanningError::Failed(failure)) => Err(failure),
-        Err(PlanningError::Refused(refusal)) => Err(explain_refusal(&refusal, &target, context)),
-    }
+        Err(PlanningError::Failed(failure)) => failure,
+        Err(PlanningError::Refused(refusal)) => explain_refusal(&refusal, &target, context),
+    };
+    Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
 }
 
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.

@@ -51,17 +51,16 @@ impl ComparedContent {
 }
 
 impl ComparedFile {
-    pub(super) fn read(path: &Path, context: &Context) -> Result<ComparedFile, Failure> {
-        let backup = OpenedBackup::open(path)?;
+    pub(super) fn read(backup: OpenedBackup, context: &Context) -> Result<ComparedFile, Failure> {
+        let name = backup.name();
         let files = backup.read_files(ReadOptions { log_dir: None, now: context.now() })?;
         let verdict = files.verdict();
         let compared = match files {
             FileFacts::Etcd(files) => read_etcd(*files)?,
             _ if verdict == FilesVerdict::Damaged => None,
-            FileFacts::Consul(files) => read_consul(path, backup.path(), *files)?,
+            FileFacts::Consul(files) => read_consul(&name, backup.path(), *files)?,
             FileFacts::Zookeeper(files) => read_zookeeper(backup.path(), &files),
         };
-        let name = path.display().to_string();
         let (position, keys, content) = compared.ok_or_else(|| {
             let details = quote::command_line("quorate snapshot verify", &[&name]);
             Failure::failed(format!("{name} is damaged or incomplete"))
@@ -99,10 +98,10 @@ fn read_etcd(files: EtcdFiles) -> Result<Option<ReadContent>, Failure> {
     Ok(Some((position, count, ComparedContent::Etcd(Box::new(ComparedDatabase { database, members, keys })))))
 }
 
-fn read_consul(path: &Path, unpacked: &Path, files: ConsulFiles) -> Result<Option<ReadContent>, Failure> {
+fn read_consul(name: &str, unpacked: &Path, files: ConsulFiles) -> Result<Option<ReadContent>, Failure> {
     if files.kind != ConsulFilesKind::Archive {
         let what = files.kind.name();
-        return Err(Failure::usage(format!("{}: this is a {what}, not an archive", path.display()))
+        return Err(Failure::usage(format!("{name}: this is a {what}, not an archive"))
             .hint("give files that `quorate snapshot save` or `consul snapshot save` wrote"));
     }
     let keys = ComparedContent::Consul(ConsulKeys(FileSource::open(unpacked)?));

@@ -3,6 +3,9 @@
 use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
+use crate::cli::backup_source::{
+    BackupReader, GivenTime, IdentityArgs, MomentArgs, choose_moment, parse_position, parse_time,
+};
 use crate::cli::settings::{Settings, hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
@@ -11,6 +14,7 @@ use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::Database;
 use crate::format::etcd::compute_hash_kv;
 use crate::render::{self, Page};
+use crate::repository::{Moment, needs_fetching};
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
 use crate::suggest::suggest_command;
@@ -28,23 +32,36 @@ use std::time::Duration;
 /// never values. Of Consul, the key-value store is compared; of ZooKeeper, all nodes that are not ephemeral. An etcd
 /// cluster: compares the hash of all data of each member at the revision of the snapshot. The member must not have
 /// compacted that revision.
+///
+/// With --from-time or --from-revision, it compares two moments of one repository.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(
-    override_usage = "quorate snapshot diff [OPTIONS] FILE FILE|TARGET",
+    override_usage = "quorate snapshot diff [OPTIONS] FILE FILE|TARGET\n       quorate snapshot diff [OPTIONS] REPOSITORY --from-time TIME [--to-time TIME]",
     after_long_help = "Examples:\n  \
     quorate snapshot diff monday.db tuesday.db\n  \
     quorate snapshot diff backup.db prod-etcd\n  \
+    quorate snapshot diff s3://backups/prod --from-time '1h ago' --to-time '5m ago'\n  \
     quorate snapshot diff backup.db --endpoints https://10.0.0.1:2379 \\\n    --cacert ca.pem\n\n\
     Exit codes: 0 equal · 1 different · 2 a file is damaged, or a member does not answer · 3 cannot be \
     compared · 64 usage, or not a snapshot"
 )]
 pub(in crate::cli) struct DiffArgs {
-    /// Snapshot
+    /// Snapshot or repository
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
     target: TargetArgs,
+    /// With a repository: the first moment, such as 2026-03-01T14:03:00Z or "10m ago"
+    #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
+    from_time: Option<GivenTime>,
+    /// With a repository: the first revision, raft index or zxid
+    #[arg(long, value_name = "N", value_parser = parse_position, conflicts_with = "from_time", hide_short_help = true)]
+    from_revision: Option<i64>,
+    #[command(flatten)]
+    moment: MomentArgs,
+    #[command(flatten)]
+    keys: IdentityArgs,
     /// Number of keys to show
     #[arg(long, default_value = "20", value_name = "N")]
     examples: usize,
@@ -114,14 +131,25 @@ pub(crate) struct MemberDiff {
 }
 
 pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure> {
-    let file = ComparedFile::read(&args.file, context)?;
-    let report = match args.target.targets.as_slice() {
-        [other]
-            if Path::new(other).is_file() || is_path(other) || is_snapshot_directory(Path::new(other)) =>
-        {
-            compare_files(&file, &ComparedFile::read(Path::new(other), context)?, args)?
+    let now = context.now();
+    let (from, to) =
+        (choose_moment(args.from_time, args.from_revision, now)?, args.moment.to_moment(context)?);
+    let reader = BackupReader::new(&args.keys, context)?;
+    let read = |path: &Path, moment| ComparedFile::read(reader.fetch(path, moment)?.backup, context);
+    let is_backup = |path: &Path| path.is_file() || is_snapshot_directory(path) || needs_fetching(path, now);
+    let other = match args.target.targets.as_slice() {
+        [other] if is_path(other) || is_backup(other.as_ref()) => Some(Path::new(other)),
+        [] if from != Moment::Newest && args.target.endpoints.is_empty() => Some(args.file.as_path()),
+        _ if to != Moment::Newest => {
+            return Err(Failure::usage("--to-time and --to-revision are the moment of the second side")
+                .hint("give the moment of the first one with --from-time or --from-revision"));
         }
-        _ => compare_with_cluster(&file, args, context)?,
+        _ => None,
+    };
+    let file = read(&args.file, from)?;
+    let report = match other {
+        Some(other) => compare_files(&file, &read(other, to)?, args)?,
+        None => compare_with_cluster(&file, args, context)?,
     };
     context.answer(args.output, &report, |page| write_report(&report, page))?;
     Ok(match report.verdict {

@@ -4,16 +4,17 @@
 mod choice_tests;
 mod compared;
 mod diff;
-
+mod follow;
 mod progress;
+mod rebuild;
 mod save;
-
+mod sealed;
 mod split;
 mod store;
-
 mod verify;
 
 pub(crate) use diff::DiffReport;
+pub(crate) use rebuild::RebuildReport;
 pub(crate) use save::SaveReport;
 pub(crate) use store::{ListReport, PruneReport};
 
@@ -24,6 +25,8 @@ use clap::Subcommand;
 #[derive(Debug, Subcommand)]
 pub(super) enum SnapshotCommand {
     Save(save::SaveArgs),
+    Follow(follow::FollowArgs),
+    Rebuild(rebuild::RebuildArgs),
     Verify(verify::VerifyArgs),
     Inspect(verify::InspectArgs),
     Diff(diff::DiffArgs),
@@ -34,6 +37,8 @@ pub(super) enum SnapshotCommand {
 pub(super) fn run_snapshot_command(snapshot: &SnapshotCommand, context: &Context) -> Result<u8, Failure> {
     match snapshot {
         SnapshotCommand::Save(args) => save::run_save(args, context),
+        SnapshotCommand::Follow(args) => follow::run_follow(args, context),
+        SnapshotCommand::Rebuild(args) => rebuild::run_rebuild(args, context),
         SnapshotCommand::Verify(args) => verify::run_verify(args, context),
         SnapshotCommand::Inspect(args) => verify::run_inspect(args, context),
         SnapshotCommand::Diff(args) => diff::run_diff(args, context),

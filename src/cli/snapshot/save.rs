@@ -1,6 +1,7 @@
 //! `quorate snapshot save`: a member's state into a file that is proven before it has its name.
 
 use super::progress::SaveDisplay;
+use super::sealed::{RecipientArgs, SealedOutput};
 use super::split::check_one_cluster;
 use crate::backend::{self, ObserveOptions};
 use crate::cli::settings::{Settings, hide_argument, load_config, load_settings};
@@ -9,6 +10,7 @@ use crate::config::values::duration;
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::render::{self, Page};
+use crate::repository::is_bucket;
 use crate::snapshot::save::{SaveOptions, SaveRun, SavedSnapshot};
 use crate::snapshot::{SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files};
 use crate::value::format_bytes;
@@ -25,18 +27,23 @@ use std::time::Duration;
 /// all its checksums and records are verified; its manifest is FILE.json. This works without a quorum: one remaining
 /// member is enough. A snapshot of ZooKeeper is a data directory, with which a server starts.
 ///
+/// In a bucket, or with --encrypt-to, it is compressed with zstd after it was verified in $TMPDIR. - is standard output.
+///
 /// Warns if the revision is lower than in the previous snapshot in the directory, or if less than half of the keys
 /// or bytes are left.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(
-    override_usage = "quorate snapshot save [OPTIONS] [TARGET] [FILE|DIR]",
+    override_usage = "quorate snapshot save [OPTIONS] [TARGET] [FILE|DIR|URL|-]",
     after_long_help = "Examples:\n  \
     quorate snapshot save prod-etcd /var/backups/etcd/\n  \
     quorate snapshot save etcd://10.0.0.1:2379,10.0.0.2:2379 backup.db\n  \
     quorate snapshot save prod-etcd --from n2 --to before-upgrade.db\n  \
     quorate snapshot save prod-etcd /var/backups/etcd/ --all-members\n  \
-    quorate snapshot save prod-zk /var/backups/zookeeper/\n\n\
+    quorate snapshot save prod-zk /var/backups/zookeeper/\n  \
+    quorate snapshot save prod-etcd s3://backups/prod-etcd --encrypt-to age1…\n\n\
+    URL is s3://BUCKET/PREFIX, gs://… or az://…; keys and endpoint come from variables such as AWS_ACCESS_KEY_ID and \
+    AWS_ENDPOINT_URL.\n\n\
     Without FILE or DIR, the snapshot is saved in the current directory. End DIR with a slash: without it, a directory \
     that does not exist is taken as FILE.\n\n\
     etcd: if authentication is enabled, logging in with a password needs a quorum; a client certificate with CN=root \
@@ -60,6 +67,8 @@ pub(in crate::cli) struct SaveArgs {
     /// Save one snapshot per member to DIR
     #[arg(long, conflicts_with = "from")]
     all_members: bool,
+    #[command(flatten)]
+    recipients: RecipientArgs,
     /// Rename an existing FILE, then save
     ///
     /// Its manifest is renamed too. Nothing is deleted.
@@ -103,12 +112,20 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
         context.notify(&render::escape(&line));
     }
     let place = place.unwrap_or_else(|| PathBuf::from("."));
-    crate::cli::files::check_destination(&place, context)?;
-    let place = resolve_destination(&place, &target.name, args)?;
-    let swept =
-        remove_abandoned_files(place.directory()).iter().map(|path| path.display().to_string()).collect();
-    // A directory that takes files need not be readable.
-    let earlier = read_store(place.directory(), context.now()).map(|store| store.kept).unwrap_or_default();
+    let output = choose_output(&place, &target.name, args, context)?;
+    let (place, swept, earlier) = match &output {
+        Output::Plain(place) => {
+            let swept = remove_abandoned_files(place.directory());
+            // A directory that takes files need not be readable.
+            let earlier =
+                read_store(place.directory(), context.now()).map(|store| store.kept).unwrap_or_default();
+            (place.clone(), swept.iter().map(|path| path.display().to_string()).collect(), earlier)
+        }
+        Output::Sealed(sealed) => {
+            let (swept, earlier) = sealed.prepare(context)?;
+            (sealed.to_scratch(&target.name), swept, earlier)
+        }
+    };
     let options = ObserveOptions {
         timeout: args.timeout,
         deep: false,
@@ -150,6 +167,13 @@ pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed("interrupted: nothing was saved")),
         }
     })?;
+    let saved = match &output {
+        Output::Plain(_) => saved,
+        Output::Sealed(sealed) => saved.and(sealed.deliver(&mut report.snapshots, context)),
+    };
+    if matches!(&output, Output::Sealed(sealed) if sealed.is_stdout()) {
+        return saved.map(|()| 0);
+    }
     if saved.is_ok() || !report.snapshots.is_empty() {
         context.answer(args.output, &report, |page| write_report(&report, page))?;
     }
@@ -173,6 +197,7 @@ fn parse_target_and_output(
     }
     let is_place = match target.targets.as_slice() {
         [] => return Ok((target, None)),
+        [only] if only == "-" || is_bucket(only.as_ref()) => true,
         [only] if only.contains("://") => false,
         [only] => only.contains(['/', '.']) && !load_config(context)?.clusters.contains_key(only),
         [_, _] => true,
@@ -180,6 +205,44 @@ fn parse_target_and_output(
     };
     let place = if is_place { target.targets.pop().map(PathBuf::from) } else { None };
     Ok((target, place))
+}
+
+enum Output {
+    Plain(SnapshotDestination),
+    Sealed(Box<SealedOutput>),
+}
+
+fn choose_output(place: &Path, cluster: &str, args: &SaveArgs, context: &Context) -> Result<Output, Failure> {
+    let recipients = args.recipients.read(cluster, context)?;
+    let sealed = if place == Path::new("-") {
+        if args.all_members || args.output == OutputFormat::Json {
+            return Err(Failure::usage("standard output takes one snapshot, and nothing else")
+                .hint("leave out --all-members and -o json, or give a directory"));
+        }
+        SealedOutput::to_stdout(recipients, context)?
+    } else if place.to_string_lossy().contains("://") && !place.exists() {
+        SealedOutput::to_repository(place, None, recipients, context)?
+    } else {
+        crate::cli::files::check_destination(place, context)?;
+        let local = resolve_destination(place, cluster, args)?;
+        match &local {
+            _ if recipients.is_empty() => return Ok(Output::Plain(local)),
+            SnapshotDestination::File(path) if path.exists() => {
+                return Err(Failure::refused(format!(
+                    "{} exists, and --force renames only for a plain snapshot",
+                    path.display()
+                ))
+                .hint("give another name, or a directory"));
+            }
+            SnapshotDestination::File(path) => {
+                SealedOutput::to_repository(local.directory(), path.file_name(), recipients, context)?
+            }
+            SnapshotDestination::Directory { dir, .. } => {
+                SealedOutput::to_repository(dir, None, recipients, context)?
+            }
+        }
+    };
+    Ok(Output::Sealed(Box::new(sealed)))
 }
 
 fn resolve_destination(place: &Path, cluster: &str, args: &SaveArgs) -> Result<SnapshotDestination, Failure> {

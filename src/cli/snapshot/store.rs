@@ -5,24 +5,27 @@ use crate::cli::{Context, OutputFormat};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::render::{self, Page, escape};
-use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, plan_prune, read_store};
+use crate::repository::{ChangesFate, Repository, Span};
+use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, plan_prune};
+use crate::value::{format_count, format_rfc3339};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
-use std::io;
 use std::path::{Path, PathBuf};
 
-/// List the snapshots in a directory
+/// List the snapshots in a directory or a bucket
 ///
 /// Recognises snapshots by their first bytes, also in subdirectories and inside gzip, zstd, zip and tar. VERIFIED means that the snapshot was verified when it was saved and
 /// still has the same length. `quorate snapshot verify` reads it again.
+///
+/// Where `quorate snapshot follow` writes, it also shows the spans in which any moment can be rebuilt, and the gaps between them.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot list /var/backups/etcd\n  \
     quorate snapshot list /backup -o json | jq '.snapshots[0].age_seconds'\n\n\
     Exit codes: 0 listed · 2 the directory cannot be read · 64 usage")]
 pub(in crate::cli) struct ListArgs {
-    /// Directory, or a cluster that has `snapshots` in the config file
+    /// Directory, s3://BUCKET/PREFIX, or a cluster that has `snapshots` in the config file
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
     /// Output: table or json
@@ -30,7 +33,7 @@ pub(in crate::cli) struct ListArgs {
     output: OutputFormat,
 }
 
-/// Delete old snapshots in a directory
+/// Delete old snapshots in a directory or a bucket
 ///
 /// Without --yes, only shows what would be deleted. Deletes only snapshots that quorate saved, with their
 /// manifests, and never the newest valid one of a cluster. Rules apply to each cluster; a snapshot is kept if one
@@ -38,21 +41,38 @@ pub(in crate::cli) struct ListArgs {
 ///
 /// Clusters are told apart by the ids and addresses in the manifests, not by name. The last snapshot before a fall
 /// is kept: the revision went back, or less than half of the keys or bytes are left.
+///
+/// --keep and --keep-days also keep the changes that were shipped after a snapshot, so each of their moments can be rebuilt. The
+/// other rules keep only the last snapshot of each period, in UTC; periods without one do not count.
 #[derive(Debug, Args)]
+#[command(group(clap::ArgGroup::new("rule").required(true).multiple(true)))]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot prune /var/backups/etcd --keep 7\n  \
-    quorate snapshot prune /var/backups/etcd --keep 3 --keep-days 14 --yes\n\n\
+    quorate snapshot prune /var/backups/etcd --keep 3 --keep-days 14 --yes\n  \
+    quorate snapshot prune s3://backups/prod --keep-days 2 --keep-daily 14 --yes\n\n\
     Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 64 usage")]
 pub(in crate::cli) struct PruneArgs {
-    /// Directory
+    /// Directory, s3://BUCKET/PREFIX, or a cluster that has `snapshots` in the config file
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Keep the newest N of each cluster
-    #[arg(long, value_name = "N", required_unless_present = "keep_days", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     /// Keep those younger than D days
-    #[arg(long, value_name = "D", value_parser = clap::value_parser!(u32).range(1..=36500))]
+    #[arg(long, value_name = "D", group = "rule", value_parser = clap::value_parser!(u32).range(1..=36500))]
     keep_days: Option<u32>,
+    /// Keep the last one of each of N hours
+    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
+    keep_hourly: Option<u32>,
+    /// Keep the last one of each of N days
+    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
+    keep_daily: Option<u32>,
+    /// Keep the last one of each of N weeks
+    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
+    keep_weekly: Option<u32>,
+    /// Keep the last one of each of N months
+    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
+    keep_monthly: Option<u32>,
     /// Delete them; without it, only list them
     #[arg(long)]
     yes: bool,
@@ -74,6 +94,8 @@ pub(crate) struct ListReport {
     pub(crate) orphans: Vec<String>,
     /// Other entries of the directory, each as `NAME (what it is)`.
     pub(crate) passed_over: Vec<String>,
+    /// Times in which any moment can be rebuilt, the oldest first.
+    pub(crate) spans: Vec<Span>,
 }
 
 /// `snapshot prune -o json`.
@@ -102,27 +124,20 @@ pub(crate) struct PrunedFile {
     pub(crate) why: String,
 }
 
-fn unreadable_directory(dir: &Path, error: &io::Error) -> Failure {
-    Failure::failed(format!("cannot read {}: {error}", dir.display()))
-}
-
-fn open_store(dir: &Path, context: &Context) -> Result<SnapshotStore, Failure> {
-    read_store(dir, context.now()).map_err(|error| unreadable_directory(dir, &error))
-}
-
 /// A directory wins over a cluster of the same name.
-fn find_directory(given: &Path, context: &Context) -> PathBuf {
+pub(super) fn find_repository(given: &Path, context: &Context) -> PathBuf {
     let declared = || load_config(context).ok()?.clusters.remove(given.to_str()?)?.snapshots;
     (!given.exists()).then(declared).flatten().unwrap_or_else(|| given.to_owned())
 }
 
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let store = open_store(&find_directory(&args.dir, context), context)?;
-    let others =
-        store.find_other_files(context.now()).map_err(|error| unreadable_directory(&store.dir, &error))?;
+    let repository = Repository::open(&find_repository(&args.dir, context), &context.repository_access())?;
+    let (store, others) = repository.read_all(context.now())?;
+    let others = others?;
     let report = ListReport {
         schema: "quorate.snapshot-list/v1",
         dir: store.dir.display().to_string(),
+        spans: repository.list_spans(&store)?,
         snapshots: store.list_with(others.snapshots),
         orphans: store.orphans,
         passed_over: others.passed_over,
@@ -136,6 +151,7 @@ fn write_list_report(report: &ListReport, page: &mut Page) {
         true => writeln!(page, "There is no snapshot in {}", escape(&report.dir)),
         false => render::write_stored_snapshots(&report.snapshots, page),
     }
+    write_spans(&report.spans, page);
     let shown = page.visible_rows(report.passed_over.len(), MAX_PASSED_OVER);
     for entry in &report.passed_over[..shown] {
         page.field("passed over", entry);
@@ -143,12 +159,36 @@ fn write_list_report(report: &ListReport, page: &mut Page) {
     page.more_rows(report.passed_over.len() - shown, "files");
 }
 
+fn write_spans(spans: &[Span], page: &mut Page) {
+    if !spans.is_empty() {
+        writeln!(page);
+    }
+    for (at, span) in spans.iter().enumerate() {
+        let (from, to) = (format_rfc3339(span.from.time), format_rfc3339(span.to.time));
+        let before =
+            spans[..at].iter().filter(|other| other.cluster == span.cluster).map(|other| other.to.time).max();
+        if let Some(end) = before.filter(|end| *end < span.from.time) {
+            page.field("gap", &format!("{} to {from}", format_rfc3339(end)));
+        }
+        page.field(
+            "any moment",
+            &format!("{from} to {to}: {}, {} to {}", span.cluster, span.from.position, span.to.position),
+        );
+    }
+}
+
 pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failure> {
-    let store = open_store(&args.dir, context)?;
+    let (place, now) = (find_repository(&args.dir, context), context.now());
+    let repository = &Repository::open(&place, &context.repository_access())?;
+    let (store, others) = repository.read_all(now)?;
     // They are only named: an error there must not stop the pruning.
-    let others = store.find_other_files(context.now()).unwrap_or_default();
-    let rule = RetentionRule { keep: args.keep.map(|keep| keep as usize), keep_days: args.keep_days };
-    let fates = plan_prune(&store, rule, context.now(), &mut |kept| store.is_intact(kept));
+    let others = others.unwrap_or_default();
+    let periods = [args.keep_hourly, args.keep_daily, args.keep_weekly, args.keep_monthly]
+        .map(|count| count.unwrap_or_default() as usize);
+    let rule =
+        RetentionRule { keep: args.keep.map(|keep| keep as usize), keep_days: args.keep_days, periods };
+    let fates = plan_prune(&store, rule, now, &mut |kept| repository.is_intact(&store, kept));
+    let changes = repository.plan_prune_changes(&store, &fates, now)?;
     let consent = if args.yes {
         let question = ConsentRequest { what: "deletes snapshots", word: "", yes: true };
         Some(Consent::obtain(question, |_| Ok(None))?)
@@ -160,7 +200,7 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         .kept
         .iter()
         .zip(fates)
-        .map(|(kept, fate)| prune_snapshot(&store, kept, fate, consent))
+        .map(|(kept, fate)| prune_snapshot(repository, &store, kept, fate, consent))
         .collect();
     snapshots.extend(others.snapshots.into_iter().map(|other| PrunedFile {
         file: other.file,
@@ -168,10 +208,11 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         fate: "keep",
         why: "not a file that quorate saved in this directory".to_owned(),
     }));
-    snapshots.extend(store.orphans.iter().map(|name| prune_orphan(&store, name, consent)));
+    snapshots.extend(store.orphans.iter().map(|name| prune_orphan(repository, &store, name, consent)));
+    snapshots.extend(changes.iter().flat_map(|fate| prune_changes(repository, fate, consent)));
     let report = PruneReport {
         schema: "quorate.snapshot-prune/v1",
-        dir: args.dir.display().to_string(),
+        dir: place.display().to_string(),
         dry_run: !args.yes,
         snapshots,
     };
@@ -181,15 +222,16 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
 }
 
 fn prune_snapshot(
+    repository: &Repository,
     store: &SnapshotStore,
     kept: &StoredSnapshot,
     fate: Retention,
     consent: Option<&Consent>,
 ) -> PrunedFile {
     let (fate, why) = match (fate, consent) {
-        (Retention::Keep(why), _) => ("keep", why),
+        (Retention::Keep(why) | Retention::KeepAlone(why), _) => ("keep", why),
         (Retention::Delete(why), None) => ("delete", why),
-        (Retention::Delete(why), Some(consent)) => match store.delete_snapshot(consent, kept) {
+        (Retention::Delete(why), Some(consent)) => match repository.delete_snapshot(consent, store, kept) {
             Ok(()) => ("deleted", why),
             Err(error) => ("failed", error.to_string()),
         },
@@ -197,9 +239,40 @@ fn prune_snapshot(
     PrunedFile { file: kept.file.clone(), size_bytes: kept.size_bytes, fate, why }
 }
 
-fn prune_orphan(store: &SnapshotStore, name: &str, consent: Option<&Consent>) -> PrunedFile {
+/// One row for the segments of a history that stay, and one for the others.
+fn prune_changes(
+    repository: &Repository,
+    changes: &ChangesFate,
+    consent: Option<&Consent>,
+) -> Vec<PrunedFile> {
+    let row =
+        |size_bytes, fate, why| PrunedFile { file: format!("{}/", changes.name), size_bytes, fate, why };
+    let describe = |count: usize, whose| {
+        format!("{} of changes that {whose} kept moment needs", format_count(count as u64, "file"))
+    };
+    let mut rows = Vec::new();
+    if changes.kept.0 > 0 {
+        rows.push(row(changes.kept.1, "keep", describe(changes.kept.0, "a")));
+    }
+    if !changes.unused.is_empty() {
+        let (fate, why) = match consent.map(|consent| repository.delete_changes(consent, changes)) {
+            None => ("delete", describe(changes.unused.len(), "no")),
+            Some(Ok(())) => ("deleted", describe(changes.unused.len(), "no")),
+            Some(Err(error)) => ("failed", error.to_string()),
+        };
+        rows.push(row(changes.unused_bytes, fate, why));
+    }
+    rows
+}
+
+fn prune_orphan(
+    repository: &Repository,
+    store: &SnapshotStore,
+    name: &str,
+    consent: Option<&Consent>,
+) -> PrunedFile {
     let why = "a manifest whose snapshot is gone".to_owned();
-    let (fate, why) = match consent.map(|consent| store.delete_orphan(consent, name)) {
+    let (fate, why) = match consent.map(|consent| repository.delete_orphan(consent, store, name)) {
         None => ("delete", why),
         Some(Ok(())) => ("deleted", why),
         Some(Err(error)) => ("failed", error.to_string()),

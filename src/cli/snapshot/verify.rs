@@ -1,5 +1,6 @@
 //! `quorate snapshot verify` and `inspect`: files of any system, read completely.
 
+use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
 use crate::cli::inspect::{print_files, read_all_files, verdict_exit_code};
 use crate::cli::{Context, OutputFormat};
 use crate::facts::FileFacts;
@@ -7,33 +8,26 @@ use crate::failure::Failure;
 use crate::offline::{FilesReport, SnapshotReport};
 use crate::render::FilesDetail;
 use clap::Args;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Verify a snapshot: digest, all pages, all records
 ///
 /// Reads a snapshot or data directory of etcd, ZooKeeper or Consul completely and changes nothing. For etcd, also
 /// shows what else a restore brings back: alarms, users, leases, and the encryption keys that Kubernetes needs.
 ///
-/// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again.
+/// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again. So is one that is encrypted
+/// (--identity) or in a bucket. Of a repository, the newest moment is rebuilt and verified.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot verify backup.db\n  \
     quorate snapshot verify backup.db -o json | jq '.revision, .keys'\n  \
     quorate snapshot verify consul.snap\n  \
+    quorate snapshot verify s3://backups/prod-etcd --identity key.txt\n  \
     quorate snapshot verify /var/lib/zookeeper\n\n\
     Exit codes: 0 valid · 2 damaged · 3 not completely readable · 64 not a snapshot")]
 pub(in crate::cli) struct VerifyArgs {
-    /// Snapshot, database or data directory
-    #[arg(value_name = "PATH")]
-    path: PathBuf,
-    /// Log directory, if it is separate
-    ///
-    /// The value of --wal-dir (etcd) or dataLogDir (ZooKeeper).
-    #[arg(long, value_name = "DIR", hide_short_help = true)]
-    wal_dir: Option<PathBuf>,
-    /// Output: table or json
-    #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
-    output: OutputFormat,
+    #[command(flatten)]
+    read: ReadArgs,
 }
 
 /// Show the content of a snapshot: members, keys, users, alarms
@@ -43,7 +37,13 @@ pub(in crate::cli) struct VerifyArgs {
     quorate snapshot inspect backup.db -o json | jq '.prefixes'\n\n\
     Exit codes: 0 valid · 2 damaged · 3 not completely readable · 64 not a snapshot")]
 pub(in crate::cli) struct InspectArgs {
-    /// Snapshot, database or data directory
+    #[command(flatten)]
+    read: ReadArgs,
+}
+
+#[derive(Debug, Args)]
+struct ReadArgs {
+    /// Snapshot, database, data directory or repository; - is standard input
     #[arg(value_name = "PATH")]
     path: PathBuf,
     /// Log directory, if it is separate
@@ -51,6 +51,10 @@ pub(in crate::cli) struct InspectArgs {
     /// The value of --wal-dir (etcd) or dataLogDir (ZooKeeper).
     #[arg(long, value_name = "DIR", hide_short_help = true)]
     wal_dir: Option<PathBuf>,
+    #[command(flatten)]
+    keys: IdentityArgs,
+    #[command(flatten)]
+    moment: MomentArgs,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
@@ -58,28 +62,29 @@ pub(in crate::cli) struct InspectArgs {
 
 pub(super) fn run_verify(args: &VerifyArgs, context: &Context) -> Result<u8, Failure> {
     let schema = "quorate.snapshot-verify/v1";
-    verify_files((&args.path, args.wal_dir.as_deref()), schema, FilesDetail::Summary, args.output, context)
+    verify_files(&args.read, schema, FilesDetail::Summary, context)
 }
 
 pub(super) fn run_inspect(args: &InspectArgs, context: &Context) -> Result<u8, Failure> {
     let schema = "quorate.snapshot-inspect/v1";
-    verify_files((&args.path, args.wal_dir.as_deref()), schema, FilesDetail::Full, args.output, context)
+    verify_files(&args.read, schema, FilesDetail::Full, context)
 }
 
 /// `etcd_schema` is the name of the document for files of etcd.
 fn verify_files(
-    (path, log_dir): (&Path, Option<&Path>),
+    args: &ReadArgs,
     etcd_schema: &'static str,
     detail: FilesDetail,
-    output: OutputFormat,
     context: &Context,
 ) -> Result<u8, Failure> {
     let now = context.now();
-    let files = read_all_files(path, log_dir, now)?;
+    let fetched =
+        BackupReader::new(&args.keys, context)?.fetch(&args.path, args.moment.to_moment(context)?)?;
+    let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
         FileFacts::Zookeeper(_) | FileFacts::Consul(_) => FilesReport::new(&files, now),
     };
-    print_files(&files, &document, detail, output, context)?;
+    print_files(&files, &document, detail, args.output, context)?;
     Ok(verdict_exit_code(files.verdict()))
 }

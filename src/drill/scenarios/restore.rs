@@ -70,7 +70,8 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let lab = drill.read_lab()?;
     check_version(&saved.files, &lab.version)?;
     let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
-    let name = saved.backup.relabel_text(saved.files.path());
+    let name =
+        drill.request.snapshot_name.clone().unwrap_or_else(|| saved.backup.relabel_text(saved.files.path()));
     let began = drill.timeline.add_event(&format!("the restore of {name} begins"));
     drill.log(&format!("restoring {name} into {}", member.name));
     let restored = drill.system.restore(drill, member, &saved.files);

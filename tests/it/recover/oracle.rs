@@ -103,7 +103,7 @@ pub(super) fn keys(endpoint: &str, options: Option<ConnectOptions>) -> BTreeSet<
     })
 }
 
-pub(super) fn runtime() -> tokio::runtime::Runtime {
+pub(crate) fn runtime() -> tokio::runtime::Runtime {
     quorate::transport::tls::install_provider();
     tokio::runtime::Runtime::new().expect("a runtime")
 }

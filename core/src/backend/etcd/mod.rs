@@ -1,6 +1,7 @@
 //! etcd 3.4 to 3.7, with and without TLS, client certificates and authentication.
 
 mod auth;
+pub mod changes;
 mod commit;
 mod connect;
 mod discover;

@@ -40,6 +40,16 @@ impl Zookeeper {
         observe_through(self, None, options).await
     }
 
+    /// The last transaction that the server has applied, which is committed. Fails unless it is in a quorum.
+    pub async fn fetch_applied_zxid(&self, endpoint: &str, deadline: Deadline) -> Result<u64, String> {
+        let address = self.member_address(endpoint).map_err(|error| error.to_string())?;
+        match query::query_srvr(self, &address, deadline).await.map_err(|trouble| trouble.to_string())? {
+            ServingState::Serving(srvr) if !srvr.read_only => Ok(srvr.zxid),
+            ServingState::Mute => Err("its whitelist does not allow srvr".into()),
+            ServingState::Serving(_) | ServingState::NotServing { .. } => Err("it is not in a quorum".into()),
+        }
+    }
+
     /// Whether the server answers that it does not serve. That costs it less than to refuse a session.
     pub async fn reports_no_service(&self, endpoint: &str, deadline: Deadline) -> bool {
         let Ok(address) = self.member_address(endpoint) else { return false };

@@ -11,10 +11,12 @@ mod cursor;
 mod freelist;
 mod walk;
 mod edit;
+mod append;
 mod head;
 #[cfg(test)]
 pub(in crate::format) mod fixtures;
 
+pub use append::{AppendError, GrowingDatabase, TreeBuilder};
 pub use cursor::{Cursor, TreeItem};
 pub use edit::EditedDatabase;
 pub use head::{HeadBlocks, ParsedHead};

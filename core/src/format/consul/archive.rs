@@ -93,12 +93,24 @@ pub fn read_archive(source: &dyn Source) -> Result<SnapshotContents, NotASnapsho
 
 /// Reads the keys of an archive, each with a hash of all that is stored of it.
 pub fn read_archive_keys(source: &dyn Source, take: &mut dyn FnMut(&[u8], u64)) -> Result<(), Damage> {
+    read_state_file(source, |input| state::read_keys(input, take))
+}
+
+/// The same for two archives between which nothing was changed.
+pub fn read_archive_fingerprint(source: &dyn Source) -> Result<[u8; 32], Damage> {
+    read_state_file(source, super::fingerprint::read_fingerprint)
+}
+
+fn read_state_file<T>(
+    source: &dyn Source,
+    read: impl FnOnce(&mut dyn BufRead) -> Result<T, MsgpackError>,
+) -> Result<T, Damage> {
     let mut bytes = BufReader::with_capacity(CHUNK, SourceReader::new(source));
     let compressed = bytes.fill_buf().is_ok_and(|first| first.starts_with(&[0x1f, 0x8b]));
     let read = if compressed {
-        find_keys(&mut BufReader::with_capacity(CHUNK, MultiGzDecoder::new(bytes)), take)
+        find_state_file(&mut BufReader::with_capacity(CHUNK, MultiGzDecoder::new(bytes)), read)
     } else {
-        find_keys(&mut bytes, take)
+        find_state_file(&mut bytes, read)
     };
     read.map_err(|stop| match stop {
         ReadStop::Form(damage) => damage,
@@ -107,11 +119,14 @@ pub fn read_archive_keys(source: &dyn Source, take: &mut dyn FnMut(&[u8], u64)) 
     })
 }
 
-fn find_keys(input: &mut dyn BufRead, take: &mut dyn FnMut(&[u8], u64)) -> Result<(), ReadStop> {
+fn find_state_file<T>(
+    input: &mut dyn BufRead,
+    read: impl FnOnce(&mut dyn BufRead) -> Result<T, MsgpackError>,
+) -> Result<T, ReadStop> {
     let mut archive = TarReader::new(input);
     while let Some(file) = archive.next_file()? {
         if file.name == STATE_FILE {
-            let read = state::read_keys(&mut BufReader::with_capacity(CHUNK, &mut archive), take);
+            let read = read(&mut BufReader::with_capacity(CHUNK, &mut archive));
             return read.map_err(|error| match error {
                 MsgpackError::Input(error) => ReadStop::Input(error),
                 MsgpackError::Form(damage) => ReadStop::Form(damage),

@@ -2,6 +2,7 @@
 //! JSON.
 
 mod archive;
+mod fingerprint;
 mod keys;
 mod kinds;
 mod last_seen;
@@ -21,8 +22,8 @@ mod wal;
 
 pub(crate) use archive::is_snapshot_file;
 pub use archive::{
-    META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_keys,
-    read_snapshot_files,
+    META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_fingerprint,
+    read_archive_keys, read_snapshot_files,
 };
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
 pub use log_entries::COMMAND_PART;

@@ -5,6 +5,7 @@ mod revision;
 mod newest_rows;
 mod new_database;
 mod raised_revision;
+mod appended_rows;
 mod buckets;
 mod digest;
 mod summary;
@@ -13,6 +14,7 @@ pub mod wal;
 mod snap;
 mod consistency;
 
+pub use appended_rows::{AppendedRows, encode_lease};
 pub use buckets::{
     AlarmRecord, AuthRecords, ConfState, DowngradeRecord, LeaseRecord, MemberRecord, MetaRecords,
     RolePermission, SystemRecords, UserRecord,

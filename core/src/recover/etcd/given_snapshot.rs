@@ -47,7 +47,12 @@ impl GivenSnapshot {
     ) -> Result<(), Refusal> {
         self.check_cluster(situation, common)?;
         let applied = self.copy.database.as_ref().and_then(|database| database.consistent_index);
+        let revision = self.copy.database.as_ref().map_or(0, |database| database.revision).cast_unsigned();
+        // A rebuilt snapshot keeps the index of the full one that it began with.
+        let is_behind =
+            |survivor: &Survivor<'_>| survivor.highest_revision().is_some_and(|highest| highest < revision);
         match (survivors.first(), applied) {
+            _ if survivors.iter().all(is_behind) => Ok(()),
             (Some(survivor), Some(index)) if survivor.last_entry().is_some_and(|last| last.index < index) => {
                 Ok(())
             }
@@ -60,9 +65,14 @@ impl GivenSnapshot {
                         .last_entry()
                         .map_or_else(|| "more".to_owned(), |last| format!("index {}", last.index)),
                     applied.unwrap_or(0),
-                    self.copy.database.as_ref().map_or(0, |database| database.revision)
+                    revision
                 ),
-                "Omit --snapshot: the member that is left has newer data.",
+                match survivor.revision() < revision {
+                    true => {
+                        "The member has a lower revision, but its log may go further. Omit --snapshot, and keep the snapshot to compare."
+                    }
+                    false => "Omit --snapshot: the member that is left has newer data.",
+                },
             )),
             (None, _) => Ok(()),
         }

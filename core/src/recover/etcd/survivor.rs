@@ -63,6 +63,15 @@ impl<'a> Survivor<'a> {
         self.status.map_or_else(|| on_disk().unwrap_or(0), |status| status.revision)
     }
 
+    /// With its whole log applied: an entry adds one revision at most.
+    pub(super) fn highest_revision(&self) -> Option<u64> {
+        let applied = match self.status {
+            Some(status) => status.raft_applied,
+            None => self.copy?.database.as_ref()?.consistent_index?,
+        };
+        Some(self.revision().saturating_add(self.last_entry()?.index.saturating_sub(applied)))
+    }
+
     /// Bytes of its database.
     pub(super) fn db_bytes(&self) -> u64 {
         let on_disk = self.site.and_then(|site| Some(site.disk.known()?.as_ref()?.db_bytes)).unwrap_or(0);

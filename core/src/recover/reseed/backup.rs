@@ -16,7 +16,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     if let Some(left) = chosen.survivors.first() {
         return Err(Refusal::new(
             RefusalRule::OlderSnapshot,
-            format!("{} is left, and has newer data than a snapshot", left.label()),
+            format!("{} is left, and may have newer data than the snapshot", left.label()),
             "Recover from it: leave out --snapshot.",
         ));
     }

@@ -69,7 +69,9 @@ fn check_entry(entry: &Entry<'_>, budget: &Budget) -> Result<(), WalkError> {
         return Err(WalkError::TooLarge);
     }
     match (&entry.path, entry.signature) {
-        (None, Signature::Empty | Signature::Unknown | Signature::Unsupported(_)) => Err(WalkError::Stopped),
+        (None, Signature::Empty | Signature::Unknown | Signature::Encrypted | Signature::Unsupported(_)) => {
+            Err(WalkError::Stopped)
+        }
         _ => Ok(()),
     }
 }

@@ -6,11 +6,10 @@ mod locate;
 mod relabel;
 pub(super) mod walk;
 
-use super::temporary::{TemporaryDirectory, remove_abandoned_files};
+use super::ClearTextDir;
 use crate::facts::{EtcdFiles, FileFacts, ZookeeperCompression};
 use crate::format::signature::{Packing, Signature};
 use crate::format::zookeeper::FileName;
-use crate::interrupt::RemovalOnSignal;
 use crate::offline::{
     self, ReadOptions, Unrecognised, find_newer_manifest, manifest_path, read_manifest, read_signature,
 };
@@ -55,9 +54,7 @@ struct Unpacked {
     /// Sentences.
     note: String,
     bytes: u64,
-    // In this order: the directory is gone before a signal stops removing it.
-    _dir: TemporaryDirectory,
-    _removal: RemovalOnSignal,
+    dirs: Vec<ClearTextDir>,
 }
 
 impl OpenedBackup {
@@ -72,7 +69,12 @@ impl OpenedBackup {
             return Ok(as_given);
         }
         let length = path.metadata().map_or(0, |about| about.len());
-        let limit = length.saturating_mul(MAX_RATIO).clamp(MIN_LIMIT_BYTES, MAX_LIMIT_BYTES);
+        // A database with many free pages compresses further.
+        let saved = read_manifest(path).ok().flatten().map_or(0, |manifest| manifest.content.size_bytes);
+        let limit = length
+            .saturating_mul(MAX_RATIO)
+            .max(saved.saturating_mul(2))
+            .clamp(MIN_LIMIT_BYTES, MAX_LIMIT_BYTES);
         let unpacked = unpack_backup(path, scratch, limit);
         // Its reader reports that as damage.
         if matches!(unpacked, Err(UnpackError::NoBackup(_))) && is_named_by_zookeeper(path) {
@@ -102,6 +104,39 @@ impl OpenedBackup {
                 }
             }
         })
+    }
+
+    /// For a backup that was brought into `dir`. `given` is what the user calls it.
+    pub(crate) fn keep_with(mut self, dir: ClearTextDir, given: &str) -> OpenedBackup {
+        let unpacked =
+            self.unpacked.get_or_insert(Unpacked { note: String::new(), bytes: 0, dirs: Vec::new() });
+        unpacked.dirs.push(dir);
+        self.rename(given)
+    }
+
+    /// Its files outlive this process, until abandoned files are removed where it was opened.
+    pub fn leave_files(self) {
+        self.unpacked.into_iter().flat_map(|unpacked| unpacked.dirs).for_each(ClearTextDir::leave);
+    }
+
+    /// Sentences that say where it is from.
+    pub fn note(&self) -> &str {
+        self.unpacked.as_ref().map_or("", |unpacked| &unpacked.note)
+    }
+
+    pub(crate) fn rename(self, given: &str) -> OpenedBackup {
+        OpenedBackup { given: given.into(), ..self }
+    }
+
+    /// What the user calls it.
+    pub fn name(&self) -> String {
+        self.given.display().to_string()
+    }
+
+    /// Sentences that say where it is from.
+    pub(crate) fn with_note(mut self, note: String) -> OpenedBackup {
+        self.unpacked.iter_mut().for_each(|unpacked| unpacked.note.clone_from(&note));
+        self
     }
 
     /// Where the backup is while this lives. Its manifest is beside it.
@@ -167,10 +202,7 @@ impl From<WalkError> for UnpackError {
 }
 
 fn unpack_backup(given: &Path, scratch: &Path, limit: u64) -> Result<OpenedBackup, UnpackError> {
-    remove_abandoned_files(scratch);
-    let scratch = scratch.canonicalize().map_err(WalkError::Output)?;
-    let dir = TemporaryDirectory::create(&scratch).map_err(WalkError::Output)?;
-    let removal = RemovalOnSignal::register(dir.path());
+    let dir = ClearTextDir::create_in(scratch).map_err(WalkError::Output)?;
     let budget = Budget::new(limit);
     let mut content = given.to_owned();
     let mut layers: Vec<Packing> = Vec::new();
@@ -199,8 +231,7 @@ fn unpack_backup(given: &Path, scratch: &Path, limit: u64) -> Result<OpenedBacku
     }
     let layers: Vec<&str> = layers.into_iter().map(Packing::name).collect();
     notes.insert(0, format!("Unpacked from {}.", layers.join(" and ")));
-    let unpacked =
-        Unpacked { note: notes.join(" "), bytes: limit - budget.left(), _dir: dir, _removal: removal };
+    let unpacked = Unpacked { note: notes.join(" "), bytes: limit - budget.left(), dirs: vec![dir] };
     Ok(OpenedBackup { given: given.to_owned(), content, unpacked: Some(unpacked) })
 }
 
@@ -229,8 +260,8 @@ pub fn find_saved_name(path: &Path) -> PathBuf {
 }
 
 /// The name that a file had before it was packed. Only for names: content decides what is unpacked.
-pub(super) fn strip_packing_suffixes(mut name: &str) -> &str {
-    const SUFFIXES: [&str; 7] = [".gz", ".zst", ".zstd", ".zip", ".tar", ".tgz", ".tzst"];
+pub(crate) fn strip_packing_suffixes(mut name: &str) -> &str {
+    const SUFFIXES: [&str; 8] = [".age", ".gz", ".zst", ".zstd", ".zip", ".tar", ".tgz", ".tzst"];
     while let Some(rest) = SUFFIXES.iter().find_map(|suffix| name.strip_suffix(suffix)) {
         name = rest;
     }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 const SAFE_SNAPSHOT_COMMAND: [u32; 3] = [3, 9, 4];
 
 /// From the config file, or for a server of this machine from its own settings.
-pub(super) fn find_server_files(
+pub(crate) fn find_server_files(
     target: &Target,
     facts: &Facts,
     member: &SnapshotCandidate,

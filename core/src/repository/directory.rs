@@ -1,0 +1,95 @@
+//! A directory as a repository. Its files are only for their owner.
+
+use super::{ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind};
+use crate::failure::Failure;
+use crate::snapshot::{Placement, TemporaryFile, sync_directory};
+use crate::{private, trust};
+use std::io::{self, BufWriter, ErrorKind, Read, Write};
+use std::path::{Path, PathBuf};
+
+pub(super) struct Directory(pub(super) PathBuf);
+
+fn explain(verb: &str, path: &Path, error: &io::Error) -> StoreError {
+    let kind = match error.kind() {
+        ErrorKind::NotFound => StoreErrorKind::Absent,
+        ErrorKind::AlreadyExists => StoreErrorKind::Exists,
+        ErrorKind::PermissionDenied => StoreErrorKind::Denied,
+        _ => StoreErrorKind::Other,
+    };
+    StoreError { kind, failure: Failure::failed(format!("cannot {verb} {}: {error}", path.display())) }
+}
+
+impl Objects for Directory {
+    fn list(&self, dir: &str) -> Result<ObjectList, StoreError> {
+        let path = self.0.join(dir);
+        let entries = match std::fs::read_dir(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound && self.0.is_dir() => {
+                return Ok(ObjectList::default());
+            }
+            entries => entries
+                .and_then(Iterator::collect::<io::Result<Vec<_>>>)
+                .map_err(|error| explain("read", &path, &error))?,
+        };
+        let mut list = ObjectList::default();
+        for entry in entries {
+            // One may be gone since it was listed.
+            let (Ok(name), Ok(about)) = (entry.file_name().into_string(), entry.metadata()) else { continue };
+            if about.is_dir() {
+                list.dirs.push(name);
+            } else if about.is_file() {
+                let written_at = about.modified().ok().and_then(|time| time.try_into().ok());
+                list.files.push(ObjectEntry { name, bytes: about.len(), written_at });
+            }
+        }
+        Ok(list)
+    }
+
+    fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError> {
+        let path = self.0.join(name);
+        let copied = trust::open_regular(&path)
+            .and_then(|file| io::copy(&mut file.take(limit.unwrap_or(u64::MAX)), into));
+        copied.map(drop).map_err(|error| explain("copy", &path, &error))
+    }
+
+    fn create(&self, name: &str, write: ObjectWriter<'_>, _: &mut dyn FnMut(&str)) -> Result<(), StoreError> {
+        let path = self.0.join(name);
+        let dir = path.parent().unwrap_or(&self.0);
+        let mut create = || {
+            // The repository itself is never created: its disk may not be mounted.
+            if self.0.is_dir() && !dir.is_dir() {
+                private::create_private_dir(dir)?;
+                dir.ancestors()
+                    .skip(1)
+                    .take_while(|above| above.starts_with(&self.0))
+                    .try_for_each(sync_directory)?;
+            }
+            let file = TemporaryFile::create(dir)?;
+            let mut into = BufWriter::new(file.file());
+            write(&mut into)?;
+            into.into_inner()?.sync_all()?;
+            match file.rename_to(&path)? {
+                Placement::Done => sync_directory(dir),
+                Placement::Occupied => Err(ErrorKind::AlreadyExists.into()),
+            }
+        };
+        create().map_err(|error| explain("write", &path, &error))
+    }
+
+    fn abort_upload(&self, _: &str, _: &str) -> Result<(), StoreError> {
+        Ok(())
+    }
+
+    fn delete(&self, names: &[String]) -> Result<(), StoreError> {
+        for name in names {
+            let path = self.0.join(name);
+            match std::fs::remove_file(&path) {
+                Err(error) if error.kind() != ErrorKind::NotFound => {
+                    return Err(explain("delete", &path, &error));
+                }
+                // It fails unless that was the last file of a history.
+                _ => drop(path.parent().filter(|_| name.contains('/')).map(std::fs::remove_dir)),
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,356 @@
+//! Brings what a user names as a backup to this machine, decrypted and unpacked: a file, standard input, an object, or a moment of a
+//! repository.
+
+use super::history::SpanEnd;
+use super::moment::{ClusterFilter, Moment, RebuiltMoment, Way};
+use super::rebuild::{AddedChanges, Rebuild};
+use super::{
+    Access, HashingWriter, Identities, Repository, SCRATCH_HINT, StoreErrorKind, create_scratch_dir,
+    is_bucket,
+};
+use crate::facts::BackendKind;
+use crate::failure::Failure;
+use crate::format::signature::Signature;
+use crate::offline::{SnapshotManifest, detect_backend, manifest_path, read_manifest, read_signature};
+use crate::snapshot::{
+    ClearTextDir, OpenedBackup, check_free_space, is_snapshot_directory, read_store, strip_packing_suffixes,
+};
+use crate::value::{format_count, format_rfc3339};
+use crate::{input, private, trust};
+use jiff::{SignedDuration, Timestamp};
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+
+const BUFFER_BYTES: usize = 1 << 20;
+
+/// A follower without changes reports once a minute.
+const QUIET_TIME: SignedDuration = SignedDuration::from_secs(70);
+
+pub struct BackupRequest<'a> {
+    pub access: &'a Access,
+    pub identities: &'a Identities,
+    pub moment: Moment,
+    pub cluster: ClusterFilter<'a>,
+    pub now: Timestamp,
+    /// Where the plain files are made, instead of `$TMPDIR`.
+    pub scratch: Option<&'a Path>,
+    /// Gets warnings.
+    pub notify: &'a dyn Fn(&str),
+}
+
+pub struct FetchedBackup {
+    pub backup: OpenedBackup,
+    /// `None` unless a repository was given.
+    pub rebuilt: Option<RebuiltMoment>,
+}
+
+/// Whether a directory has snapshots that quorate has saved, and is no data of a server itself.
+fn is_repository(path: &Path, now: Timestamp) -> bool {
+    let has_snapshots =
+        || read_store(path, now).is_ok_and(|store| store.kept.iter().any(|kept| kept.manifest.is_some()));
+    path.is_dir() && !is_snapshot_directory(path) && has_snapshots() && detect_backend(path).is_none()
+}
+
+/// Whether [`open_backup`] makes a copy that the given path does not lead to.
+pub fn needs_fetching(given: &Path, now: Timestamp) -> bool {
+    is_bucket(given)
+        || is_stdin(given)
+        || matches!(read_signature(given), Ok(Signature::Encrypted))
+        || is_repository(given, now)
+}
+
+fn is_stdin(given: &Path) -> bool {
+    input::is_stdin(given) && !given.is_file()
+}
+
+pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
+    let label = given.display().to_string();
+    let one = |backup| FetchedBackup { backup, rebuilt: None };
+    let object = find_object(given, request)?;
+    if object.is_none() && (is_bucket(given) || is_repository(given, request.now)) {
+        return Repository::open(given, request.access)?.rebuild_moment(request);
+    }
+    if request.moment != Moment::Newest {
+        return Err(Failure::usage(format!("{label} is no repository, so it has only one moment"))
+            .hint("give the directory or the prefix"));
+    }
+    if let Some((repository, name)) = object {
+        let manifest = repository
+            .read_manifest(&name)?
+            .map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
+        return Ok(one(repository.fetch_snapshot(&name, manifest.as_ref(), request)?));
+    }
+    if is_stdin(given) {
+        let scratch = request.create_scratch_dir()?;
+        let path = scratch.path().join("backup");
+        write_file(&path, |into| {
+            io::copy(&mut io::stdin().lock(), into).map(drop).map_err(describe_scratch_error)
+        })?;
+        return Ok(one(request.unpack(scratch, &path, "standard input", None)?));
+    }
+    if !matches!(read_signature(given), Ok(Signature::Encrypted)) {
+        return Ok(one(OpenedBackup::open(given)?));
+    }
+    let name = given.file_name().unwrap_or_default().to_string_lossy();
+    let dir = Repository::open(
+        given.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(".".as_ref()),
+        request.access,
+    )?;
+    let manifest = read_manifest(given).map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
+    Ok(one(dir.fetch_snapshot(&name, manifest.as_ref(), request)?))
+}
+
+/// `None` unless it is the URL of an object.
+fn find_object(given: &Path, request: &BackupRequest<'_>) -> Result<Option<(Repository, String)>, Failure> {
+    let parts = given.to_str().filter(|_| is_bucket(given)).and_then(|url| url.rsplit_once('/'));
+    let Some((above, name)) = parts.filter(|(above, name)| !above.ends_with('/') && !name.is_empty()) else {
+        return Ok(None);
+    };
+    let repository = Repository::open(above.as_ref(), request.access)?;
+    match repository.read_object(name, 1) {
+        Ok(_) => Ok(Some((repository, name.to_owned()))),
+        // A key may have its rights only below the prefix.
+        Err(error)
+            if matches!(error.kind, StoreErrorKind::Absent | StoreErrorKind::Denied)
+                && strip_packing_suffixes(name) == name =>
+        {
+            Ok(None)
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn describe_scratch_error(error: io::Error) -> Failure {
+    Failure::failed(format!("cannot write the backup to a temporary file: {error}")).hint(SCRATCH_HINT)
+}
+
+fn write_file<T>(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    let file = File::options()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)
+        .map_err(describe_scratch_error)?;
+    let mut into = BufWriter::with_capacity(BUFFER_BYTES, file);
+    let written = write(&mut into)?;
+    into.flush().map(|()| written).map_err(describe_scratch_error)
+}
+
+impl BackupRequest<'_> {
+    fn create_scratch_dir(&self) -> Result<ClearTextDir, Failure> {
+        self.scratch.map_or_else(create_scratch_dir, |parent| {
+            ClearTextDir::create_in(parent).map_err(describe_scratch_error)
+        })
+    }
+
+    /// `path` is in `scratch`.
+    fn unpack(
+        &self,
+        scratch: ClearTextDir,
+        path: &Path,
+        label: &str,
+        manifest: Option<&SnapshotManifest>,
+    ) -> Result<OpenedBackup, Failure> {
+        let mut path = path.to_owned();
+        if matches!(read_signature(&path), Ok(Signature::Encrypted)) {
+            let recipients = manifest
+                .and_then(|manifest| manifest.stored.as_ref())
+                .map_or(&[][..], |stored| &stored.recipients);
+            let mut plain = self.identities.decrypt(
+                label,
+                recipients,
+                BufReader::with_capacity(BUFFER_BYTES, trust::open_regular(&path)?),
+            )?;
+            let name =
+                path.file_name().unwrap_or_default().to_string_lossy().trim_end_matches(".age").to_owned();
+            private::create_private_dir(&scratch.path().join("decrypted"))?;
+            let encrypted = std::mem::replace(&mut path, scratch.path().join("decrypted").join(name));
+            let explain = |error: io::Error| match error.raw_os_error() {
+                Some(_) => describe_scratch_error(error),
+                None => Failure::failed(format!(
+                    "{label} is damaged, and cannot be decrypted: it has changed, or is cut"
+                )),
+            };
+            write_file(&path, |into| io::copy(&mut plain, into).map_err(explain))?;
+            std::fs::remove_file(encrypted)?;
+        }
+        if let Some(manifest) = manifest {
+            let plain = SnapshotManifest { stored: None, ..manifest.clone() };
+            private::write_private_file(&manifest_path(&path), &plain.to_bytes()?)?;
+        }
+        let opened = OpenedBackup::open_in(&path, scratch.path()).map_err(|error| {
+            let failure = Failure::from(error);
+            Failure { message: failure.message.replace(&*path.to_string_lossy(), label), ..failure }
+        })?;
+        if opened.path() != path {
+            std::fs::remove_file(&path)?;
+        }
+        Ok(opened.keep_with(scratch, label))
+    }
+}
+
+impl Repository {
+    fn fetch_snapshot(
+        &self,
+        name: &str,
+        manifest: Option<&SnapshotManifest>,
+        request: &BackupRequest<'_>,
+    ) -> Result<OpenedBackup, Failure> {
+        let label = self.name_file(name);
+        let label = label.strip_prefix("./").unwrap_or(&label);
+        let scratch = request.create_scratch_dir()?;
+        let path = scratch.path().join(name);
+        if let Some(manifest) = manifest {
+            if let Some(stored) = manifest.stored.as_ref().filter(|_| manifest.is_encrypted()) {
+                request.identities.require_any(label, &stored.recipients)?;
+            }
+            let needed = manifest.content.size_bytes.saturating_add(manifest.describe_file().0);
+            check_free_space(scratch.path(), needed)
+                .map_err(|error| Failure::failed(error.to_string()).hint(SCRATCH_HINT))?;
+        }
+        let changed = || {
+            Failure::failed(format!(
+                "{label} has changed since it was saved: its SHA-256 differs from its manifest"
+            ))
+            .hint("use another snapshot")
+        };
+        match manifest.filter(|manifest| manifest.stored.is_none() && !manifest.content.files.is_empty()) {
+            Some(manifest) => {
+                self.fetch_directory(name, manifest, &path)?.then_some(()).ok_or_else(changed)?
+            }
+            None => {
+                let (bytes, sha256) = self.fetch_file(name, &path)?;
+                if manifest.is_some_and(|manifest| manifest.describe_file() != (bytes, &sha256)) {
+                    return Err(changed());
+                }
+            }
+        }
+        Ok(request.unpack(scratch, &path, label, manifest)?.with_note(format!("Read from {label}.")))
+    }
+
+    /// Returns its length and its SHA-256.
+    fn fetch_file(&self, name: &str, to: &Path) -> Result<(u64, String), Failure> {
+        write_file(to, |into| {
+            let mut hashed = HashingWriter::new(into);
+            self.objects.fetch(name, None, &mut hashed)?;
+            Ok(hashed.finish())
+        })
+    }
+
+    /// A plain snapshot of ZooKeeper. Returns whether it is as it was saved.
+    fn fetch_directory(&self, name: &str, manifest: &SnapshotManifest, to: &Path) -> Result<bool, Failure> {
+        for file in &manifest.content.files {
+            if !Path::new(&file.path).components().all(|part| matches!(part, std::path::Component::Normal(_)))
+            {
+                return Ok(false);
+            }
+            let path: PathBuf = to.join(&file.path);
+            private::create_private_dir(path.parent().unwrap_or(to))?;
+            if self.fetch_file(&format!("{name}/{}", file.path), &path)?
+                != (file.size_bytes, file.sha256.clone())
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn rebuild_moment(&self, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
+        let store = self.read_snapshots(request.now)?;
+        let mut ways = self.find_ways(&store, request.cluster, request.moment)?.into_iter().peekable();
+        while let Some(way) = ways.next() {
+            match self.fetch_snapshot(way.file, Some(way.base), request) {
+                Ok(backup) => return self.add_changes(backup, &way, request),
+                Err(failure) if ways.peek().is_some() && failure.message.contains("has changed") => {
+                    (request.notify)(&format!(
+                        "warning: {}; beginning with the snapshot before it",
+                        failure.message
+                    ));
+                }
+                Err(failure) => return Err(failure),
+            }
+        }
+        Err(Failure::failed(format!("{} has no snapshot for that moment", self.place)))
+    }
+
+    fn add_changes(
+        &self,
+        backup: OpenedBackup,
+        way: &Way<'_>,
+        request: &BackupRequest<'_>,
+    ) -> Result<FetchedBackup, Failure> {
+        let (base, path) = (way.base, backup.path());
+        let backend = base.content.backend;
+        let rebuild =
+            Rebuild { repository: self, identities: request.identities, way, moment: request.moment };
+        let (added, content) = match (way.run.clone(), backend) {
+            (None, _) | (_, BackendKind::Consul) => {
+                (AddedChanges { position: base.content.revision, ..Default::default() }, base.content.clone())
+            }
+            (Some(run), _) => {
+                // It no longer describes the files.
+                std::fs::remove_file(manifest_path(path))?;
+                if backend == BackendKind::Etcd {
+                    rebuild.extend_database(path, run)?
+                } else {
+                    rebuild.extend_directory(path, run)?
+                }
+            }
+        };
+        let time = added
+            .time_ms
+            .and_then(|ms| Timestamp::from_millisecond(ms).ok())
+            .or_else(|| base.taken_at.parse().ok());
+        let moment = SpanEnd::new(backend, time.unwrap_or(way.complete_at), added.position);
+        let mut manifest =
+            SnapshotManifest { content, stored: None, history: None, fingerprint: None, ..base.clone() };
+        manifest.file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let mut note = format!("It is {}", self.name_file(way.file));
+        if added.count > 0 {
+            note = format!(
+                "{note}, with {} up to {}",
+                format_count(added.count, "change"),
+                format_rfc3339(moment.time)
+            );
+            manifest.taken_at = format_rfc3339(moment.time);
+            manifest.chosen = format!("rebuilt from {}", way.file);
+            (manifest.others, manifest.behind_entries, manifest.znodes) = (Vec::new(), 0, None);
+        }
+        private::write_private_file(&manifest_path(path), &manifest.to_bytes()?)?;
+        let earlier_because = explain_earlier(way, request.moment, &added, request.now);
+        earlier_because.iter().for_each(|why| (request.notify)(&format!("warning: {why}")));
+        let rebuilt = RebuiltMoment {
+            base: self.name_file(way.file),
+            changes: added.count,
+            moment,
+            hash_revision: added.hash_revision,
+            earlier_because,
+        };
+        let label = format!("{} at {}", self.place, rebuilt.moment.position);
+        Ok(FetchedBackup {
+            backup: backup.rename(&label).with_note(format!("{note}.")),
+            rebuilt: Some(rebuilt),
+        })
+    }
+}
+
+fn explain_earlier(way: &Way<'_>, moment: Moment, added: &AddedChanges, now: Timestamp) -> Option<String> {
+    let is_earlier = match moment {
+        Moment::Newest => false,
+        Moment::Position(position) => added.position < position,
+        Moment::Time(time) if way.run.is_some() => {
+            !added.is_reached && time.min(now).duration_since(way.end.0) > QUIET_TIME
+        }
+        Moment::Time(time) => time > way.complete_at,
+    };
+    let end = SpanEnd::new(way.base.content.backend, way.end.0, added.position);
+    is_earlier.then(|| match way.run {
+        Some(_) => format!("the changes end before that moment, at {} on {}: that is used", end.position, format_rfc3339(end.time)),
+        None => format!("the repository has no changes for that moment: the last snapshot before it is used, of {}, at {}", way.base.taken_at, end.position),
+    })
+}

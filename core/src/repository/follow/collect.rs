@@ -1,0 +1,214 @@
+//! Collects the changes of one member after the other into segments.
+
+use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
+use crate::facts::{BackendKind, Facts};
+use crate::failure::Failure;
+use crate::interrupt;
+use crate::offline::format_file_timestamp;
+use crate::repository::history::name_segment;
+use crate::repository::seal::make_random_hex;
+use crate::repository::segment::{SegmentHeader, build_segment};
+use crate::snapshot::sanitise_name;
+use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// With its upload, a change is at most 5 s old when it is in the repository.
+const SEGMENT_TIME: Duration = Duration::from_secs(2);
+
+/// Before compression. A rebuild has eight segments in memory.
+const SEGMENT_BYTES: usize = 4 << 20;
+
+/// Without a change, a segment says that the follower still runs.
+const QUIET_SEGMENT_TIME: Duration = Duration::from_secs(60);
+
+/// Of segments that wait for the repository. Then the changes wait in the cluster, until it compacts them.
+const QUEUE_BYTES: usize = 32 << 20;
+
+/// The changes of the next segment, and where they end.
+pub(super) struct Batch {
+    pub(super) records: Vec<u8>,
+    pub(super) header: SegmentHeader,
+}
+
+impl Batch {
+    pub(super) fn is_full(&self) -> bool {
+        self.records.len() >= SEGMENT_BYTES
+    }
+}
+
+pub(super) enum SourceEnd {
+    /// This member gives no changes now; another may.
+    Lost(String),
+    /// The history cannot be continued.
+    Broken(String),
+    Refused(Failure),
+}
+
+#[async_trait(?Send)]
+pub(super) trait ChangeSource {
+    /// Adds whole positions until the deadline, or until the batch is full.
+    async fn collect(&mut self, batch: &mut Batch, deadline: Deadline) -> Result<(), SourceEnd>;
+
+    /// Adds what the changes of the batch need beside them.
+    async fn complete(&mut self, _: &mut Batch) {}
+}
+
+/// With the header of an empty segment that ends where the source begins.
+pub(super) type OpenedSource = (Box<dyn ChangeSource>, SegmentHeader);
+
+impl Follower {
+    /// Returns after a signal.
+    pub(super) async fn collect_changes(
+        &self,
+        mut cursor: Option<Cursor>,
+        progress: &Progress,
+    ) -> Result<(), Failure> {
+        let mut complaint = Complaint::default();
+        let mut failed: Option<String> = None;
+        for number in (0..).take_while(|_| !interrupt::is_requested()) {
+            let end = match self.observe().await {
+                Ok(facts) => {
+                    self.follow_member(&facts, number, (&mut cursor, &mut failed), &mut complaint, progress)
+                        .await
+                }
+                Err(why) => Err(SourceEnd::Lost(why)),
+            };
+            progress.connection.replace(None);
+            match end {
+                Ok(()) => {}
+                Err(SourceEnd::Refused(failure)) => return Err(failure),
+                Err(SourceEnd::Broken(why)) => {
+                    (self.notify)(&format!("{why}: beginning again with a full snapshot"));
+                    progress.hash.set(None);
+                    if cursor.take().is_none_or(|ended| ended.next_number <= 1) {
+                        tokio::time::sleep(RETRY_PAUSE).await;
+                    }
+                }
+                Err(SourceEnd::Lost(why)) => {
+                    complaint.raise(self, format!("no changes arrive: {why}"));
+                    tokio::time::sleep(RETRY_PAUSE / 4).await;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// `failed` is the member that was tried last.
+    async fn follow_member(
+        &self,
+        facts: &Facts,
+        number: u64,
+        (cursor, failed): (&mut Option<Cursor>, &mut Option<String>),
+        complaint: &mut Complaint,
+        progress: &Progress,
+    ) -> Result<(), SourceEnd> {
+        let mut members = rank_candidates(facts).map_err(|error| SourceEnd::Lost(error.to_string()))?;
+        let backend =
+            crate::backend::open_backend(&self.target).map_err(|error| SourceEnd::Lost(error.to_string()))?;
+        let has_files = |member: &SnapshotCandidate| zookeeper::has_files(&self.target, facts, member);
+        members.sort_by_key(|member| {
+            (
+                !has_files(member),
+                !backend.sends_credentials_to(&member.endpoint),
+                failed.as_ref() == Some(&member.id),
+            )
+        });
+        let member = members.first().ok_or_else(|| SourceEnd::Lost("no member answers".into()))?;
+        *failed = Some(member.id.clone());
+        let last = cursor.as_ref().map(|cursor| &cursor.header);
+        let opened = match self.target.backend {
+            BackendKind::Etcd => Some(etcd::open_source(self, member, last).await?),
+            BackendKind::Zookeeper => zookeeper::open_source(self, facts, member, last).await?,
+            BackendKind::Consul => None,
+        };
+        let mut connection = Connection { number, endpoint: member.endpoint.clone(), history: None };
+        let Some((mut source, header)) = opened else {
+            (self.notify)(match self.target.backend {
+                BackendKind::Zookeeper => {
+                    "warning: only full snapshots are saved: the config file has no `host` and `data_dir` of a member"
+                }
+                BackendKind::Etcd | BackendKind::Consul => "saving full snapshots",
+            });
+            progress.connection.replace(Some(connection));
+            interrupt::wait_for_ctrl_c_or_term().await;
+            return Ok(());
+        };
+        let cursor = match cursor {
+            Some(cursor) => cursor,
+            None => {
+                let (name, time) = (sanitise_name(&self.target.name), format_file_timestamp((self.clock)()));
+                let history = format!("{name}-{time}-{}", make_random_hex().map_err(SourceEnd::Refused)?);
+                cursor.insert(Cursor { history, next_number: 0, header: header.clone() })
+            }
+        };
+        cursor.header = header;
+        complaint.0 = None;
+        let position =
+            crate::offline::SnapshotContent::new(self.target.backend, cursor.header.last.cast_unsigned())
+                .position();
+        (self.notify)(&format!("shipping the changes of {} after {position}", member.label));
+        connection.history = Some(cursor.history.clone());
+        progress.position.set(cursor.header.last);
+        progress.connection.replace(Some(connection));
+        self.fill_segments(source.as_mut(), cursor, &member.endpoint, progress).await
+    }
+
+    async fn fill_segments(
+        &self,
+        source: &mut dyn ChangeSource,
+        cursor: &mut Cursor,
+        endpoint: &str,
+        progress: &Progress,
+    ) -> Result<(), SourceEnd> {
+        let mut quiet = Deadline::after(Duration::ZERO);
+        loop {
+            while progress.queue.borrow().iter().map(|(_, bytes)| bytes.len()).sum::<usize>() > QUEUE_BYTES
+                && !interrupt::is_requested()
+            {
+                tokio::time::sleep(TICK).await;
+            }
+            let is_last = interrupt::is_requested();
+            let header = SegmentHeader {
+                after: cursor.header.last,
+                hash: None,
+                encrypted: !self.recipients.is_empty(),
+                ..cursor.header.clone()
+            };
+            let mut batch = Batch { records: Vec::new(), header };
+            let is_first = cursor.next_number == 0;
+            let collected = source
+                .collect(
+                    &mut batch,
+                    Deadline::after(if is_last || is_first { TICK * 4 } else { SEGMENT_TIME }),
+                )
+                .await;
+            source.complete(&mut batch).await;
+            batch.header.hash = progress.hash.take();
+            if is_last && collected.is_ok() && self.target.backend == BackendKind::Etcd {
+                let asked = Deadline::after(SEGMENT_TIME)
+                    .run(etcd::fetch_hash(&self.target, endpoint, batch.header.last))
+                    .await;
+                batch.header.hash = asked.flatten().or(batch.header.hash);
+            }
+            let is_due = collected.is_ok() && (is_last || quiet.remaining().is_zero());
+            if !batch.records.is_empty() || batch.header.hash.is_some() || is_due {
+                let bytes = build_segment(&batch.header, &batch.records, &self.recipients)
+                    .map_err(|error| SourceEnd::Refused(error.into()))?;
+                progress
+                    .queue
+                    .borrow_mut()
+                    .push_back((name_segment(&cursor.history, cursor.next_number), Arc::new(bytes)));
+                progress.position.set(batch.header.last);
+                cursor.next_number += 1;
+                quiet = Deadline::after(QUIET_SEGMENT_TIME);
+            }
+            cursor.header = batch.header;
+            if is_last || collected.is_err() {
+                return collected;
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The snapshots of a repository, by their manifests: no private key is needed.
+
+use super::{
+    Access, HashingWriter, ObjectEntry, Repository, StoreError, StoreErrorKind, is_bucket, map_in_parallel,
+};
+use crate::consent::Consent;
+use crate::facts::{Backup, Backups, Observed};
+use crate::failure::Failure;
+use crate::offline::{ClusterOrigin, MAX_MANIFEST_BYTES, SnapshotManifest};
+use crate::snapshot::backups::{scan_backups, sort_into};
+use crate::snapshot::store::taken_at;
+use crate::snapshot::{CHANGES_DIR, OtherFiles, SnapshotStore, StoredSnapshot, read_store};
+use crate::target::Target;
+use jiff::Timestamp;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::io;
+
+/// Of a bucket, where only the newest snapshots matter. Each is a request.
+const RECENT_MANIFESTS: usize = 48;
+
+/// Looks through the place that the config file names; `None` where it names none.
+pub fn observe_backups(
+    target: &Target,
+    cluster: &ClusterOrigin,
+    access: &Access,
+    now: Timestamp,
+) -> Option<Observed<Backups>> {
+    let place = target.snapshots.as_deref()?;
+    let found = match is_bucket(place) {
+        true => Repository::open(place, access)
+            .and_then(|bucket| bucket.find_backups(cluster, now))
+            .map_err(|failure| failure.message),
+        false => scan_backups(place, cluster, now).map_err(|error| format!("{}: {error}", place.display())),
+    };
+    Some(Observed::from_result(found))
+}
+
+impl Repository {
+    pub fn read_snapshots(&self, now: Timestamp) -> Result<SnapshotStore, Failure> {
+        match &self.dir {
+            Some(dir) => read_store(dir, now).map_err(|error| self.describe_unreadable(&error)),
+            None => Ok(self.read_bucket(usize::MAX, now)?.0),
+        }
+    }
+
+    /// With what else is there.
+    pub fn read_all(&self, now: Timestamp) -> Result<(SnapshotStore, Result<OtherFiles, Failure>), Failure> {
+        if self.dir.is_none() {
+            return Ok(self.read_bucket(usize::MAX, now).map(|(store, others)| (store, Ok(others)))?);
+        }
+        let store = self.read_snapshots(now)?;
+        let others = store.find_other_files(now).map_err(|error| self.describe_unreadable(&error));
+        Ok((store, others))
+    }
+
+    /// The newest first. None for a writer that may not read: only a place that takes no snapshot either is an error.
+    pub fn read_recent(&self, now: Timestamp) -> Result<Vec<StoredSnapshot>, Failure> {
+        if self.dir.is_some() {
+            return Ok(self.read_snapshots(now).map(|store| store.kept).unwrap_or_default());
+        }
+        match self.read_bucket(RECENT_MANIFESTS, now) {
+            Err(error) if error.kind == StoreErrorKind::Denied => Ok(Vec::new()),
+            read => Ok(read?.0.kept),
+        }
+    }
+
+    fn describe_unreadable(&self, error: &io::Error) -> Failure {
+        Failure::failed(format!("cannot read {}: {error}", self.place))
+    }
+
+    /// The inner error is a file that is no manifest, or a newer one.
+    pub(super) fn read_manifest(
+        &self,
+        name: &str,
+    ) -> Result<io::Result<Option<SnapshotManifest>>, StoreError> {
+        match self.read_object(&format!("{name}.json"), MAX_MANIFEST_BYTES) {
+            Err(error) if error.kind == StoreErrorKind::Absent => Ok(Ok(None)),
+            bytes => Ok(SnapshotManifest::parse(&bytes?).map(Some)),
+        }
+    }
+
+    /// Reads only the `most` manifests that were written last.
+    fn read_bucket(&self, most: usize, now: Timestamp) -> Result<(SnapshotStore, OtherFiles), StoreError> {
+        let mut list = self.objects.list("")?;
+        list.files.sort_by_key(|file| Reverse(file.written_at));
+        let names: BTreeSet<&str> = list.files.iter().map(|file| file.name.as_str()).collect();
+        let has_manifest = |file: &&ObjectEntry| names.contains(format!("{}.json", file.name).as_str());
+        let (mut described, rest): (Vec<_>, Vec<_>) = list.files.iter().partition(has_manifest);
+        described.truncate(most);
+        let mut store = SnapshotStore { dir: self.place.clone().into(), ..SnapshotStore::default() };
+        for (file, manifest) in
+            described.iter().zip(map_in_parallel(&described, |file| self.read_manifest(&file.name)))
+        {
+            store.kept.extend(StoredSnapshot::new(&file.name, file.bytes, manifest?, now));
+        }
+        store.sort_newest_first();
+        let mut others = OtherFiles::default();
+        for file in rest {
+            match file.name.strip_suffix(".json") {
+                Some(snapshot) if names.contains(snapshot) => {}
+                Some(snapshot)
+                    if most == usize::MAX && matches!(self.read_manifest(snapshot)?, Ok(Some(_))) =>
+                {
+                    store.orphans.push(file.name.clone())
+                }
+                _ => others.passed_over.push(format!("{} (it has no manifest)", file.name)),
+            }
+        }
+        others.passed_over.extend(
+            list.dirs.iter().filter(|dir| *dir != CHANGES_DIR).map(|dir| format!("{dir}/ (another prefix)")),
+        );
+        Ok((store, others))
+    }
+
+    /// In a bucket.
+    fn find_backups(&self, cluster: &ClusterOrigin, now: Timestamp) -> Result<Backups, Failure> {
+        let backups = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
+        // Other clusters may share the prefix.
+        if backups.newest.is_none() { self.summarise_backups(usize::MAX, cluster, now) } else { Ok(backups) }
+    }
+
+    fn summarise_backups(
+        &self,
+        most: usize,
+        cluster: &ClusterOrigin,
+        now: Timestamp,
+    ) -> Result<Backups, Failure> {
+        let (store, others) = self.read_bucket(most, now)?;
+        let mut backups =
+            Backups { dir: self.place.clone(), passed_over: others.passed_over, ..Backups::default() };
+        let mut found = Vec::new();
+        for StoredSnapshot { file, size_bytes, manifest, trouble, .. } in store.kept {
+            match (manifest, trouble) {
+                (Some(manifest), _) if manifest.content.backend != cluster.backend => {}
+                (Some(manifest), None) => {
+                    let taken_at = taken_at(&manifest).unwrap_or(Timestamp::UNIX_EPOCH);
+                    found.push((
+                        Backup { file, taken_at, bytes: size_bytes, bytes_before: None, fall: None },
+                        Some(manifest),
+                    ));
+                }
+                (Some(_), Some(_)) => backups.broken.push(file),
+                (None, trouble) => {
+                    backups.passed_over.push(format!("{file} ({})", trouble.unwrap_or_default()))
+                }
+            }
+        }
+        sort_into(&mut backups, found, cluster);
+        Ok(backups)
+    }
+
+    /// Whether a snapshot is still byte for byte what was saved. It is read whole.
+    pub fn is_intact(&self, store: &SnapshotStore, kept: &StoredSnapshot) -> bool {
+        if self.dir.is_some() {
+            return store.is_intact(kept);
+        }
+        let mut hashed = HashingWriter::new(io::sink());
+        let is_read = self.objects.fetch(&kept.file, None, &mut hashed).is_ok();
+        let (bytes, sha256) = hashed.finish();
+        is_read && kept.manifest.as_ref().is_some_and(|manifest| manifest.describe_file() == (bytes, &sha256))
+    }
+
+    /// The snapshot, and then its manifest: a run that is killed between leaves a manifest, which the next one removes.
+    pub fn delete_snapshot(
+        &self,
+        consent: &Consent,
+        store: &SnapshotStore,
+        kept: &StoredSnapshot,
+    ) -> Result<(), Failure> {
+        if self.dir.is_some() {
+            return Ok(store.delete_snapshot(consent, kept)?);
+        }
+        [kept.file.clone(), format!("{}.json", kept.file)]
+            .into_iter()
+            .try_for_each(|name| self.delete_objects(consent, &[name]))
+    }
+
+    pub fn delete_orphan(&self, consent: &Consent, store: &SnapshotStore, name: &str) -> Result<(), Failure> {
+        match self.dir {
+            Some(_) => Ok(store.delete_orphan(consent, name)?),
+            None => self.delete_objects(consent, &[name.to_owned()]),
+        }
+    }
+}

@@ -1,0 +1,237 @@
+//! Backups that leave the machine: compressed and encrypted snapshots in a bucket or a directory, and the changes between them.
+//! The calls block.
+
+mod bucket;
+mod directory;
+mod fetch;
+pub mod follow;
+mod history;
+mod keys;
+mod listing;
+mod moment;
+mod rebuild;
+mod seal;
+mod segment;
+mod uploads;
+
+pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
+pub use history::{ChangesFate, Span, SpanEnd};
+pub use keys::{Identities, Recipients};
+pub use listing::observe_backups;
+pub use moment::{ClusterFilter, Moment, RebuiltMoment};
+pub use seal::{StoreOptions, write_sealed};
+pub use segment::parse_segment;
+
+use crate::consent::Consent;
+use crate::failure::Failure;
+use jiff::Timestamp;
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Small objects that are read at the same time.
+const READS_AT_A_TIME: usize = 8;
+
+/// What a command brings to a repository.
+#[derive(Debug, Clone, Default)]
+pub struct Access {
+    /// The variables of the process: the stores take their keys and endpoints from them.
+    pub env: BTreeMap<String, String>,
+    /// For the record of uploads that have begun.
+    pub state_dir: Option<PathBuf>,
+    /// For one request, which is then not repeated.
+    pub time_limit: Option<Duration>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum StoreErrorKind {
+    Absent,
+    Exists,
+    /// Another attempt ends in the same way.
+    Final,
+    Denied,
+    Other,
+}
+
+#[derive(Debug)]
+struct StoreError {
+    kind: StoreErrorKind,
+    failure: Failure,
+}
+
+impl From<StoreError> for Failure {
+    fn from(error: StoreError) -> Failure {
+        error.failure
+    }
+}
+
+#[derive(Debug)]
+struct ObjectEntry {
+    name: String,
+    bytes: u64,
+    written_at: Option<Timestamp>,
+}
+
+#[derive(Debug, Default)]
+struct ObjectList {
+    files: Vec<ObjectEntry>,
+    dirs: Vec<String>,
+}
+
+/// Writes the content of a new object.
+type ObjectWriter<'a> = &'a mut dyn FnMut(&mut dyn Write) -> io::Result<()>;
+
+/// Names are relative, with `/` between their parts.
+trait Objects: Send + Sync {
+    /// One level. A subdirectory that does not exist is empty.
+    fn list(&self, dir: &str) -> Result<ObjectList, StoreError>;
+
+    /// At most `limit` bytes from its beginning.
+    fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError>;
+
+    /// It appears whole or not at all, and replaces nothing. `note_upload` gets the id of an upload in parts.
+    fn create(
+        &self,
+        name: &str,
+        write: ObjectWriter<'_>,
+        note_upload: &mut dyn FnMut(&str),
+    ) -> Result<(), StoreError>;
+
+    fn abort_upload(&self, name: &str, id: &str) -> Result<(), StoreError>;
+
+    /// One that is gone already is no error.
+    fn delete(&self, names: &[String]) -> Result<(), StoreError>;
+}
+
+/// A bucket with a prefix, or a directory.
+pub struct Repository {
+    /// As the user gave it, without a slash at the end.
+    place: String,
+    dir: Option<PathBuf>,
+    objects: Box<dyn Objects>,
+    uploads_dir: Option<PathBuf>,
+}
+
+/// Whether a place that a user gave is in a bucket.
+pub fn is_bucket(place: &Path) -> bool {
+    place
+        .to_str()
+        .and_then(|text| text.split_once("://"))
+        .is_some_and(|(scheme, _)| bucket::SCHEMES.contains(&scheme))
+}
+
+impl Repository {
+    /// Connects to nothing yet.
+    pub fn open(place: &Path, access: &Access) -> Result<Repository, Failure> {
+        let text = place.display().to_string();
+        let name =
+            Some(text.trim_end_matches('/')).filter(|name| !name.is_empty()).unwrap_or(&text).to_owned();
+        let (objects, dir): (Box<dyn Objects>, _) = match is_bucket(place) {
+            true => (Box::new(bucket::Bucket::open(&text, access)?), None),
+            false if text.contains("://") && !place.exists() => {
+                return Err(Failure::usage(format!("{text} is neither a directory nor a bucket"))
+                    .hint("a bucket is s3://BUCKET/PREFIX, gs://… or az://…"));
+            }
+            false => (Box::new(directory::Directory(place.to_owned())), Some(place.to_owned())),
+        };
+        let uploads_dir = access.state_dir.as_ref().map(|state| state.join("uploads"));
+        Ok(Repository { place: name, dir, objects, uploads_dir })
+    }
+
+    pub fn place(&self) -> &str {
+        &self.place
+    }
+
+    /// What a user calls one of its files.
+    pub fn name_file(&self, name: &str) -> String {
+        format!("{}/{name}", self.place)
+    }
+
+    /// Fails only for what does not pass by itself, such as a missing bucket.
+    pub fn check_access(&self) -> Result<(), Failure> {
+        match self.objects.list("") {
+            Err(error) if error.kind != StoreErrorKind::Other => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+
+    fn read_object(&self, name: &str, limit: u64) -> Result<Vec<u8>, StoreError> {
+        let mut bytes = Vec::new();
+        self.objects.fetch(name, Some(limit), &mut bytes).map(|()| bytes)
+    }
+
+    /// One that has these bytes already is ours: the answer to an earlier attempt was lost.
+    fn create_object(&self, name: &str, bytes: &[u8]) -> Result<(), StoreError> {
+        match self.objects.create(name, &mut |into| into.write_all(bytes), &mut |_| {}) {
+            Err(error)
+                if error.kind == StoreErrorKind::Exists
+                    && self.read_object(name, bytes.len() as u64 + 1)? == bytes =>
+            {
+                Ok(())
+            }
+            created => created,
+        }
+    }
+
+    fn delete_objects(&self, _: &Consent, names: &[String]) -> Result<(), Failure> {
+        Ok(self.objects.delete(names)?)
+    }
+}
+
+/// The results are in the order of the items.
+fn map_in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    let work = &work;
+    std::thread::scope(|threads| {
+        let parts = items.chunks(items.len().div_ceil(READS_AT_A_TIME).max(1));
+        let running: Vec<_> =
+            parts.map(|part| threads.spawn(move || part.iter().map(work).collect::<Vec<R>>())).collect();
+        running
+            .into_iter()
+            .flat_map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
+    })
+}
+
+/// Counts and hashes what passes.
+struct HashingWriter<W> {
+    inner: W,
+    hasher: sha2::Sha256,
+    bytes: u64,
+}
+
+impl<W> HashingWriter<W> {
+    fn new(inner: W) -> HashingWriter<W> {
+        HashingWriter { inner, hasher: sha2::Digest::new(), bytes: 0 }
+    }
+
+    /// Length, and SHA-256 in hex.
+    fn finish(self) -> (u64, String) {
+        (self.bytes, crate::value::format_hex(&sha2::Digest::finalize(self.hasher)))
+    }
+}
+
+impl<W: Write> Write for HashingWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let written = self.inner.write(bytes)?;
+        sha2::Digest::update(&mut self.hasher, &bytes[..written]);
+        self.bytes += written as u64;
+        Ok(written)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.inner.flush()
+    }
+}
+
+/// A private directory in `$TMPDIR`.
+pub fn create_scratch_dir() -> Result<crate::snapshot::ClearTextDir, Failure> {
+    let parent = std::env::temp_dir();
+    crate::snapshot::ClearTextDir::create_in(&parent).map_err(|error| {
+        Failure::failed(format!("cannot create a directory in {}: {error}", parent.display()))
+            .hint(SCRATCH_HINT)
+    })
+}
+
+pub const SCRATCH_HINT: &str =
+    "set TMPDIR to a directory that you can write and that has room for the plain snapshot";

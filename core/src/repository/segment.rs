@@ -1,0 +1,94 @@
+//! One object of shipped changes: a line of JSON, the changes after zstd and age, and the SHA-256 of both. The line needs no key.
+
+use super::seal::ZSTD_LEVEL;
+use super::{Identities, Recipients};
+use crate::failure::Failure;
+use crate::format::changes::ChangeReader;
+use crate::stored::StoredFormat;
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::io::{self, Read};
+
+const SEGMENT_FORMAT: StoredFormat = StoredFormat::with_number("the segment of changes", 1);
+
+pub(super) const MAX_HEADER_BYTES: u64 = 2048;
+
+/// A revision is never split, and one can delete millions of keys.
+pub(super) const MAX_SEGMENT_BYTES: u64 = 256 << 20;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SegmentHeader {
+    /// Empty for ZooKeeper.
+    pub(super) cluster_id: String,
+    /// Raft term of etcd. It falls when a cluster is restored.
+    pub(super) term: u64,
+    /// It has all changes after this position, up to `last`.
+    pub(super) after: i64,
+    pub(super) last: i64,
+    /// As far as the follower knew, nothing else had changed by then.
+    pub(super) until: Timestamp,
+    /// A hash of the changes at `last`, without their values; `None` if the follower has not seen them.
+    pub(super) tail: Option<String>,
+    pub(super) hash: Option<RecordedHash>,
+    pub(super) encrypted: bool,
+}
+
+/// What a member has answered to `HashKV`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct RecordedHash {
+    pub(super) revision: i64,
+    pub(super) compacted: i64,
+    pub(super) hash: u32,
+}
+
+/// From the first bytes of a segment. They are not verified.
+pub(super) fn parse_header(bytes: &[u8]) -> io::Result<SegmentHeader> {
+    let line = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    Ok(SEGMENT_FORMAT.parse(line)?)
+}
+
+/// Returns the packed changes too.
+pub fn parse_segment(bytes: &[u8]) -> io::Result<(SegmentHeader, &[u8])> {
+    let whole =
+        bytes.split_last_chunk::<32>().filter(|(content, sum)| Sha256::digest(content)[..] == sum[..]);
+    let Some((content, _)) = whole else {
+        // A newer format may have no such sum.
+        SEGMENT_FORMAT
+            .check_version(bytes.split(|byte| *byte == b'\n').next().unwrap_or_default())
+            .map_err(io::Error::other)?;
+        return Err(io::Error::other("it has changed since it was written: its SHA-256 differs"));
+    };
+    let packed = content.splitn(2, |byte| *byte == b'\n').nth(1).unwrap_or_default();
+    Ok((parse_header(content)?, packed))
+}
+
+/// `changes` are encoded records.
+pub(super) fn build_segment(
+    header: &SegmentHeader,
+    changes: &[u8],
+    recipients: &Recipients,
+) -> io::Result<Vec<u8>> {
+    let mut bytes = serde_json::to_vec(&SEGMENT_FORMAT.add_version(header))?;
+    bytes.push(b'\n');
+    if !changes.is_empty() {
+        recipients.encrypt(&mut bytes, |into| into.write_all(&zstd::bulk::compress(changes, ZSTD_LEVEL)?))?;
+    }
+    let sum = Sha256::digest(&bytes);
+    bytes.extend(sum);
+    Ok(bytes)
+}
+
+pub(super) fn open_changes<'a>(
+    name: &str,
+    header: &SegmentHeader,
+    packed: &'a [u8],
+    identities: &Identities,
+) -> Result<ChangeReader<Box<dyn Read + 'a>>, Failure> {
+    let compressed: Box<dyn Read> = match header.encrypted {
+        _ if packed.is_empty() => return Ok(ChangeReader::new(Box::new(packed))),
+        true => Box::new(identities.decrypt(name, &[], packed)?),
+        false => Box::new(packed),
+    };
+    Ok(ChangeReader::new(Box::new(io::BufReader::with_capacity(64 << 10, zstd::Decoder::new(compressed)?))))
+}

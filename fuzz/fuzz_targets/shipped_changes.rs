@@ -1,0 +1,14 @@
+//! Any bytes as shipped changes: refused or read, never a crash.
+#![no_main]
+
+use libfuzzer_sys::fuzz_target;
+use quorate::format::changes::ChangeReader;
+use quorate::format::etcd::Row;
+
+fuzz_target!(|bytes: &[u8]| {
+    let _ = quorate::repository::parse_segment(bytes);
+    let mut reader = ChangeReader::new(bytes);
+    while let Ok(Some(change)) = reader.next_change() {
+        let _ = Row::parse(b"\0\0\0\0\0\0\0\x02_\0\0\0\0\0\0\0\0", change.body);
+    }
+});

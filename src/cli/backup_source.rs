@@ -1,0 +1,119 @@
+//! How every command reads a backup that the user names: its keys, and the moment of a repository.
+
+use super::Context;
+use crate::failure::Failure;
+use crate::repository::{BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, open_backup};
+use crate::snapshot::OpenedBackup;
+use clap::Args;
+use jiff::{Span, Timestamp, tz::TimeZone};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Default, Args)]
+pub(super) struct IdentityArgs {
+    /// File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
+    identity: Vec<PathBuf>,
+}
+
+#[derive(Debug, Default, Args)]
+pub(super) struct MomentArgs {
+    /// With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]
+    #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
+    to_time: Option<GivenTime>,
+    /// With a repository: the last revision, raft index or zxid
+    #[arg(long, value_name = "N", value_parser = parse_position, conflicts_with = "to_time", hide_short_help = true)]
+    to_revision: Option<i64>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum GivenTime {
+    At(Timestamp),
+    /// Negative.
+    Ago(Span),
+}
+
+/// A time without an offset is refused: the wrong hour would restore the mistake.
+pub(super) fn parse_time(text: &str) -> Result<GivenTime, String> {
+    let ago = || text.parse().ok().filter(|_| text.ends_with(" ago")).map(GivenTime::Ago);
+    text.parse().ok().map(GivenTime::At).or_else(ago).ok_or_else(|| {
+        "write a time with its offset, such as 2026-03-01T14:03:00Z or 2026-03-01T15:03+01:00, or \"10m ago\"".to_owned()
+    })
+}
+
+/// In decimal, or a zxid in hex.
+pub(super) fn parse_position(text: &str) -> Result<i64, String> {
+    i64::try_from(super::inspect::parse_index(text)?).map_err(|error| error.to_string())
+}
+
+pub(super) fn choose_moment(
+    time: Option<GivenTime>,
+    position: Option<i64>,
+    now: Timestamp,
+) -> Result<Moment, Failure> {
+    let time = match time {
+        None => return Ok(position.map_or(Moment::Newest, Moment::Position)),
+        Some(GivenTime::At(time)) => time,
+        Some(GivenTime::Ago(span)) => now.to_zoned(TimeZone::UTC).saturating_add(span).timestamp(),
+    };
+    if time > now {
+        let message = format!("that time is in the future: it is {} now", crate::value::format_rfc3339(now));
+        return Err(Failure::usage(message).hint("check its offset from UTC"));
+    }
+    Ok(Moment::Time(time))
+}
+
+impl MomentArgs {
+    pub(super) fn is_given(&self) -> bool {
+        self.to_time.is_some() || self.to_revision.is_some()
+    }
+
+    pub(super) fn to_moment(&self, context: &Context) -> Result<Moment, Failure> {
+        choose_moment(self.to_time, self.to_revision, context.now())
+    }
+}
+
+/// Reads the keys once: they may come from a pipe.
+pub(super) struct BackupReader<'c> {
+    context: &'c Context,
+    identities: Identities,
+    pub(super) cluster: ClusterFilter<'c>,
+    /// Where plain files are made, instead of `$TMPDIR`.
+    pub(super) scratch: Option<&'c Path>,
+}
+
+impl<'c> BackupReader<'c> {
+    pub(super) fn new(args: &IdentityArgs, context: &'c Context) -> Result<BackupReader<'c>, Failure> {
+        let of_variable = context.var("QUORATE_IDENTITY").filter(|_| args.identity.is_empty());
+        let paths: Vec<PathBuf> =
+            args.identity.iter().cloned().chain(of_variable.map(PathBuf::from)).collect();
+        Ok(BackupReader {
+            context,
+            identities: Identities::read(&paths)?,
+            cluster: ClusterFilter::Any,
+            scratch: None,
+        })
+    }
+
+    pub(super) fn fetch(&self, given: &Path, moment: Moment) -> Result<FetchedBackup, Failure> {
+        let context = self.context;
+        if given == Path::new("-") && context.stdin_terminal {
+            return Err(Failure::usage("standard input is a terminal")
+                .hint("pipe a snapshot into it, or give a file"));
+        }
+        let request = BackupRequest {
+            access: &context.repository_access(),
+            identities: &self.identities,
+            moment,
+            cluster: self.cluster,
+            now: context.now(),
+            scratch: self.scratch,
+            notify: &|line| context.notify(line),
+        };
+        open_backup(given, &request)
+    }
+
+    /// Of a repository, the newest moment.
+    pub(super) fn open(&self, given: &Path) -> Result<OpenedBackup, Failure> {
+        Ok(self.fetch(given, Moment::Newest)?.backup)
+    }
+}

@@ -1,0 +1,64 @@
+//! A backup from a repository, or an encrypted one. A run needs its plain copy until it has ended, also when it is resumed.
+
+use super::PlanningArgs;
+use super::planning::PlanPurpose;
+use crate::cli::Context;
+use crate::cli::backup_source::BackupReader;
+use crate::cli::runs::refuse_unfinished_recovery;
+use crate::failure::Failure;
+use crate::offline::ClusterOrigin;
+use crate::plan::runs::RunDirs;
+use crate::repository::{ClusterFilter, needs_fetching};
+use crate::snapshot::{OpenedBackup, remove_abandoned_files, sanitise_name};
+use crate::target::Target;
+use crate::{private, quote};
+use std::path::PathBuf;
+
+fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
+    Some(context.state_dir()?.join("fetched").join(sanitise_name(&target.name)))
+}
+
+/// `None` if the plan reads the user's own file, or none.
+pub(super) fn fetch_backup(
+    target: &Target,
+    args: &PlanningArgs,
+    purpose: PlanPurpose,
+    context: &Context,
+) -> Result<Option<OpenedBackup>, Failure> {
+    let Some(given) =
+        args.snapshot.as_ref().filter(|given| args.moment.is_given() || needs_fetching(given, context.now()))
+    else {
+        return match args.moment.is_given() {
+            true => Err(Failure::usage("--to-time and --to-revision need a repository")
+                .hint("add --snapshot REPOSITORY")),
+            false => Ok(None),
+        };
+    };
+    if purpose == PlanPurpose::Scripts {
+        let rebuild =
+            quote::command_line("quorate snapshot rebuild", &[&given.display().to_string(), "FILE"]);
+        return Err(Failure::usage("scripts need a plain snapshot")
+            .hint(format!("write one, and give that: `{rebuild}`")));
+    }
+    // That of an unfinished run would count as abandoned there.
+    let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));
+    dir.iter().try_for_each(|dir| private::create_private_dir(dir))?;
+    let cluster = ClusterOrigin::from_target(target, &context.host_name());
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    (reader.cluster, reader.scratch) = (ClusterFilter::Of(&cluster), dir.as_deref());
+    Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?.backup))
+}
+
+fn has_unfinished_run(target: &Target, context: &Context) -> bool {
+    RunDirs::in_state_dir(context.state_dir())
+        .and_then(|runs| refuse_unfinished_recovery(&runs, target, None, false))
+        .is_err()
+}
+
+pub(super) fn remove_unused_copies(target: &Target, context: &Context) {
+    if let Some(dir) =
+        find_copies_dir(target, context).filter(|dir| dir.is_dir() && !has_unfinished_run(target, context))
+    {
+        remove_abandoned_files(&dir);
+    }
+}

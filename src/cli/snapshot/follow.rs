@@ -1,0 +1,141 @@
+//! `quorate snapshot follow`: a service. Of several, the one that is elected in the cluster itself writes.
+
+use super::sealed::{RecipientArgs, warn_about_clear_text};
+use crate::cli::lock::{parse_name, session::make_holder};
+use crate::cli::settings::{hide_argument, load_config, load_settings};
+use crate::cli::{Context, TargetArgs, block_on};
+use crate::config::values::duration;
+use crate::facts::BackendKind;
+use crate::failure::Failure;
+use crate::interrupt;
+use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
+use crate::lock::{LockRequest, LockService};
+use crate::repository::follow::{FollowEnd, Follower};
+use crate::repository::{Repository, is_bucket};
+use crate::value::{format_hex, format_rfc3339};
+use clap::Args;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Another follower takes over after it. It loses nothing: it goes on where the repository ends.
+const ELECTION_TTL: Duration = Duration::from_secs(15);
+
+/// For the last changes after a signal.
+const STOP_TIME: Duration = Duration::from_secs(10);
+
+/// Save snapshots, and every change between them
+///
+/// Runs until it is stopped. It saves full snapshots to REPOSITORY, and ships the changes of etcd and ZooKeeper a few seconds
+/// after they are made. `quorate snapshot rebuild` makes a snapshot of any moment from them. Of Consul it saves full snapshots
+/// only, and none while nothing changes.
+///
+/// Run it on several machines: one is elected with a lock in the cluster, and the others wait. It needs no private key, and
+/// deletes no backup.
+#[derive(Debug, Args)]
+#[command(mut_arg("all", hide_argument))]
+#[command(
+    override_usage = "quorate snapshot follow [OPTIONS] [TARGET] [REPOSITORY]",
+    after_long_help = "Examples:\n  \
+    quorate snapshot follow prod-etcd s3://backups/prod-etcd --encrypt-to age1…\n  \
+    quorate snapshot follow prod-zk /var/backups/zookeeper --every 6h\n\n\
+    REPOSITORY is a directory, s3://BUCKET/PREFIX, gs://… or az://…. Default: `snapshots` of the cluster in the config file.\n\n\
+    ZooKeeper: the changes are read from the transaction log of a member whose `host` and `data_dir` are known.\n\n\
+    Exit codes: 0 stopped by a signal, with all changes shipped · 2 failed · 64 usage or configuration"
+)]
+pub(in crate::cli) struct FollowArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    recipients: RecipientArgs,
+    /// Time between full snapshots [default: 1h; Consul: 5m]
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    every: Option<Duration>,
+    /// etcd: time between hashes, with which a rebuild is compared
+    ///
+    /// For each, one member reads its whole database.
+    #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    hash_every: Duration,
+}
+
+pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Failure> {
+    let mut target = args.target.clone();
+    let has_place = match target.targets.as_slice() {
+        [] => false,
+        [only] if only.contains("://") => is_bucket(only.as_ref()),
+        [only] => Path::new(only).is_dir() && !load_config(context)?.clusters.contains_key(only),
+        [_, _] => true,
+        _ => return Err(Failure::usage("too many arguments").hint("give TARGET and then REPOSITORY")),
+    };
+    let given = if has_place { target.targets.pop().map(PathBuf::from) } else { None };
+    let settings = load_settings(&target, context)?;
+    let [target] = settings.targets.as_slice() else {
+        return Err(Failure::usage("snapshot follow follows one cluster").hint("name one target"));
+    };
+    let place = given.or_else(|| target.snapshots.clone()).ok_or_else(|| {
+        Failure::usage("no repository is given")
+            .hint("give a directory or s3://BUCKET/PREFIX after the target")
+    })?;
+    let repository = Repository::open(&place, &context.repository_access())?;
+    if !is_bucket(&place) && !place.is_dir() {
+        return Err(
+            Failure::usage(format!("there is no directory {}", place.display())).hint("create it first")
+        );
+    }
+    crate::cli::files::check_destination(&place, context)?;
+    let recipients = args.recipients.read(&target.name, context)?;
+    warn_about_clear_text(&place, &recipients, context);
+    // A standby learns of a wrong bucket now, and not on the day that it is needed.
+    repository.check_access()?;
+    let usual = Duration::from_secs(if target.backend == BackendKind::Consul { 300 } else { 3600 });
+    let (clock, log) = (context.clone(), context.clone());
+    let follower = Follower {
+        target: target.clone(),
+        repository: Arc::new(repository),
+        recipients: Arc::new(recipients),
+        every: args.every.unwrap_or(usual),
+        hash_every: args.hash_every,
+        machine: context.host_name(),
+        clock: Arc::new(move || clock.now()),
+        notify: Arc::new(move |line| {
+            log.notify(&format!("{} {}", format_rfc3339(log.now()), crate::render::escape(line)))
+        }),
+    };
+    interrupt::catch_ctrl_c_and_term();
+    let locks = settings.open_locks(target)?;
+    block_on(follow_when_elected(&follower, locks.as_ref()))?.map(|()| 0)
+}
+
+async fn follow_when_elected(follower: &Follower, locks: &dyn LockService) -> Result<(), Failure> {
+    let notify = |line: &str| (follower.notify)(line);
+    // Each repository has its own writer.
+    let place = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, follower.repository.place().as_bytes());
+    let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place.as_ref()[..4])))?;
+    let request = LockRequest { name, holder: make_holder()?, ttl: ELECTION_TTL };
+    let rules = WaitRules { limit: None, for_cluster: true, grace: Duration::ZERO };
+    loop {
+        let mut held =
+            match acquire(locks, &request, rules, interrupt::wait_for_ctrl_c_or_term(), &notify).await {
+                Ok(held) => held,
+                Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => return Ok(()),
+                Err(NotAcquired::Failed(error)) => {
+                    return Err(Failure::failed(format!(
+                        "cannot take part in the election of a follower: {error}"
+                    )));
+                }
+            };
+        notify(&format!("elected: writing to {}", follower.repository.place()));
+        let overdue = async {
+            interrupt::wait_for_ctrl_c_or_term().await;
+            tokio::time::sleep(STOP_TIME).await;
+        };
+        let end = tokio::select! {
+            end = follower.lead() => end.map(|end| matches!(end, FollowEnd::Overlap).then(|| "another follower has written to the repository".to_owned())),
+            why = held.hold_until_lost() => Ok(Some(why)),
+            () = overdue => Err(Failure::failed("stopped before the last changes were shipped").hint("the next follower ships them")),
+        };
+        held.abandon().await;
+        let Some(why) = end? else { return Ok(()) };
+        notify(&format!("warning: no longer writing: {why}"));
+    }
+}

@@ -1,0 +1,125 @@
+//! A snapshot for a bucket, for standard output or for recipients. It is saved and verified in `$TMPDIR` first, so a slow receiver never
+//! holds the stream of a server open.
+
+use crate::cli::Context;
+use crate::cli::settings::load_config;
+use crate::failure::Failure;
+use crate::interrupt;
+use crate::repository::{Recipients, Repository, StoreOptions, create_scratch_dir, is_bucket, write_sealed};
+use crate::snapshot::save::SavedSnapshot;
+use crate::snapshot::{ClearTextDir, SnapshotDestination, StoredSnapshot};
+use clap::Args;
+use std::ffi::OsStr;
+use std::io::{self, BufWriter, Write};
+use std::path::Path;
+
+#[derive(Debug, Args)]
+pub(super) struct RecipientArgs {
+    /// Encrypt to this public key of age, or to those in a file
+    ///
+    /// Can be repeated. Default: `encrypt_to` of the cluster in the config file.
+    #[arg(long, value_name = "RECIPIENT")]
+    encrypt_to: Vec<String>,
+}
+
+impl RecipientArgs {
+    pub(super) fn read(&self, cluster: &str, context: &Context) -> Result<Recipients, Failure> {
+        if !self.encrypt_to.is_empty() {
+            return Recipients::parse(&self.encrypt_to);
+        }
+        Recipients::parse(
+            &load_config(context)?
+                .clusters
+                .remove(cluster)
+                .map(|declared| declared.encrypt_to)
+                .unwrap_or_default(),
+        )
+    }
+}
+
+pub(super) fn warn_about_clear_text(place: &Path, recipients: &Recipients, context: &Context) {
+    if is_bucket(place) && recipients.is_empty() {
+        context.notify("warning: whoever can read the bucket can read every secret of the cluster\nhint: add --encrypt-to RECIPIENT");
+    }
+}
+
+pub(super) struct SealedOutput {
+    /// With the name of the file, if the user chose it. `None` is standard output.
+    repository: Option<(Repository, Option<String>)>,
+    recipients: Recipients,
+    scratch: ClearTextDir,
+}
+
+impl SealedOutput {
+    pub(super) fn to_stdout(recipients: Recipients, context: &Context) -> Result<SealedOutput, Failure> {
+        if context.stdout_terminal {
+            return Err(Failure::usage("standard output is a terminal")
+                .hint("pipe it into a program, or give a file"));
+        }
+        Ok(SealedOutput { repository: None, recipients, scratch: create_scratch_dir()? })
+    }
+
+    pub(super) fn to_repository(
+        place: &Path,
+        name: Option<&OsStr>,
+        recipients: Recipients,
+        context: &Context,
+    ) -> Result<SealedOutput, Failure> {
+        let name = name.map(|name| {
+            name.to_str()
+                .map(str::to_owned)
+                .ok_or_else(|| Failure::usage("the name of the file is not UTF-8"))
+        });
+        let repository = Some((Repository::open(place, &context.repository_access())?, name.transpose()?));
+        warn_about_clear_text(place, &recipients, context);
+        Ok(SealedOutput { repository, recipients, scratch: create_scratch_dir()? })
+    }
+
+    pub(super) fn is_stdout(&self) -> bool {
+        self.repository.is_none()
+    }
+
+    /// Returns what killed runs had left, and the earlier snapshots. A bucket that is missing fails here, before a member is loaded.
+    pub(super) fn prepare(&self, context: &Context) -> Result<(Vec<String>, Vec<StoredSnapshot>), Failure> {
+        let Some((repository, _)) = &self.repository else { return Ok(Default::default()) };
+        let earlier = repository.read_recent(context.now())?;
+        Ok((repository.remove_abandoned_uploads(), earlier))
+    }
+
+    pub(super) fn to_scratch(&self, cluster: &str) -> SnapshotDestination {
+        SnapshotDestination::Directory { dir: self.scratch.path().to_owned(), stem: cluster.to_owned() }
+    }
+
+    /// Afterwards `saved` has those that have arrived, under their new names.
+    pub(super) fn deliver(&self, saved: &mut Vec<SavedSnapshot>, context: &Context) -> Result<(), Failure> {
+        interrupt::stop_catching();
+        for plain in std::mem::take(saved) {
+            if interrupt::is_requested() {
+                return Err(Failure::failed("interrupted: the snapshot was not stored"));
+            }
+            let Some((repository, name)) = &self.repository else {
+                return self
+                    .write_to_stdout(&plain)
+                    .map_err(|error| Failure::failed(format!("cannot write to standard output: {error}")));
+            };
+            let options = StoreOptions { recipients: &self.recipients, name: name.as_deref() };
+            context.notify(&format!("storing it in {}", repository.place()));
+            let manifest = repository.store_snapshot(plain.path.as_ref(), &plain.manifest, &options)?;
+            let path = repository.name_file(&manifest.file);
+            saved.push(SavedSnapshot { manifest_path: format!("{path}.json"), path, manifest, ..plain });
+        }
+        Ok(())
+    }
+
+    fn write_to_stdout(&self, plain: &SavedSnapshot) -> io::Result<()> {
+        let mut output = BufWriter::with_capacity(1 << 20, io::stdout().lock());
+        write_sealed(
+            plain.path.as_ref(),
+            &plain.manifest,
+            &self.recipients,
+            !self.recipients.is_empty(),
+            &mut output,
+        )?;
+        output.flush()
+    }
+}
