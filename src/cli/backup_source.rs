@@ -10,14 +10,18 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Default, Args)]
 pub(super) struct IdentityArgs {
-    /// File with the private key of age for an encrypted backup [default: $QUORATE_IDENTITY]
+    /// File with the private key of an encrypted backup
+    ///
+    /// From `age-keygen`. Can be repeated. Default: $QUORATE_IDENTITY.
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     identity: Vec<PathBuf>,
 }
 
 #[derive(Debug, Default, Args)]
 pub(super) struct MomentArgs {
-    /// With a repository: the moment, such as 2026-03-01T14:03:00Z or "10m ago" [default: the newest]
+    /// Moment of a repository [default: the newest]
+    ///
+    /// A time with its offset, such as 2026-03-01T14:03:00Z, or "10m ago".
     #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
     to_time: Option<GivenTime>,
     /// With a repository: the last revision, raft index or zxid

@@ -127,7 +127,7 @@ fn identify_encrypted(path: &Path) -> Content {
     match read_manifest(path).ok().flatten().filter(|manifest| manifest.is_encrypted()) {
         Some(manifest) if manifest.describe_file().0 == length => Content::Backup(manifest.content.backend),
         Some(_) => Content::Other("it has not the length that was saved".to_owned()),
-        None => Content::Other(format!("{}, without a manifest", Signature::Encrypted)),
+        None => Content::Excluded("encrypted with age, and without a manifest"),
     }
 }
 

@@ -33,15 +33,16 @@ use std::time::Duration;
 /// cluster: compares the hash of all data of each member at the revision of the snapshot. The member must not have
 /// compacted that revision.
 ///
-/// With --from-time or --from-revision, it compares two moments of one repository.
+/// With --from-time or --from-revision, it compares two moments of one repository; the second is that of
+/// --to-time or --to-revision, or the newest.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(
-    override_usage = "quorate snapshot diff [OPTIONS] FILE FILE|TARGET\n       quorate snapshot diff [OPTIONS] REPOSITORY --from-time TIME [--to-time TIME]",
+    override_usage = "quorate snapshot diff [OPTIONS] FILE FILE|TARGET\n       quorate snapshot diff [OPTIONS] REPOSITORY --from-time TIME",
     after_long_help = "Examples:\n  \
     quorate snapshot diff monday.db tuesday.db\n  \
     quorate snapshot diff backup.db prod-etcd\n  \
-    quorate snapshot diff s3://backups/prod --from-time '1h ago' --to-time '5m ago'\n  \
+    quorate snapshot diff s3://backups/prod --from-time '1h ago'\n  \
     quorate snapshot diff backup.db --endpoints https://10.0.0.1:2379 \\\n    --cacert ca.pem\n\n\
     Exit codes: 0 equal · 1 different · 2 a file is damaged, or a member does not answer · 3 cannot be \
     compared · 64 usage, or not a snapshot"

@@ -46,9 +46,14 @@ const STOP_TIME: Duration = Duration::from_secs(10);
 pub(in crate::cli) struct FollowArgs {
     #[command(flatten)]
     target: TargetArgs,
+    /// Repository, instead of the second argument
+    #[arg(long, value_name = "REPOSITORY", hide_short_help = true)]
+    to: Option<PathBuf>,
     #[command(flatten)]
     recipients: RecipientArgs,
-    /// Time between full snapshots [default: 1h; Consul: 5m]
+    /// Time between full snapshots
+    ///
+    /// Default: 1h; for Consul, 5m.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     every: Option<Duration>,
     /// etcd: time between hashes, with which a rebuild is compared
@@ -61,13 +66,15 @@ pub(in crate::cli) struct FollowArgs {
 pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Failure> {
     let mut target = args.target.clone();
     let has_place = match target.targets.as_slice() {
+        [_, _] if args.to.is_some() => return Err(Failure::usage("the repository is given twice")),
+        [_] if args.to.is_some() => false,
         [] => false,
         [only] if only.contains("://") => is_bucket(only.as_ref()),
         [only] => Path::new(only).is_dir() && !load_config(context)?.clusters.contains_key(only),
         [_, _] => true,
         _ => return Err(Failure::usage("too many arguments").hint("give TARGET and then REPOSITORY")),
     };
-    let given = if has_place { target.targets.pop().map(PathBuf::from) } else { None };
+    let given = if has_place { target.targets.pop().map(PathBuf::from) } else { args.to.clone() };
     let settings = load_settings(&target, context)?;
     let [target] = settings.targets.as_slice() else {
         return Err(Failure::usage("snapshot follow follows one cluster").hint("name one target"));

@@ -30,7 +30,9 @@ use std::path::PathBuf;
     quorate snapshot rebuild prod-etcd before.db --to-revision 81234\n\n\
     Exit codes: 0 written and verified · 2 failed; no file was created · 4 refused: the file exists · 64 usage, or a wrong key")]
 pub(in crate::cli) struct RebuildArgs {
-    /// Directory, s3://BUCKET/PREFIX, or a cluster that has `snapshots` in the config file
+    /// Directory, s3://BUCKET/PREFIX, or a cluster
+    ///
+    /// A cluster needs `snapshots` in the config file.
     #[arg(value_name = "REPOSITORY")]
     repository: PathBuf,
     /// New file; for ZooKeeper, a new directory

@@ -15,9 +15,9 @@ use std::path::Path;
 
 #[derive(Debug, Args)]
 pub(super) struct RecipientArgs {
-    /// Encrypt to this public key of age, or to those in a file
+    /// Public key of age, or a file with some
     ///
-    /// Can be repeated. Default: `encrypt_to` of the cluster in the config file.
+    /// The backup is encrypted to it. Can be repeated. Default: `encrypt_to` of the cluster in the config file.
     #[arg(long, value_name = "RECIPIENT")]
     encrypt_to: Vec<String>,
 }

@@ -25,7 +25,9 @@ use std::path::{Path, PathBuf};
     quorate snapshot list /backup -o json | jq '.snapshots[0].age_seconds'\n\n\
     Exit codes: 0 listed · 2 the directory cannot be read · 64 usage")]
 pub(in crate::cli) struct ListArgs {
-    /// Directory, s3://BUCKET/PREFIX, or a cluster that has `snapshots` in the config file
+    /// Directory, s3://BUCKET/PREFIX, or a cluster
+    ///
+    /// A cluster needs `snapshots` in the config file.
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
     /// Output: table or json
@@ -45,6 +47,7 @@ pub(in crate::cli) struct ListArgs {
 /// --keep and --keep-days also keep the changes that were shipped after a snapshot, so each of their moments can be rebuilt. The
 /// other rules keep only the last snapshot of each period, in UTC; periods without one do not count.
 #[derive(Debug, Args)]
+#[command(override_usage = "quorate snapshot prune [OPTIONS] --keep… <DIR>")]
 #[command(group(clap::ArgGroup::new("rule").required(true).multiple(true)))]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot prune /var/backups/etcd --keep 7\n  \
@@ -52,7 +55,9 @@ pub(in crate::cli) struct ListArgs {
     quorate snapshot prune s3://backups/prod --keep-days 2 --keep-daily 14 --yes\n\n\
     Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 64 usage")]
 pub(in crate::cli) struct PruneArgs {
-    /// Directory, s3://BUCKET/PREFIX, or a cluster that has `snapshots` in the config file
+    /// Directory, s3://BUCKET/PREFIX, or a cluster
+    ///
+    /// A cluster needs `snapshots` in the config file.
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Keep the newest N of each cluster

@@ -143,7 +143,7 @@ fn from_a_backup(backend: &str, version: &str, options: &[&str]) {
     cluster.lab("kill", &["n2", "n3"]);
     take_disks(&cluster, &[1, 2]);
     cluster.wait_for_quorum_state("lost");
-    recover(&["plan"]).exits(4).says(&["n1 is left, and has newer data"]);
+    recover(&["plan"]).exits(4).says(&["n1 is left, and may have newer data"]);
     cluster.lab("kill", &["n1"]);
     recover(&["plan"]).exits(4).says(&["n1"]);
     take_disks(&cluster, &[0]);

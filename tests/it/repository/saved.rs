@@ -70,7 +70,9 @@ fn each_failure_has_its_own_message() {
     assert_eq!(vault.count_snapshots(), 0);
 
     vault.allow_anonymous(&["s3:ListBucket", "s3:GetObject", "s3:PutObject"]);
-    save_anonymously().exits(0);
+    let older =
+        save_anonymously().exits(0).json()["snapshots"][0]["path"].as_str().expect("a URL").to_owned();
+    super::mark_time();
     let file = save_anonymously().exits(0).json()["snapshots"][0]["manifest"]["file"]
         .as_str()
         .expect("a name")
@@ -94,9 +96,9 @@ fn each_failure_has_its_own_message() {
     vault.request("-T object", &format!("/prod/{file}"));
     vault.run(&["snapshot", "verify", &url]).exits(2).says(&["has changed since it was saved"]);
     vault.run(&["snapshot", "verify", "object"]).exits(2).says(&["is damaged, and cannot be decrypted"]);
-    vault.run(&["snapshot", "verify", REPOSITORY]).exits(0);
-    finish(&mut prune()).exits(0);
-    vault.run(&["snapshot", "verify", REPOSITORY]).exits(0);
+    vault.run(&["snapshot", "verify", REPOSITORY]).exits(2).says(&[&file]);
+    finish(&mut prune()).exits(0).prints(&["the newest that is intact"]);
+    vault.run(&["snapshot", "verify", &older]).exits(0);
     assert!(!vault.has_clear_text());
 }
 
