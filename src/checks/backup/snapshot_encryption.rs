@@ -10,7 +10,7 @@ pub(super) const CHECK: Check = Check {
     slug: "snapshot-encryption",
     family: Family::Backup,
     question: "Are the snapshots encrypted?",
-    why: "A snapshot has every value of the cluster, such as the Secrets of Kubernetes, tokens and password hashes. Whoever can \
+    why: "A snapshot has every value of the cluster, such as the Secrets of Kubernetes, tokens and password hashes. Anyone who can \
           read it needs no login.",
     runbook: None,
     thresholds: &[],

@@ -39,7 +39,7 @@ impl RecipientArgs {
 
 pub(super) fn warn_about_clear_text(place: &Path, recipients: &Recipients, context: &Context) {
     if is_bucket(place) && recipients.is_empty() {
-        context.notify("warning: whoever can read the bucket can read every secret of the cluster\nhint: add --encrypt-to RECIPIENT");
+        context.notify("warning: anyone who can read the bucket can read every secret of the cluster\nhint: add --encrypt-to RECIPIENT");
     }
 }
 
