@@ -5242,7 +5242,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__plan)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --allow-foreign-snapshot --alone --restart-survivor --host-timeout --output --to --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --ignore-repository --allow-foreign-snapshot --alone --restart-survivor --host-timeout --output --to --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5560,7 +5560,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__run)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --allow-foreign-snapshot --alone --restart-survivor --host-timeout --dry-run --yes --service-timeout --idle --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --assume-dead --assume-no-jobs --assume-paused --replace --snapshot --to-time --to-revision --identity --replace-data --ignore-repository --allow-foreign-snapshot --alone --restart-survivor --host-timeout --dry-run --yes --service-timeout --idle --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -113,8 +113,8 @@ pub fn write_risks(plan: &Plan, page: &mut Page) {
 }
 
 fn write_loss(plan: &Plan, most_entries: usize, page: &mut Page) {
-    let Some(loss) = &plan.loss else { return };
-    write_line(page, "", &format!("LOSS: {}", loss.describe()));
+    let Some((loss, phrase)) = plan.loss.as_ref().zip(plan.describe_loss()) else { return };
+    write_line(page, "", &format!("LOSS: {phrase}"));
     let entries = loss.entries();
     for entry in entries.iter().take(most_entries) {
         write_line(page, "  ", entry);
@@ -135,8 +135,8 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
     writeln!(page, "# {}, run {}\n", md(&plan.purpose.title(&plan.cluster)), md(&plan.run_id));
     write_cluster_ids(plan, page);
     writeln!(page, "- Made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
-    if let Some(loss) = &plan.loss {
-        writeln!(page, "- **Loss**: {}", md(&loss.describe()));
+    if let Some((loss, phrase)) = plan.loss.as_ref().zip(plan.describe_loss()) {
+        writeln!(page, "- **Loss**: {}", md(&phrase));
         loss.entries().iter().for_each(|entry| writeln!(page, "  - {}", md(entry)));
     }
     for note in plan.notes.iter().chain(plan.statements.iter().map(|one| &one.says)) {
@@ -282,7 +282,7 @@ pub fn write_report(lines: &[JournalLine], page: &mut Page) {
     }
     write_cluster_ids(plan, page);
     writeln!(page, "- Plan made: {}, by quorate {}, SHA-256 `{}`", plan.made_at, plan.quorate, plan.hash);
-    plan.loss.iter().for_each(|loss| writeln!(page, "- Loss: {}", md(&loss.describe())));
+    plan.describe_loss().iter().for_each(|loss| writeln!(page, "- Loss: {}", md(loss)));
     for note in &plan.notes {
         writeln!(page, "- {}", md(note));
     }

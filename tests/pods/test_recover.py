@@ -97,6 +97,15 @@ class EachSystem:
         end()
         self.assert_recovered(keys)
 
+    def test_back_to_a_backup_while_it_serves(self):
+        keys = self.write()()
+        saved = self.keep_snapshot()
+        mistakes = self.write()()
+        self.assertIn("--replace-data", self.recover("run", f"--snapshot {saved} --yes", codes=[4]).stderr)
+        self.recover("run", f"--snapshot {saved} --replace-data --yes")
+        self.assert_recovered(keys)
+        self.assertFalse(set(mistakes) & set(on("node1", f"./client list {self.system} {self.hosts[0]}").stdout.split()))
+
     def interrupt(self, how):
         end = self.write()
         self.run_here(f"./interrupt {how} {self.target} {self.lose_two()}")

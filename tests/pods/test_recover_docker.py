@@ -35,7 +35,7 @@ class Recovery(Project):
         wait("the helpers are gone", lambda: len(on("docker1", "docker ps --all --quiet").stdout.split()) == 3, 20)
 
     def recover_twice(self, system, verb):
-        """From the survivor, then from a backup."""
+        """From the survivor, then from a backup, then back to that while it serves."""
         keys = self.begin(system)
         self.lose(2, verb)
         self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
@@ -43,6 +43,7 @@ class Recovery(Project):
         saved = self.keep_snapshot()
         self.lose(3, "create")
         self.recover(keys, f"--snapshot {saved}")
+        self.recover(keys, f"--snapshot {saved} --replace-data")
 
     def test_etcd(self):
         self.recover_twice("etcd", "up --detach")

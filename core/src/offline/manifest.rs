@@ -49,7 +49,7 @@ pub struct SnapshotManifest {
     pub znodes: Option<u64>,
     /// Number of entries that the most recent member had applied and that are not in the file.
     pub behind_entries: u64,
-    /// State of the other members at that moment.
+    /// State of the other members when the snapshot was saved.
     pub others: Vec<OtherMember>,
     /// `healthy`, `degraded`, `at-risk`, `lost`, `unknown` at that moment.
     pub quorum: String,

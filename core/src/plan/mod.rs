@@ -154,11 +154,36 @@ impl Plan {
         self.new_cluster_id.as_deref() == Some(&self.cluster_id)
     }
 
+    pub fn replaces_data(&self) -> bool {
+        self.statements.iter().any(|one| one.says == REPLACES_DATA)
+    }
+
+    /// Where the run saves the data that it replaces.
+    pub fn find_present_copy(&self) -> Option<&std::path::Path> {
+        match &self.steps.iter().find(|step| step.id.ends_with(SAVE_PRESENT))?.action {
+            AnyOperation::SaveBackup(save) => Some(&save.to),
+            AnyOperation::Etcd(EtcdOperation::SaveSnapshot(save)) => Some(&save.to),
+            _ => None,
+        }
+    }
+
+    /// The loss, as a phrase.
+    pub fn describe_loss(&self) -> Option<String> {
+        Some(match self.loss.as_ref()? {
+            DataLoss::AtRisk { why, .. } if self.replaces_data() => format!("certain: {why}"),
+            loss => loss.describe(),
+        })
+    }
+
     /// The step with this id.
     pub fn find_step(&self, id: &str) -> Option<&Step> {
         self.steps.iter().find(|step| step.id == id)
     }
 }
+
+/// Stored plans are recognised by these two: they must not change.
+pub const REPLACES_DATA: &str = "the backup replaces newer data (--replace-data)";
+pub(crate) const SAVE_PRESENT: &str = "save-present";
 
 /// The bound on what is lost, stated before anything is done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -7,6 +7,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Plan, Statement};
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// What is known of the backup that is given, besides its content.
@@ -16,9 +17,16 @@ pub struct BackupOrigin {
     pub taken_at: Option<Timestamp>,
     /// Whether the operator has allowed a backup of another cluster.
     pub may_be_foreign: bool,
+    /// By name, as its manifest has them.
+    pub member_ids: BTreeMap<String, String>,
 }
 
 impl Situation {
+    pub(super) fn is_own_backup(&self, origin: &BackupOrigin) -> bool {
+        compare_origins(&origin.cluster, &ClusterOrigin::from_facts(&self.facts, &self.machine))
+            == OriginMatch::Same
+    }
+
     /// Refuses the plan, or adds the origin of its backup to it.
     pub(super) fn confirm_backup_origin(&self, plan: &mut Plan) -> Result<(), Refusal> {
         let Some(origin) = &self.backup_origin else { return Ok(()) };
@@ -26,6 +34,7 @@ impl Situation {
         let from = origin.cluster.describe();
         let cluster = &self.cluster;
         let doubt = match compare_origins(&origin.cluster, &own) {
+            _ if self.has_backup_from_before_recovery() => " A recovery has changed its id since.".to_owned(),
             OriginMatch::Same => String::new(),
             OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),
             OriginMatch::Different(why) if origin.may_be_foreign => {

@@ -56,6 +56,8 @@ pub struct EarlierRuns {
     pub seen: Vec<String>,
     /// Those of the unfinished ones that a newer quorate began.
     pub newer: Vec<NewerRun>,
+    /// For each cluster that a run has made, the id of the cluster that it replaced.
+    pub replaced: BTreeMap<String, String>,
 }
 
 /// A run whose `begun` file has a later version.
@@ -68,6 +70,11 @@ pub struct NewerRun {
 }
 
 impl EarlierRuns {
+    /// The ids that a cluster had before its recoveries, the last one first.
+    pub(super) fn list_earlier_ids<'a>(&'a self, id: &'a String) -> impl Iterator<Item = &'a String> {
+        std::iter::successors(self.replaced.get(id), |id| self.replaced.get(*id)).take(self.replaced.len())
+    }
+
     /// Comes before any advice to move files by hand: the files of a newer run may have another meaning.
     pub(super) fn refuse_newer_run(&self) -> Result<(), Refusal> {
         let Some(NewerRun { run, member, marker, format }) = self.newer.first() else { return Ok(()) };
@@ -116,6 +123,8 @@ pub async fn find_earlier_runs(
         .map(|one| one.run.clone())
         .collect();
     let seen: BTreeSet<String> = found.iter().map(|one| one.run.clone()).collect();
+    let marks = found.iter().filter_map(|one| one.mark.as_ref());
+    let replaced = marks.map(|mark| (mark.new_cluster_id.clone(), mark.cluster_id.clone())).collect();
     found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
     newer.retain(|one| found.iter().any(|unfinished| unfinished.run == one.run));
     EarlierRuns {
@@ -123,6 +132,7 @@ pub async fn find_earlier_runs(
         over: over.into_iter().collect(),
         seen: seen.into_iter().collect(),
         newer,
+        replaced,
     }
 }
 

@@ -52,12 +52,21 @@ impl ReadBackup {
                 &backup.files.insert(GivenBackup { path: full, files, packed }).files
             }
         };
+        let member_ids = manifest.iter().flat_map(|manifest| {
+            let others = manifest.others.iter().map(|other| (other.member.clone(), other.member_id.clone()));
+            others.chain([(manifest.member.clone(), manifest.member_id.clone())])
+        });
+        let member_ids = member_ids.collect();
         let (cluster, time) = match manifest {
             Some(manifest) => (ClusterOrigin::from_manifest(&manifest), Some(manifest.taken_at)),
             None => (ClusterOrigin::from_files(files), find_last_time(files)),
         };
-        backup.origin =
-            Some(BackupOrigin { cluster, taken_at: time.and_then(|text| text.parse().ok()), may_be_foreign });
+        backup.origin = Some(BackupOrigin {
+            cluster,
+            taken_at: time.and_then(|text| text.parse().ok()),
+            may_be_foreign,
+            member_ids,
+        });
         Ok(backup)
     }
 
@@ -67,12 +76,14 @@ impl ReadBackup {
     }
 
     pub(super) fn add_to(&self, situation: Situation) -> Situation {
-        Situation {
+        let mut situation = Situation {
             backup: self.etcd.clone(),
             files_backup: self.files.clone(),
             backup_origin: self.origin.clone(),
             ..situation
-        }
+        };
+        super::reseed::adopt_listed_ids(&mut situation);
+        situation
     }
 }
 

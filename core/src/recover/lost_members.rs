@@ -27,13 +27,24 @@ pub(super) fn check_quorum_state(situation: &Situation, quorum: &Quorum) -> Resu
             let refusal = refuse_any_starting_server(situation).or_else(|| refuse_without_address(situation));
             Err(refusal.unwrap_or_else(|| refuse_undecided(&quorum.why)))
         }
+        _ if situation.replaces_data => Ok(()),
         QuorumState::Healthy | QuorumState::Degraded | QuorumState::AtRisk => Err(Refusal::new(
             RefusalRule::HasQuorum,
             format!("the cluster has a quorum: {}", quorum.why),
-            "If a member is lost, replace it: `quorate member replace`. No data is lost.",
+            match situation.backup_origin {
+                Some(_) => {
+                    format!("If a member is lost, replace it: `quorate member replace`. {ADVISE_TO_REPLACE}")
+                }
+                None => {
+                    "If a member is lost, replace it: `quorate member replace`. No data is lost.".to_owned()
+                }
+            },
         )),
     }
 }
+
+pub(super) const ADVISE_TO_REPLACE: &str =
+    "To undo all changes after the snapshot, add --replace-data: the present data is kept aside.";
 
 /// Where the quorum is lost if the members without an address are dead. Only the operator can know that.
 fn refuse_without_address(situation: &Situation) -> Option<Refusal> {

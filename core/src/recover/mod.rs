@@ -19,6 +19,7 @@ mod observe;
 mod planner;
 pub mod planning;
 mod position_guards;
+mod present_data;
 pub mod reseed;
 pub mod situation;
 pub mod old_members;

@@ -2,7 +2,6 @@
 
 use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
-use super::reseed;
 use super::situation::Situation;
 use crate::backend::consul::{Consul, LockUse};
 use crate::backend::open_backend;
@@ -35,11 +34,12 @@ pub(super) async fn observe_situation(
     let backend = open_backend(target)?;
     let now = (here.clock)();
     let ask = observe_options(here.state_dir.clone(), now);
+    let reads_data = |facts: &Facts| !operator.replaces_data && may_need_recovery(facts);
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
         // What is on other hosts is copied here to be read: only where there may be something to recover.
         let facts = backend.observe(&ask).await;
-        scratch = may_need_recovery(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
+        scratch = reads_data(&facts).then(|| run_dirs.create_scratch_dir()).transpose()?;
         let sites = gather::inspect_sites(
             hosts,
             target.backend,
@@ -69,11 +69,8 @@ pub(super) async fn observe_situation(
         gather::find_data_dirs(hosts, &mut sites, members).await;
         gather::find_logs(hosts, &mut sites, members, scratch).await;
     }
-    let copies = if may_need_recovery(&facts) {
-        gather::read_copies(hosts, &mut sites).await
-    } else {
-        BTreeMap::new()
-    };
+    let copies =
+        if reads_data(&facts) { gather::read_copies(hosts, &mut sites).await } else { BTreeMap::new() };
     let seen = SeenCluster { now, facts, sites, copies };
     complete_situation(seen, target, operator, (hosts, scratch), run_dirs, here).await
 }
@@ -104,6 +101,7 @@ pub(super) async fn complete_situation(
     let mut lock_use = LockUse::default();
     match target.backend {
         BackendKind::Etcd => {}
+        BackendKind::Zookeeper if operator.replaces_data => {}
         BackendKind::Zookeeper => {
             server_files = gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
             other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
@@ -116,7 +114,7 @@ pub(super) async fn complete_situation(
     let earlier_runs = find_earlier_runs(hosts, &sites, |run| run_dirs.is_run_over(run)).await;
     let program_here = gather::find_local_program(&sites).await;
     let free = free_space_near(&LocalHost, &run_dir, Deadline::after(QUERY_TIMEOUT)).await;
-    let mut situation = Situation {
+    Ok(Situation {
         token: format!("quorate-{run_id}-{}", random_hex::<10>()?),
         run_id,
         now,
@@ -147,11 +145,10 @@ pub(super) async fn complete_situation(
         backup: None,
         files_backup: None,
         backup_origin: None,
+        replaces_data: operator.replaces_data,
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
-    };
-    reseed::adopt_listed_ids(&mut situation);
-    Ok(situation)
+    })
 }
 
 fn has_remote_hosts(target: &Target) -> bool {

@@ -64,11 +64,19 @@ pub struct OperatorInput<'a> {
     /// A snapshot to be used instead of what is left.
     pub snapshot: Option<&'a Path>,
     pub allow_foreign_snapshot: bool,
+    /// Whether the snapshot is wanted although members have newer data, or serve.
+    pub replaces_data: bool,
     pub replacements: &'a [Replacement],
     pub alone: bool,
     pub restart_survivor: Option<bool>,
     pub for_scripts: bool,
     pub host_timeout: Option<Duration>,
+}
+
+pub struct RecoveryPlan {
+    pub plan: Plan,
+    /// The highest revision, zxid or index that a member can have, if that is known.
+    pub newest_data: Option<u64>,
 }
 
 /// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
@@ -77,7 +85,7 @@ pub async fn plan_recovery(
     operator: OperatorInput<'_>,
     run_dirs: &RunDirs,
     here: &Surroundings<'_>,
-) -> Result<Plan, PlanningError> {
+) -> Result<RecoveryPlan, PlanningError> {
     let backup = match operator.snapshot {
         Some(path) => ReadBackup::read(path, target.backend, operator.allow_foreign_snapshot, here)?,
         None => ReadBackup::default(),
@@ -113,7 +121,7 @@ pub async fn plan_recovery(
         }
     })?;
     check_credentials(&plan, target)?;
-    Ok(plan)
+    Ok(RecoveryPlan { plan, newest_data: situation.find_newest_data() })
 }
 
 /// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.
@@ -143,9 +151,9 @@ plan.purpose.noun()
 
 /// k3s and RKE2 run etcd inside their own server, and decide how it starts: only they can recover it.
 pub fn leave_to_distribution(
-    planned: Result<Plan, PlanningError>,
+    planned: Result<RecoveryPlan, PlanningError>,
     target: &Target,
-) -> Result<Plan, PlanningError> {
+) -> Result<RecoveryPlan, PlanningError> {
     let mut data_dirs = target.members.values().filter_map(|member| member.data_dir.as_deref());
     let Some(dir) = data_dirs.find(|dir| dir.ends_with("server/db/etcd")) else { return planned };
     if matches!(&planned, Err(PlanningError::Refused(refusal)) if refusal.rule == RefusalRule::HasQuorum) {

@@ -15,8 +15,8 @@ impl Situation {
         members: impl Iterator<Item = &'m Member>,
         own_term: Option<u64>,
     ) {
-        // A shell cannot read a log.
-        if self.for_scripts {
+        // A shell cannot read a log. Data that is replaced moves until its servers are stopped.
+        if self.for_scripts || self.replaces_data {
             return;
         }
         let names: Vec<&String> = members.map(|member| &member.name).collect();

@@ -3,9 +3,11 @@
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::packed_backup::PackedBackup;
-use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
+use crate::facts::{BackendKind, Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
-use crate::plan::{AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Purpose, RECOVERY_SCHEMA, SeenCopy, Step};
+use crate::plan::{
+    AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
+};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -71,6 +73,8 @@ pub struct Situation {
     pub files_backup: Option<GivenBackup>,
     /// Of either.
     pub backup_origin: Option<BackupOrigin>,
+    /// Whether the operator wants the backup although members have newer data, or serve.
+    pub replaces_data: bool,
     /// By how much revisions are to be raised.
     pub bump: u64,
     /// Whether the plan must do without what only quorate can do.
@@ -86,6 +90,28 @@ pub struct GivenBackup {
 }
 
 impl Situation {
+    /// The highest revision, zxid or index that a member can have. `None` if one answers whose data is not known.
+    pub(super) fn find_newest_data(&self) -> Option<u64> {
+        let common = &self.facts.common;
+        if common.backend == BackendKind::Etcd {
+            return super::etcd::find_highest_revision(self);
+        }
+        let ends = common.members.iter().filter_map(|member| {
+            let on_disk = self.copies.get(&member.name).and_then(|copy| copy.position);
+            let native = self.facts.native.consul().and_then(|consul| consul.find_member(&member.id));
+            let end = match common.backend {
+                BackendKind::Zookeeper => on_disk.map(Position::to_zxid),
+                BackendKind::Consul | BackendKind::Etcd => {
+                    let reported =
+                        native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_index);
+                    on_disk.map(|end| end.index).max(reported)
+                }
+            };
+            (member.reachable || end.is_some()).then_some(end)
+        });
+        ends.collect::<Option<Vec<u64>>>()?.into_iter().max()
+    }
+
     /// Why a member has no site.
     pub(super) fn explain_no_site(&self, member: &str) -> String {
         match self.missing_keys.get(member).map(Vec::as_slice) {

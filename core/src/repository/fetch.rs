@@ -319,7 +319,7 @@ impl Repository {
             );
             manifest.taken_at = format_rfc3339(moment.time);
             manifest.chosen = format!("rebuilt from {}", way.file);
-            (manifest.others, manifest.behind_entries, manifest.znodes) = (Vec::new(), 0, None);
+            (manifest.behind_entries, manifest.znodes) = (0, None);
         }
         private::write_private_file(&manifest_path(path), &manifest.to_bytes()?)?;
         let earlier_because = explain_earlier(way, request.moment, &added, request.now);

@@ -128,6 +128,22 @@ impl Repository {
         Ok(all)
     }
 
+    /// The newest moment of a cluster, from what is not encrypted. `None` if there is no snapshot of it.
+    pub fn find_newest_moment(
+        &self,
+        cluster: &ClusterOrigin,
+        now: Timestamp,
+    ) -> Result<Option<SpanEnd>, Failure> {
+        let store = self.read_snapshots(now)?;
+        let mut usable =
+            store.kept.iter().filter(|kept| kept.trouble.is_none()).filter_map(|kept| kept.manifest.as_ref());
+        if !usable.any(|manifest| is_one_cluster(&ClusterOrigin::from_manifest(manifest), cluster)) {
+            return Ok(None);
+        }
+        let ways = self.find_ways(&store, ClusterFilter::Of(cluster), Moment::Newest)?;
+        Ok(ways.first().map(|way| SpanEnd::new(cluster.backend, way.end.0, way.end.1)))
+    }
+
     /// Those that come closest, the one with the newest snapshot first: another one helps if that is damaged.
     pub(super) fn find_ways<'s>(
         &self,

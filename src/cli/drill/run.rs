@@ -378,7 +378,7 @@ impl RecoveryCommand for TypedRecovery<'_> {
         let operator = OperatorInput { dead, assume_no_jobs: true, ..OperatorInput::default() };
         let here = recover::read_surroundings(target, self.context);
         let plan = plan_recovery(target, operator, &places, &here).await;
-        plan.map_err(|error| error.to_string())
+        plan.map(|planned| planned.plan).map_err(|error| error.to_string())
     }
 
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String> {

@@ -200,6 +200,12 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
 
 fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Result<Consent, Failure> {
     let what = match way {
+        RunMode::Run if plan.replaces_data() => {
+            format!(
+                "This stops all members of {}, and replaces their data by that of the backup.",
+                plan.cluster
+            )
+        }
         RunMode::Run if plan.members.iter().any(|member| member.becomes == MemberOutcome::Reseeded) => {
             let restarted = plan.members.iter().find(|member| member.becomes == MemberOutcome::Restarts);
             let restart =
@@ -301,7 +307,12 @@ impl RunSession<'_> {
             };
         }
         if self.way != RunMode::Rollback {
-            return format!("{cluster} is recovered: cluster {}.\n", new_cluster_id.as_deref().unwrap_or(""));
+            let kept = self
+                .plan
+                .find_present_copy()
+                .map(|path| format!("Its data from before: {}\n", path.display()));
+            let id = new_cluster_id.as_deref().unwrap_or("");
+            return format!("{cluster} is recovered: cluster {id}.\n{}", kept.unwrap_or_default());
         }
         let mut first_conditions = steps.iter().take(1).flat_map(|step| &step.pre);
         let compared = match first_conditions.find(|condition| condition.condition().outdates_plan()) {
@@ -337,6 +348,7 @@ impl RunSession<'_> {
                 "Check that your clients connect again."
             }
             Some(_) => "Resume the operator, Argo CD or Flux, if you have paused one.",
+            None if self.plan.replaces_data() => "Check that your clients connect again.",
             None => "Keep the lost machines off until their old data is gone.",
         };
         format!(

@@ -12,7 +12,7 @@ use crate::repository::{ClusterFilter, needs_fetching};
 use crate::snapshot::{OpenedBackup, remove_abandoned_files, sanitise_name};
 use crate::target::Target;
 use crate::{private, quote};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
     Some(context.state_dir()?.join("fetched").join(sanitise_name(&target.name)))
@@ -21,12 +21,12 @@ fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
 /// `None` if the plan reads the user's own file, or none.
 pub(super) fn fetch_backup(
     target: &Target,
+    given: Option<&Path>,
     args: &PlanningArgs,
     purpose: PlanPurpose,
     context: &Context,
 ) -> Result<Option<OpenedBackup>, Failure> {
-    let Some(given) =
-        args.snapshot.as_ref().filter(|given| args.moment.is_given() || needs_fetching(given, context.now()))
+    let Some(given) = given.filter(|given| args.moment.is_given() || needs_fetching(given, context.now()))
     else {
         return match args.moment.is_given() {
             true => Err(Failure::usage("--to-time and --to-revision need a repository")

@@ -4,6 +4,7 @@ mod commands;
 mod execute;
 
 mod fetched;
+mod newer_backup;
 mod planning;
 mod replacement;
 
@@ -78,10 +79,21 @@ struct PlanningArgs {
     moment: super::backup_source::MomentArgs,
     #[command(flatten)]
     keys: super::backup_source::IdentityArgs,
+    /// Go back to the snapshot, although members have newer data
+    ///
+    /// Use it after a mistake, also while the cluster serves. The present data is saved, all members are stopped, and they
+    /// start with the data of the snapshot. The plan records this as your statement.
+    #[arg(long, requires = "snapshot", hide_short_help = true)]
+    replace_data: bool,
+    /// Do not look whether the repository has newer data than the members
+    ///
+    /// Without it, a plan uses the repository of `snapshots` in the config file if that is newer than every disk.
+    #[arg(long, conflicts_with = "snapshot", hide_short_help = true)]
+    ignore_repository: bool,
     /// Accept a snapshot that was saved from another cluster
     ///
-    /// Also needed if all members have moved to other addresses. A snapshot of etcd must still list the members of this
-    /// cluster. The plan records this as your statement.
+    /// Also needed if all members have moved to other addresses. Without --replace-data, a snapshot of etcd must still list
+    /// the members of this cluster. The plan records this as your statement.
     #[arg(long, requires = "snapshot", hide_short_help = true)]
     allow_foreign_snapshot: bool,
     /// ZooKeeper and Consul: make the server that is left the only voter
@@ -193,7 +205,9 @@ enum PlanFormat {
 #[command(mut_arg("all", hide_argument))]
 #[command(after_long_help = "Examples:\n  \
     quorate recover run prod-etcd --dry-run\n  \
-    quorate recover run prod-etcd\n\n\
+    quorate recover run prod-etcd\n  \
+    quorate recover run prod-etcd --snapshot s3://backups/prod --identity key \\\n      \
+    --to-time '10m ago' --replace-data      # after a mistake\n\n\
     Exit codes: 0 recovered (with --dry-run: possible) · 2 failed · 4 refused, or not confirmed · 64 usage \
     or configuration · 75 incomplete: resume it or roll it back")]
 pub(super) struct RunArgs {

@@ -1,5 +1,6 @@
 //! From the options of a command to a plan, with the questions to the operator.
 
+use super::newer_backup::find_newer_backup;
 use super::{PlanningArgs, commands};
 use crate::backend::{ObserveOptions, last_run};
 use crate::cli::observed::add_local_members;
@@ -9,16 +10,16 @@ use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::plan::Plan;
-use crate::plan::refusal::Refusal;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
 use crate::recover::planning::{
-    self, OperatorInput, PlanningError, Surroundings, leave_to_distribution, plan_recovery,
+    self, OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution, plan_recovery,
 };
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::{offline, quote};
 
 use crate::target::Target;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// A plan and what it is for.
 pub(super) struct PlannedRecovery {
@@ -58,59 +59,104 @@ pub(super) fn make_plan(
     }
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     check_options(args, target.backend)?;
-    let fetched = super::fetched::fetch_backup(&target, args, purpose, context)?;
-    let snapshot = fetched.as_ref().map(OpenedBackup::path).or(args.snapshot.as_deref());
-    refuse_newer_files(&target, snapshot, context)?;
+    if args.replace_data && purpose == PlanPurpose::Scripts {
+        return Err(
+            Failure::usage("--replace-data is not supported for scripts").hint("use `quorate recover run`")
+        );
+    }
     for replacement in &args.replace {
         block_on(replacement.declare(&mut target))??;
     }
-    let replacements: Vec<_> = args.replace.iter().map(|new| new.to_plan(&target)).collect();
     let replaced = args.replace.iter().map(|new| new.old.clone());
-    let dead: Vec<String> = args.assume_dead.iter().cloned().chain(replaced).collect();
-    let plan = |dead: &[String]| {
+    let dead = args.assume_dead.iter().cloned().chain(replaced).collect();
+    let mut planner = Planner { target: &target, args, purpose, run_dirs: &run_dirs, context, dead };
+    let (RecoveryPlan { mut plan, newest_data }, mut fetched) =
+        planner.plan_with(args.snapshot.as_deref())?;
+    if let Some(newer) = find_newer_backup(&mut plan, newest_data, &target, args, context)? {
+        let planned = planner.plan_with(Some(newer.place));
+        (RecoveryPlan { plan, .. }, fetched) = planned.map_err(|failure| newer.explain_failure(failure))?;
+        newer.describe_use(&mut plan);
+    }
+    let plan = commands::complete_commands_to_add(plan, &target, context);
+    Ok(PlannedRecovery { plan, target, fetched })
+}
+
+struct Planner<'a> {
+    target: &'a Target,
+    args: &'a PlanningArgs,
+    purpose: PlanPurpose,
+    run_dirs: &'a RunDirs,
+    context: &'a Context,
+    /// Also those that the operator has confirmed at the prompt.
+    dead: Vec<String>,
+}
+
+impl Planner<'_> {
+    /// Also returns the plain copy of the backup, if one was made.
+    fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Option<OpenedBackup>), Failure> {
+        let Planner { target, context, .. } = *self;
+        let fetched = super::fetched::fetch_backup(target, backup, self.args, self.purpose, context)?;
+        let snapshot = fetched.as_ref().map(OpenedBackup::path).or(backup);
+        refuse_newer_files(target, snapshot, context)?;
+        let planned = match self.observe_and_plan(snapshot)? {
+            Err(PlanningError::Refused(refusal))
+                if self.purpose == PlanPurpose::Interactive
+                    && !refusal.unproven.is_empty()
+                    && refusal.others.iter().all(|other| !other.unproven.is_empty())
+                    && confirm_dead_members(&refusal, context)? =>
+            {
+                self.dead.extend(refusal.unproven);
+                self.observe_and_plan(snapshot)?
+            }
+            planned => planned,
+        };
+        let failure = match leave_to_distribution(planned, target) {
+            Ok(mut planned) => {
+                planned.plan.notes.extend(fetched.as_ref().map(|backup| {
+                    let (name, note) = (backup.name(), backup.note());
+                    format!("The backup is {name}. {note} Its plain copy is removed when the run has ended.")
+                }));
+                return Ok((planned, fetched));
+            }
+            Err(PlanningError::Failed(failure)) => failure,
+            Err(PlanningError::Refused(refusal)) => {
+                let place = target
+                    .snapshots
+                    .as_ref()
+                    .filter(|_| backup.is_none() && refusal.rule == RefusalRule::NoSurvivor);
+                let hint = |place: &PathBuf| {
+                    format!(
+                        "its backups are in `--snapshot {}`",
+                        quote::shell_join(&[place.display().to_string()])
+                    )
+                };
+                place.map(hint).into_iter().fold(explain_refusal(&refusal, target, context), Failure::hint)
+            }
+        };
+        Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
+    }
+
+    fn observe_and_plan(
+        &self,
+        snapshot: Option<&Path>,
+    ) -> Result<Result<RecoveryPlan, PlanningError>, Failure> {
+        let Planner { target, args, .. } = *self;
+        let replacements: Vec<_> = args.replace.iter().map(|new| new.to_plan(target)).collect();
         let operator = OperatorInput {
-            dead,
+            dead: &self.dead,
             assume_no_jobs: args.assume_no_jobs,
             assume_paused: args.assume_paused,
             snapshot,
             allow_foreign_snapshot: args.allow_foreign_snapshot,
+            replaces_data: args.replace_data,
             replacements: &replacements,
             alone: args.alone,
             restart_survivor: args.restart_survivor,
-            for_scripts: purpose == PlanPurpose::Scripts,
+            for_scripts: self.purpose == PlanPurpose::Scripts,
             host_timeout: Some(args.hosts.host_timeout),
         };
-        block_on(plan_recovery(&target, operator, &run_dirs, &read_surroundings(&target, context)))
-    };
-    let planned = match plan(&dead)? {
-        Err(PlanningError::Refused(refusal))
-            if purpose == PlanPurpose::Interactive
-                && !refusal.unproven.is_empty()
-                && refusal.others.iter().all(|other| !other.unproven.is_empty())
-                && confirm_dead_members(&refusal, context)? =>
-        {
-            plan(&[dead.as_slice(), &refusal.unproven].concat())?
-        }
-        planned => planned,
-    };
-    let planned = leave_to_distribution(planned, &target);
-    let failure = match planned {
-        Ok(mut plan) => {
-            let describe = |backup: &OpenedBackup| {
-                format!(
-                    "The backup is {}. {} Its plain copy is removed when the run has ended.",
-                    backup.name(),
-                    backup.note()
-                )
-            };
-            plan.notes.extend(fetched.as_ref().map(describe));
-            let plan = commands::complete_commands_to_add(plan, &target, context);
-            return Ok(PlannedRecovery { plan, target, fetched });
-        }
-        Err(PlanningError::Failed(failure)) => failure,
-        Err(PlanningError::Refused(refusal)) => explain_refusal(&refusal, &target, context),
-    };
-    Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
+        block_on(plan_recovery(target, operator, self.run_dirs, &read_surroundings(target, self.context)))
+    }
 }
 
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.

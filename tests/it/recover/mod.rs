@@ -36,6 +36,7 @@ mod older_database;
 pub(crate) mod oracle;
 mod other_operator;
 mod packed;
+mod present_data;
 mod reach;
 mod refused;
 mod replaced;

@@ -2,10 +2,12 @@
 
 use super::{REPOSITORY, Running, Vault, finish, mark_time, recover_from_store};
 use crate::cluster::{Cluster, free_address, server_dir, url, wait};
+use crate::recover::helpers::config_with;
 use crate::recover::oracle::runtime;
 use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
+use std::time::Instant;
 use tokio::runtime::Runtime;
 
 /// Key, value, revisions, version and lease.
@@ -151,7 +153,7 @@ async fn read_state(client: &mut Client) -> (i64, State) {
     (revision, State { keys, hash: hash.hash(), compacted: hash.compact_version() })
 }
 
-fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64) {
+fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64, away_s: u64) {
     let (mut vault, cluster) = (Vault::start(), Cluster::etcd(version, 3));
     cluster.wait_for_quorum_state("healthy");
     let mut work = Workload::new(&cluster, seed);
@@ -165,6 +167,13 @@ fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64) {
     work.compact(early);
     work.write(100);
 
+    for _ in 0..2 {
+        let (leader, follower) =
+            (cluster.with_role("leader").remove(0), cluster.with_role("follower").remove(0));
+        cluster.run(&["member", "lead", &follower, "--yes"]).exits(0);
+        assert_ne!(cluster.with_role("leader"), [leader]);
+        work.write(40);
+    }
     for member in ["n2", "n3"] {
         cluster.lab("kill", &[member]);
         cluster.lab("start", &[member, "--wait"]);
@@ -174,6 +183,11 @@ fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64) {
     vault.server = None;
     work.write(100);
     first.wait_for("changes are not shipped");
+    let away = Instant::now();
+    while away.elapsed().as_secs() < away_s {
+        work.change();
+        crate::cluster::pause_since(away);
+    }
     vault.start_server();
     vault.wait_until_shipped(work.write(100));
     assert!(!second.read_log().contains("elected"));
@@ -189,11 +203,11 @@ fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64) {
 }
 
 cases!(a_seeded_history_is_rebuilt_through_all_faults {
-    etcd_3_6("3.6.16", 1),
+    etcd_3_6("3.6.16", 1, 0),
 } matrix {
-    etcd_3_4("3.4.23", 2),
-    etcd_3_5("3.5.35", 3),
-    etcd_3_7("3.7.3", 4),
+    etcd_3_4("3.4.23", 2, 0),
+    etcd_3_5("3.5.35", 3, 60),
+    etcd_3_7("3.7.3", 4, 0),
 });
 
 #[test]
@@ -293,15 +307,36 @@ fn a_repository_is_used_if_it_is_newer_than_the_survivor() {
     follower.stop();
     cluster.lab("kill", &["n1", "n2"]);
     crate::recover::oracle::take_disks(&cluster, &[0, 1]);
-    let recover = || {
-        vault.on(
-            &cluster,
-            &["recover", "run", "--yes", "--snapshot", REPOSITORY, "--identity", &vault.identity],
-        )
-    };
-    finish(recover().args(["--to-revision", &early.to_string()])).exits(4).says(&["has newer data"]);
-    finish(&mut recover()).exits(0);
+    let recover = || vault.on(&cluster, &["recover", "run", "--yes", "--identity", &vault.identity]);
+    finish(recover().args(["--snapshot", REPOSITORY, "--to-revision", &early.to_string()]))
+        .exits(4)
+        .says(&["has newer data"]);
+    let config = config_with(
+        &cluster,
+        "with.toml",
+        &[("backend = ", &format!("snapshots = {REPOSITORY:?}\nbackend = "))],
+    );
+    finish(recover().env("QUORATE_CONFIG", config)).exits(0);
     cluster.wait_for_quorum_state("healthy");
     let found = work.runtime.block_on(async { read_keys(&mut cluster.client().await).await.1 });
     assert!(found == work.states[&last].keys);
+}
+
+#[test]
+fn a_cluster_that_serves_goes_back_twice_while_it_is_followed() {
+    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let mut work = Workload::new(&cluster, 8);
+    let follower = vault.follow(&cluster, &[]);
+    follower.wait_for("saved s3://");
+    let moments = [(); 2].map(|()| (work.write(60), mark_time()));
+    vault.wait_until_shipped(work.write(60));
+    for (count, (revision, time)) in (2..).zip(moments.iter().rev()) {
+        let mut run = vault.on(&cluster, &["recover", "run", "--yes", "--replace-data", "--to-time", time]);
+        finish(run.args(["--snapshot", REPOSITORY, "--identity", &vault.identity])).exits(0);
+        let (now, found) = work.runtime.block_on(async { read_keys(&mut cluster.client().await).await });
+        assert!(found == work.states[revision].keys);
+        wait("a snapshot of the new cluster", || vault.count_snapshots() >= count);
+        vault.wait_until_shipped(now);
+    }
+    follower.stop();
 }

@@ -3,6 +3,7 @@
 mod etcd_moments;
 mod other_moments;
 mod saved;
+mod stale_survivors;
 
 use crate::cluster::{Cluster, CommandResult, Home, free_address, server_dir, wait};
 use serde_json::Value;
@@ -200,18 +201,22 @@ fn mark_time() -> String {
     jiff::Timestamp::from_second(second).expect("a time").to_string()
 }
 
-/// Nothing of the members is left, and the state of the machine that saved is not used.
+/// Nothing of the members is left. The machine that recovers has only the config file, the bucket and the key. It is killed once.
 fn recover_from_store(vault: &Vault, cluster: &Cluster, options: &[&str]) {
     let members: Vec<usize> = (0..cluster.endpoints().len()).collect();
     let names: Vec<String> = members.iter().map(|at| format!("n{}", at + 1)).collect();
     cluster.lab("kill", &names.iter().map(String::as_str).collect::<Vec<_>>());
     crate::recover::oracle::take_disks(cluster, &members);
-    let mut run = vault
-        .on(cluster, &["recover", "run", "--yes", "--snapshot", REPOSITORY, "--identity", &vault.identity]);
-    finish(run.args(options)).exits(0).prints(&[REPOSITORY]);
+    let machine = Home::new();
+    let recover =
+        |verb: &str| vault.command(&machine, &["recover", verb, "--yes", "--config", cluster.config()]);
+    let mut run = recover("run");
+    run.args(["--snapshot", REPOSITORY, "--identity", &vault.identity]).args(options);
+    crate::recover::interrupt::kill_when_it_says(run, "keep-evidence");
+    finish(&mut recover("resume")).exits(0);
     cluster.wait_for_quorum_state("healthy");
     assert_eq!(
-        vault.shell(&format!("find {} -mindepth 2", cluster.home.path("state/quorate/fetched").display())),
+        vault.shell(&format!("find {} -mindepth 2", machine.path("state/quorate/fetched").display())),
         ""
     );
 }

@@ -58,9 +58,10 @@ fn consul_is_saved_when_it_has_changed_and_rebuilt_from_the_last_snapshot() {
         time = mark_time();
         vault.count_snapshots() == before
     });
-    let before = vault.count_snapshots();
     assert!(store.put("second"));
-    wait("another snapshot", || vault.count_snapshots() > before);
+    wait("a snapshot with it", || {
+        vault.run(&["snapshot", "diff", REPOSITORY, "--from-time", &time]).stdout.contains("second")
+    });
     follower.stop();
     vault
         .run(&["snapshot", "rebuild", REPOSITORY, "then.snap", "--to-time", &time])

@@ -9,6 +9,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, SeenCopy};
 use crate::quorum::{assess_quorum, list_serving_voters};
 use crate::quote::shell_join;
+use crate::recover::lost_members::ADVISE_TO_REPLACE;
 use crate::recover::planning::OperatorInput;
 use crate::site::Site;
 use std::collections::BTreeMap;
@@ -49,7 +50,7 @@ pub(super) fn check_quorum(
     operator: OperatorInput<'_>,
 ) -> Result<(), Refusal> {
     let quorum = assess_quorum(&facts.common);
-    if !quorum.state.is_serving() {
+    if operator.replaces_data || !quorum.state.is_serving() {
         return Ok(());
     }
     let refuse = |why: String, instead: String| Err(Refusal::new(RefusalRule::HasQuorum, why, instead));
@@ -76,6 +77,7 @@ pub(super) fn check_quorum(
             found.new
         }
         _ if has_backup && workload.stateful_set.is_some() => serving.clone(),
+        _ if has_backup => return refuse(has_quorum, ADVISE_TO_REPLACE.into()),
         _ if workload.stateful_set.is_none() => {
             let instead = "If a member is lost, replace it: `quorate member replace`. If members have started empty and serve \
                            without your data, stop their containers, and name them with --assume-dead.";
@@ -91,17 +93,18 @@ pub(super) fn check_quorum(
     }
     let names: Vec<&str> = to_name.iter().map(|one| one.name.as_str()).collect();
     let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
-    let (why, data) = match has_backup {
-        true => (has_quorum, "the backup"),
+    let (why, data, more) = match has_backup {
+        true => (has_quorum, "the backup", format!(" {ADVISE_TO_REPLACE}")),
         false => (
             format!("{} have a quorum, on volumes that are newer than the cluster", names.join(" and ")),
             "the data on the old volume",
+            String::new(),
         ),
     };
     refuse(
         why,
         format!(
-            "If they have your data, recover nothing. If they have started empty, add `{option}`: what clients have written to them is set aside, and the cluster continues with {data}."
+            "If they have your data, recover nothing. If they have started empty, add `{option}`: what clients have written to them is set aside, and the cluster continues with {data}.{more}"
         ),
     )
 }

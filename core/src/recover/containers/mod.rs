@@ -91,14 +91,15 @@ pub(super) async fn observe_containers(
     let configs = gather::declare_containers(&mut target, containers).await;
     let hosts = Hosts::new(HOST_TIMEOUT).with_volumes(Some(containers.volumes.clone()));
     let scratch = run_dirs.create_scratch_dir()?;
-    let mut sites =
-        gather::inspect_sites(&hosts, target.backend, &target.members, FileReading::All(scratch.path()))
-            .await;
+    let reading = if operator.replaces_data { FileReading::Local } else { FileReading::All(scratch.path()) };
+    let mut sites = gather::inspect_sites(&hosts, target.backend, &target.members, reading).await;
     for (name, config) in configs {
         sites.entry(name).and_modify(|site| site.server_config = crate::facts::Observed::Known(config));
     }
     check_sites(&target, &sites).map_err(PlanningError::Refused)?;
-    let mut copies = gather::read_copies(&hosts, &mut sites).await;
+    // Without copies no member is given up: the plan for machines stops them all.
+    let mut copies =
+        if operator.replaces_data { BTreeMap::new() } else { gather::read_copies(&hosts, &mut sites).await };
     let given_up = given_up::choose_members(&facts, &workload, &sites, &copies, operator.dead);
     if operator.snapshot.is_none() {
         given_up::check_data_left(&given_up, sites.len()).map_err(PlanningError::Refused)?;

@@ -39,8 +39,14 @@ pub(super) fn choose_recovery<'a>(
     };
     let cluster_id = &cluster_id;
     let assumed = resolve_assumed_dead(situation, common)?;
-    let found = find_survivors(situation, common, etcd, cluster_id)?;
-    check_quorum_lost(situation, common, &found, &assumed, quorum.needed)?;
+    let mut found = find_survivors(situation, common, etcd, cluster_id)?;
+    if situation.replaces_data {
+        situation.check_all_can_stop(common, &assumed)?;
+        // Files that a server writes to can look damaged, and are not used.
+        found.iter_mut().for_each(|survivor| survivor.copy = None);
+    } else {
+        check_quorum_lost(situation, common, &found, &assumed, quorum.needed)?;
+    }
     let (mut survivors, damaged): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|survivor| survivor.database_damage().is_none());
     if let Some(backup) = &situation.backup {
@@ -66,9 +72,10 @@ pub(super) fn choose_recovery<'a>(
     };
     let tool = preflight::find_tool(situation, source, &method, seed_site);
     let jump = situation.plan_jump(source.revision(), WRITES_PER_SECOND, situation.bump);
-    let [_] = seed.peer_urls.as_slice() else {
-        return Err(Refusal::unsupported(format!("member {} has several peer URLs", seed.label())));
-    };
+    let must_join = common.members.iter().filter(|member| situation.replaces_data && member.reachable);
+    if let Some(member) = must_join.chain([seed]).find(|member| member.peer_urls.len() != 1) {
+        return Err(Refusal::unsupported(format!("member {} has several peer URLs", member.label())));
+    }
     let new_member = identity::derive_member_id(&seed.peer_urls, &situation.token);
     let others: Vec<&Member> = common.members.iter().filter(|m| m.id != seed.id).collect();
     let comes_back = |member: &&Member| !situation.replacements.iter().any(|one| one.old == member.name);
@@ -123,6 +130,14 @@ pub(super) fn choose_recovery<'a>(
         survivors,
         damaged,
     })
+}
+
+/// `None` if no voter is left, or the end of one is not known.
+pub(in crate::recover) fn find_highest_revision(situation: &Situation) -> Option<u64> {
+    let common = super::membership::determine_membership(situation);
+    let [cluster_id] = common.cluster_ids.as_slice() else { return None };
+    let survivors = find_survivors(situation, &common, situation.facts.native.etcd()?, cluster_id).ok()?;
+    survivors.iter().map(Survivor::highest_revision).collect::<Option<Vec<u64>>>()?.into_iter().max()
 }
 
 /// A member that was asked for and cannot join must not be left out in silence.

@@ -5,6 +5,7 @@ use super::{Refusal, RefusalRule, Situation};
 use crate::facts::CommonFacts;
 use crate::offline::{EtcdFiles, EtcdFilesKind, EtcdStoredMember};
 use crate::recover::identity;
+use crate::recover::lost_members::ADVISE_TO_REPLACE;
 use crate::recover::packed_backup::PackedBackup;
 use std::path::PathBuf;
 
@@ -18,7 +19,28 @@ pub struct GivenSnapshot {
     pub packed: Option<PackedBackup>,
 }
 
+impl Situation {
+    /// Whether the snapshot is of this cluster, from before a recovery gave it a new id.
+    pub(in crate::recover) fn has_backup_from_before_recovery(&self) -> bool {
+        let (Some(backup), [id]) = (&self.backup, self.facts.common.cluster_ids.as_slice()) else {
+            return false;
+        };
+        let ids = backup.list_possible_ids();
+        !ids.contains(id) && self.earlier_runs.list_earlier_ids(id).any(|earlier| ids.contains(earlier))
+    }
+}
+
 impl GivenSnapshot {
+    /// A recovered cluster is founded with one member.
+    fn list_possible_ids(&self) -> Vec<String> {
+        let members = self.members().iter().filter(|_| self.cluster_id.is_none());
+        let founders = members.filter_map(|member| u64::from_str_radix(&member.id, 16).ok());
+        founders
+            .map(|id| format!("{:x}", identity::derive_cluster_id(&[id])))
+            .chain(self.find_cluster_id())
+            .collect()
+    }
+
     /// Who was in the cluster.
     pub(super) fn members(&self) -> &[EtcdStoredMember] {
         &self.copy.membership.members
@@ -45,7 +67,14 @@ impl GivenSnapshot {
         common: &CommonFacts,
         survivors: &[Survivor<'_>],
     ) -> Result<(), Refusal> {
-        self.check_cluster(situation, common)?;
+        // Revisions of two clusters cannot be compared.
+        let may_be_foreign = situation.backup_origin.as_ref().is_some_and(|origin| origin.may_be_foreign);
+        if !(may_be_foreign && situation.replaces_data || situation.has_backup_from_before_recovery()) {
+            self.check_cluster(situation, common)?;
+        }
+        if situation.replaces_data {
+            return Ok(());
+        }
         let applied = self.copy.database.as_ref().and_then(|database| database.consistent_index);
         let revision = self.copy.database.as_ref().map_or(0, |database| database.revision).cast_unsigned();
         // A rebuilt snapshot keeps the index of the full one that it began with.
@@ -69,9 +98,9 @@ impl GivenSnapshot {
                 ),
                 match survivor.revision() < revision {
                     true => {
-                        "The member has a lower revision, but its log may go further. Omit --snapshot, and keep the snapshot to compare."
+                        "The member has a lower revision, but its log may go further. Omit --snapshot, and keep the snapshot to compare.".to_owned()
                     }
-                    false => "Omit --snapshot: the member that is left has newer data.",
+                    false => format!("Omit --snapshot: the member that is left has newer data. {ADVISE_TO_REPLACE}"),
                 },
             )),
             (None, _) => Ok(()),
@@ -140,7 +169,12 @@ impl GivenSnapshot {
             Err(Refusal::new(
                 RefusalRule::OtherCluster,
                 format!("{} is from cluster {id}, but {} {is}", self.path.display(), situation.cluster),
-                "Use a snapshot of this cluster.",
+                match situation.replaces_data {
+                    true => {
+                        "Use a snapshot of this cluster. If you want the data of the other one, add --allow-foreign-snapshot."
+                    }
+                    false => "Use a snapshot of this cluster.",
+                },
             ))
         };
         let theirs = self.find_cluster_id().unwrap_or_default();

@@ -13,6 +13,7 @@ mod other_runs;
 mod damaged_disks;
 mod summary;
 
+pub(super) use choose::find_highest_revision;
 pub use given_snapshot::GivenSnapshot;
 
 use super::lost_members::{check_hosts_answer, describe_assumed_dead};
@@ -33,7 +34,7 @@ const MARGIN_BYTES: u64 = 160 << 20;
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let common = membership::determine_membership(situation);
     several_clusters::refuse_several_clusters(situation, &common)?;
-    if !quorum::assess_quorum(&common).state.is_serving() {
+    if situation.replaces_data || !quorum::assess_quorum(&common).state.is_serving() {
         check_hosts_answer(situation)?;
         check_declarations(&situation.sites, &common)?;
         other_runs::refuse_second_run(situation)?;
@@ -53,6 +54,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let kept = chosen.kept_entries();
     let statements = describe_assumed_dead(&chosen.assumed);
     let mut plan = Plan { kept, statements, members, notes: chosen.notes(), ..plan };
+    situation.describe_replacement(&mut plan, &common, &format!("revision {}", chosen.source().revision()));
     situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk())?;
     Ok(plan.with_hash())

@@ -105,9 +105,10 @@ impl RecoveryChoice<'_> {
     }
 
     /// What the plan was made for: the old cluster has no quorum, and no other run recovers it. Checked before every step that
-    /// stops a server or renames its data.
+    /// stops a server or renames its data. A cluster whose data is replaced may serve.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
-        vec![self.no_other_run(), self.still_stuck()]
+        let stuck = (!self.situation.replaces_data).then(|| self.still_stuck());
+        std::iter::once(self.no_other_run()).chain(stuck).collect()
     }
 
     fn no_other_run(&self) -> AnyCondition {

@@ -153,10 +153,12 @@ self.bump
                 self.tool.1
             )
         });
-        notes.push(format!(
-            "A rollback restarts {} on its old data. It stays unreachable until the old quorum is back.",
-            self.seed.member.label()
-        ));
+        if !self.situation.replaces_data {
+            notes.push(format!(
+                "A rollback restarts {} on its old data. It stays unreachable until the old quorum is back.",
+                self.seed.member.label()
+            ));
+        }
         if self.seed.site.is_static_pod() {
             notes.push(
                 "The kubelet waits for the API server before it starts etcd again, and the API server waits for etcd: \

@@ -1,27 +1,48 @@
-//! All data is lost: every server starts with that of a backup.
+//! All data is lost, or older, or to be replaced: every server starts with that of a backup.
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
-use crate::recover::situation::GivenBackup;
+use crate::recover::lost_members::ADVISE_TO_REPLACE;
+use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::steps::path_exists;
 use std::path::{Path, PathBuf};
 
 const VERSION_DIR: &str = "version-2";
 
+/// Whether the backup has every write that a member has, and more. Numbers of another cluster prove nothing.
+pub(super) fn is_backup_newest(situation: &Situation) -> bool {
+    let end = situation.files_backup.as_ref().and_then(GivenBackup::find_end);
+    let is_own = situation.backup_origin.as_ref().is_some_and(|origin| situation.is_own_backup(origin));
+    is_own && situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
+}
+
 /// Refuses a backup where there is newer data, or where too few servers can start.
 pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
+    let situation = chosen.situation;
     if let Some(left) = chosen.survivors.first() {
+        if is_backup_newest(situation) {
+            let why =
+                format!("it is not known how to stop {}, which has older data than the backup", left.label());
+            return Err(Refusal::new(RefusalRule::NoSite, why, situation.advise_to_declare(&left.name)));
+        }
         return Err(Refusal::new(
             RefusalRule::OlderSnapshot,
             format!("{} is left, and may have newer data than the snapshot", left.label()),
-            "Recover from it: leave out --snapshot.",
+            format!("Recover from it: leave out --snapshot. {ADVISE_TO_REPLACE}"),
         ));
     }
     let without_vote = chosen.common.members.iter().find(|member| member.reachable && !member.voter);
     if let Some(left) = without_vote {
+        if situation.replaces_data || is_backup_newest(situation) {
+            return Err(Refusal::new(
+                RefusalRule::Unsupported,
+                format!("{} has no vote, and would keep the data that is replaced", left.label()),
+                "Stop it, and rename its data directory. Start it again after the recovery.",
+            ));
+        }
         return Err(refuse_older_backup(&left.label(), chosen.common.backend));
     }
     // The restored Consul cluster consists of the servers that start.
@@ -74,6 +95,16 @@ impl GivenBackup {
                 _ => "an unknown index".to_owned(),
             },
             FileFacts::Etcd(_) => "an unknown revision".to_owned(),
+        }
+    }
+
+    /// Its last zxid or index.
+    pub(super) fn find_end(&self) -> Option<u64> {
+        match &self.files {
+            FileFacts::Consul(files) => files.snapshot.as_ref()?.index,
+            FileFacts::Zookeeper(_) | FileFacts::Etcd(_) => {
+                u64::from_str_radix(self.position().strip_prefix("zxid 0x")?, 16).ok()
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 //! Which members are left, which are lost, and what forbids to give the lost ones new data.
 
 use super::ReseedChoice;
+use super::backup::is_backup_newest;
 use super::liveness::check_liveness_probes;
 use crate::facts::{BackendKind, CommonFacts, Member, Observed};
 use crate::plan::identify_cluster;
@@ -27,20 +28,18 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
     refuse_second_run(situation)?;
     check_declarations(&situation.sites, common)?;
     let assumed = resolve_assumed_dead(situation, common)?;
-    let survivors: Vec<&Member> = common.voters().filter(|member| member.reachable).collect();
-    if quorum::have_quorum(common, survivors.iter().copied()) {
-        return Err(refuse_running_majority(common, survivors.len()));
+    let mut survivors: Vec<&Member> = common.voters().filter(|member| member.reachable).collect();
+    if situation.replaces_data {
+        situation.check_all_can_stop(common, &assumed)?;
+    } else {
+        check_quorum_lost(situation, &survivors, &assumed)?;
     }
-    if survivors.is_empty() && situation.files_backup.is_none() && find_observers(common).next().is_none() {
-        let runs = |site: &&Site| site.running.known() == Some(&true);
-        let starting = common.voters().find_map(|member| {
-            let site = situation.sites.get(&member.name).filter(runs)?;
-            Some(refuse_silent_server(&member.label(), Some(site)))
+    if situation.replaces_data || is_backup_newest(situation) {
+        survivors.retain(|member| {
+            situation.sites.get(&member.name).is_none_or(|site| site.running.known().is_none())
         });
-        return Err(starting.unwrap_or_else(|| refuse_no_survivor(common)));
     }
-    let lost = || common.voters().filter(|member| !member.reachable);
-    check_lost_members(situation, lost(), &assumed)?;
+    let lost: Vec<&Member> = common.voters().filter(|member| !survivors.contains(member)).collect();
     let mut chosen = ReseedChoice {
         situation,
         common,
@@ -55,13 +54,33 @@ pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, 
         alone: None,
         restarted: None,
     };
-    for member in lost() {
+    for member in lost {
         match situation.sites.get(&member.name).filter(|site| site.running.known().is_some()) {
             Some(site) => chosen.joiners.push((member, site)),
             None => chosen.left_out.push(member),
         }
     }
     Ok(chosen)
+}
+
+fn check_quorum_lost(
+    situation: &Situation,
+    survivors: &[&Member],
+    assumed: &[&Member],
+) -> Result<(), Refusal> {
+    let common = &situation.facts.common;
+    if quorum::have_quorum(common, survivors.iter().copied()) {
+        return Err(refuse_running_majority(common, survivors.len()));
+    }
+    if survivors.is_empty() && situation.files_backup.is_none() && find_observers(common).next().is_none() {
+        let runs = |site: &&Site| site.running.known() == Some(&true);
+        let starting = common.voters().find_map(|member| {
+            let site = situation.sites.get(&member.name).filter(runs)?;
+            Some(refuse_silent_server(&member.label(), Some(site)))
+        });
+        return Err(starting.unwrap_or_else(|| refuse_no_survivor(common)));
+    }
+    check_lost_members(situation, common.voters().filter(|member| !member.reachable), assumed)
 }
 
 /// Observers of ZooKeeper that are left: they have everything that was committed, and no vote.

@@ -87,8 +87,10 @@ impl ReseedSteps<'_> {
         let to = self.unpacked_path(data);
         // Servers look each other up by id in the gossip pool, and the leader corrects the addresses. Those in the backup are
         // never used: they may belong to a cluster that still serves.
-        let voters = c.joiners.iter().zip(1..).map(|((member, _), port)| {
-            let address = member.peer_urls.first().cloned().unwrap_or_else(|| format!("0.0.0.0:{port}"));
+        let voters = c.joiners.iter().zip(1..).map(|((member, site), port)| {
+            // The next container to start may get the address of another one.
+            let address = member.peer_urls.first().filter(|_| !site.is_container());
+            let address = address.cloned().unwrap_or_else(|| format!("0.0.0.0:{port}"));
             (data.node_ids[&member.name].clone(), address)
         });
         let from = self.extract_backup(data.backup);

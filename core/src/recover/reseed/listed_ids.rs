@@ -1,5 +1,5 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
-//! has it, and without a survivor that of the new machines, else their `myid`.
+//! has it, and without a survivor that of the new machines, else their `myid`, else the manifest of the backup.
 
 use crate::facts::{BackendKind, Member, ZookeeperConfig};
 use crate::recover::situation::Situation;
@@ -30,8 +30,10 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
     let ids = members.iter().map(|member| {
         let on_disk =
             sites.get(&member.name).and_then(|site: &Site| site.identity.known().cloned().flatten());
-        let Some(list) = &list else { return on_disk.filter(|id| is_server_id(id)) };
-        let declared = on_disk.or_else(|| member.name.strip_prefix("server.").map(str::to_owned));
+        let saved =
+            situation.backup_origin.as_ref().and_then(|origin| origin.member_ids.get(&member.name).cloned());
+        let Some(list) = &list else { return on_disk.or(saved).filter(|id| is_server_id(id)) };
+        let declared = on_disk.or_else(|| member.name.strip_prefix("server.").map(str::to_owned)).or(saved);
         find_listed_id(list, member).or(declared.filter(|id| list.servers.contains_key(id)))
     });
     let Some(ids) = ids.collect::<Option<Vec<String>>>() else { return };

@@ -73,6 +73,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     if chosen.involves_wal() {
         plan.schema = crate::plan::PACKED_SCHEMA.to_owned();
     }
+    situation.describe_replacement(&mut plan, chosen.common, data.position());
     situation.confirm_backup_origin(&mut plan)?;
     situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
     Ok(plan.with_hash())

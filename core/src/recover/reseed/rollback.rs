@@ -14,7 +14,9 @@ use crate::site::steps::path_exists;
 impl ReseedChoice<'_> {
     /// The servers that are left, the source first. `None` if quorate cannot give one of them its old files back.
     pub(super) fn list_restorable_servers(&self, data: &NewData<'_>) -> Option<Vec<(&Member, &Site)>> {
-        let mut left: Vec<&Member> = self.common.members.iter().filter(|member| member.reachable).collect();
+        let keeps_data =
+            |member: &&Member| member.reachable && self.joiners.iter().all(|(joiner, _)| joiner != member);
+        let mut left: Vec<&Member> = self.common.members.iter().filter(keeps_data).collect();
         left.sort_by_key(|member| member.id != data.source().id);
         if self.alone.is_some() {
             left.truncate(1);

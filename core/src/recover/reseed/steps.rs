@@ -69,7 +69,8 @@ impl ReseedChoice<'_> {
 
     /// What the plan was made for. Checked before every step that stops a server or renames its data.
     pub(super) fn still_as_planned(&self) -> Vec<AnyCondition> {
-        vec![self.no_other_run(), QuorumLost {}.into()]
+        let stuck = (!self.situation.replaces_data).then(|| QuorumLost {}.into());
+        std::iter::once(self.no_other_run()).chain(stuck).collect()
     }
 
     /// An empty Consul server votes for any log, also for the older one of a lost server that has come back.
@@ -118,8 +119,17 @@ impl ReseedSteps<'_> {
     fn prepare_servers(&mut self, data: &NewData<'_>) {
         let chosen = self.chosen;
         let why = "It must not start with old data, or with none, while its data is exchanged.";
-        for (member, site) in &chosen.joiners {
+        // While one of them serves, no directory is renamed.
+        let stops_all_first =
+            chosen.situation.replaces_data || chosen.joiners.iter().any(|(member, _)| member.reachable);
+        chosen.situation.save_present_data(&mut self.steps, chosen.common);
+        for (member, site) in chosen.joiners.iter().filter(|_| stops_all_first) {
             self.hold_server(member, site, why);
+        }
+        for (member, site) in &chosen.joiners {
+            if !stops_all_first {
+                self.hold_server(member, site, why);
+            }
             self.set_old_data_aside(member, site);
         }
         for (member, site) in &chosen.joiners {

@@ -104,6 +104,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         stored_lock_epoch: 0,
         bump: 1000,
         for_scripts: false,
+        replaces_data: false,
     }
 }
 

@@ -111,7 +111,7 @@ impl RecoverySteps<'_> {
     }
 
     /// The file as it was when the plan was made: backups may be pruned meanwhile.
-    fn copy_backup(&mut self, backup: &GivenSnapshot) {
+    pub(super) fn copy_backup(&mut self, backup: &GivenSnapshot) {
         let c = self.chosen;
         let from = match &backup.packed {
             Some(packed) => packed.add_step(&mut self.steps, &backup.path, &c.evidence_dir(), Phase::Restore),

@@ -22,9 +22,21 @@ pub(super) fn build_steps(chosen: &RecoveryChoice<'_>) -> Vec<Step> {
     if chosen.method == SnapshotMethod::Live {
         list.save_live_snapshot();
     }
-    list.fence_joiners();
-    list.snapshot_stopped_server();
-    list.restore_snapshot();
+    match chosen.situation.backup.as_ref().filter(|_| chosen.situation.replaces_data) {
+        // The cluster serves until the new data is verified.
+        Some(backup) => {
+            list.copy_backup(backup);
+            list.restore_snapshot();
+            chosen.situation.save_present_data(&mut list.steps, chosen.common);
+            list.fence_joiners();
+            list.hold_server(chosen.seed.member, chosen.seed.site, "Its directory is renamed next.");
+        }
+        None => {
+            list.fence_joiners();
+            list.snapshot_stopped_server();
+            list.restore_snapshot();
+        }
+    }
     list.swap_data();
     list.start_seed();
     for (member, site) in &chosen.joiners {

@@ -1,0 +1,129 @@
+//! A backup in the place of newer data (`--replace-data`), also while the cluster serves. What the cluster has is saved, every
+//! member is stopped, and from there on it is the plan for a cluster that has lost all its disks.
+
+use super::lost_members::{check_no_unmanaged_server, refuse_unproven_members};
+use super::situation::Situation;
+use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::plan::{
+    AnyOperation, DataLoss, LOCAL_HOST, MemberDirs, Phase, Plan, REPLACES_DATA, SAVE_PRESENT, SaveBackup,
+    SaveSnapshot, SnapshotWhole, Statement, StepList,
+};
+use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::site::startable::check_startable;
+use crate::site::steps::{free_space, path_exists};
+use std::path::{Path, PathBuf};
+
+impl Situation {
+    /// A member that went on would serve the data that is replaced, or give it to the others again.
+    pub(super) fn check_all_can_stop(
+        &self,
+        common: &CommonFacts,
+        assumed: &[&Member],
+    ) -> Result<(), Refusal> {
+        let mut unproven = Vec::new();
+        let mut results = vec![check_no_unmanaged_server(self, common)];
+        for member in &common.members {
+            let site = self.sites.get(&member.name);
+            let why = match site.map(|site| (site, site.running.reason())) {
+                Some((site, None)) => {
+                    results.push(check_startable([(member, site)]));
+                    continue;
+                }
+                Some((_, Some(why))) => why.to_owned(),
+                None => self.explain_no_site(&member.name),
+            };
+            if member.reachable {
+                let why = format!("it is not known how to stop {}: {why}", member.label());
+                results.push(Err(Refusal::new(
+                    RefusalRule::NoSite,
+                    why,
+                    self.advise_to_declare(&member.name),
+                )));
+            } else if assumed.iter().all(|dead| dead.id != member.id) {
+                unproven.push((member.label(), why));
+            }
+        }
+        results.extend((!unproven.is_empty()).then(|| Err(refuse_unproven_members(self, &unproven))));
+        Refusal::join(results)
+    }
+
+    fn find_present_source<'a>(&self, common: &'a CommonFacts) -> Option<&'a Member> {
+        let is_wanted = self.replaces_data && assess_quorum(common).state.is_serving();
+        let serving = list_serving_voters(common).filter(|member| is_wanted && member.reachable);
+        serving.max_by_key(|member| member.leader.known().and_then(Option::as_ref) == Some(&member.id))
+    }
+
+    fn present_path(&self) -> PathBuf {
+        self.run_dir.join("evidence").join(match self.facts.common.backend {
+            BackendKind::Etcd => "present.db",
+            BackendKind::Zookeeper => "present",
+            BackendKind::Consul => "present.snap",
+        })
+    }
+
+    /// Without a quorum there is no step: the directories that are set aside have everything.
+    pub(super) fn save_present_data(&self, steps: &mut StepList, common: &CommonFacts) {
+        let Some(member) = self.find_present_source(common) else { return };
+        let site = self.sites.get(&member.name);
+        let endpoint = member.endpoint.clone().or_else(|| member.client_urls.first().cloned());
+        let (endpoint, to) = (endpoint.unwrap_or_default(), self.present_path());
+        let (save, saved): (AnyOperation, _) = if common.backend == BackendKind::Etcd {
+            let save = SaveSnapshot {
+                endpoint,
+                cluster_id: common.cluster_ids.concat(),
+                to: to.clone(),
+                min_revision: 0,
+            };
+            (save.into(), SnapshotWhole { path: to.clone(), min_revision: 0 }.into())
+        } else {
+            let files = site.filter(|_| common.backend == BackendKind::Zookeeper).map(|site| MemberDirs {
+                wal_dir: site.wal_dir.as_deref().and_then(Path::parent).map(Path::to_owned),
+                ..site.dirs()
+            });
+            (
+                SaveBackup { endpoint, files, complete: true, to: to.clone() }.into(),
+                path_exists(LOCAL_HOST, &to),
+            )
+        };
+        let bytes = site.and_then(|site| Some(site.disk.known()?.as_ref()?.db_bytes)).unwrap_or_default();
+        steps.add(SAVE_PRESENT, Phase::Evidence, LOCAL_HOST, save, |step| {
+            step.what =
+                format!("Save the present data of {} to {}, and verify it", member.label(), to.display());
+            step.why =
+                "It can be restored again. Later writes stay in the directories that are set aside.".into();
+            step.pre = vec![free_space(LOCAL_HOST, &self.run_dir, bytes)];
+            step.effect = vec![saved];
+        });
+    }
+
+    /// `position`: how far the backup goes, as a phrase.
+    pub(super) fn describe_replacement(&self, plan: &mut Plan, common: &CommonFacts, position: &str) {
+        if !self.replaces_data {
+            return;
+        }
+        plan.statements.push(Statement { member: None, says: REPLACES_DATA.to_owned() });
+        let kept = match self.find_present_source(common) {
+            Some(_) => format!("The present data is saved first, to {}.", self.present_path().display()),
+            None => "There is no quorum to save the present data from. Its directories are kept.".to_owned(),
+        };
+        let why = format!("every change after {position} is undone, in all keys");
+        plan.loss = Some(DataLoss::AtRisk { why, entries: vec![kept] });
+        plan.notes.push("All members are stopped: no client is served until they start again.".to_owned());
+        if self.leaves_when_stopped() {
+            plan.notes.push(
+                "Members leave the cluster when they are stopped. After a rollback, add them again."
+                    .to_owned(),
+            );
+        }
+    }
+
+    fn leaves_when_stopped(&self) -> bool {
+        let servers = self.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
+        let pods = self.facts.common.workload.as_ref().and_then(|workload| workload.stateful_set.as_ref());
+        pods.is_some_and(|pods| pods.removes_on_stop.known() == Some(&true))
+            || servers
+                .filter_map(|server| server.settings.known())
+                .any(|settings| settings.leave_on_terminate)
+    }
+}
