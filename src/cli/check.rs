@@ -9,6 +9,7 @@ pub(super) use outputs::is_plugin_run;
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
 use super::inspect::read_all_files;
+use super::runs::advise_to_end_recovery;
 use super::settings::{load_config, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::backend::ObserveOptions;
@@ -290,8 +291,15 @@ impl<'a> CheckRun<'a> {
         let judged = JudgedCluster { facts, findings, declared_at };
         let mut report = ClusterReport::new(&judged, gate.fail_on.severity());
         if let Some(target) = target {
-            let remedies = report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut());
-            remedies.for_each(|remedy| self.context.complete_advice(remedy, target));
+            let common = &judged.facts.common;
+            let is_whole = common.machines.is_empty()
+                && common.members.iter().all(|member| member.reachable)
+                && common.endpoints.iter().all(|endpoint| endpoint.reach.trouble().is_none());
+            let first = if is_whole { None } else { advise_to_end_recovery(target, self.context) };
+            for remedy in report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut()) {
+                first.iter().for_each(|first| remedy.clone_from(first));
+                self.context.complete_advice(remedy, target);
+            }
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,

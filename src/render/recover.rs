@@ -228,7 +228,7 @@ fn write_commands_to_add(commands: &[(String, &str)], page: &mut Page) {
 
 fn describe_outcome(fate: MemberOutcome) -> &'static str {
     match fate {
-        MemberOutcome::Seed => "the new cluster starts with its data",
+        MemberOutcome::Seed => "the new cluster starts here",
         MemberOutcome::Rejoins => "joins with an empty data directory; its old data is renamed and kept",
         MemberOutcome::Alone => "goes on as the only voter",
         MemberOutcome::Reseeded => "starts with new data; its old data is renamed and kept",

@@ -23,7 +23,7 @@ impl ServiceSpec {
     }
 
     /// What a person types to stop it, until it is started again.
-    pub(crate) fn stop_command(&self) -> String {
+    pub fn stop_command(&self) -> String {
         self.manager.kind().stop_line(&self.trace.to_matcher().data)
     }
 

@@ -9,6 +9,8 @@ use crate::facts::{BackendKind, FileFacts, FilesVerdict, ZookeeperFilesKind};
 use crate::failure::{Failure, FailureKind};
 use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
+use crate::plan::Plan;
+use crate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
 use crate::quote;
 use crate::snapshot::{OpenError, OpenedBackup};
 use std::path::Path;
@@ -59,7 +61,13 @@ impl ReadBackup {
         let member_ids = member_ids.collect();
         let (cluster, time) = match manifest {
             Some(manifest) => (ClusterOrigin::from_manifest(&manifest), Some(manifest.taken_at)),
-            None => (ClusterOrigin::from_files(files), find_last_time(files)),
+            None => match find_saving_plan(saved) {
+                Some(plan) => (
+                    ClusterOrigin { name: plan.cluster, ..ClusterOrigin::from_files(files) },
+                    Some(plan.made_at.to_string()),
+                ),
+                None => (ClusterOrigin::from_files(files), find_last_time(files)),
+            },
         };
         backup.origin = Some(BackupOrigin {
             cluster,
@@ -85,6 +93,12 @@ impl ReadBackup {
         super::reseed::adopt_listed_ids(&mut situation);
         situation
     }
+}
+
+/// That of the run which has saved this file before it replaced the data.
+fn find_saving_plan(path: &Path) -> Option<Plan> {
+    let lines = read_journal(&path.parent()?.parent()?.join(JOURNAL_FILE)).ok()?;
+    recorded_plan(&lines).filter(|plan| plan.find_present_copy() == Some(path)).cloned()
 }
 
 /// The latest time that the files themselves contain.

@@ -10,6 +10,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
 use crate::plan::{Plan, Resource};
 use crate::target::Target;
+use crate::transport::Deadline;
 use jiff::Timestamp;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -30,6 +31,9 @@ pub fn observe_options(state_dir: Option<PathBuf>, now: Timestamp) -> ObserveOpt
 
 /// Time for one look at the cluster: what is slow must not be taken for lost.
 pub const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Present data can be saved only with a leader.
+const ELECTION_WAIT: Duration = Duration::from_secs(15);
 
 /// Why there is no plan.
 #[derive(Debug)]
@@ -106,6 +110,11 @@ pub async fn plan_recovery(
         Ok((held.plan_recovery(&situation), situation))
     };
     let (mut planned, mut situation) = observe().await?;
+    let patience = Deadline::after(ELECTION_WAIT);
+    while situation.may_elect_soon() && !patience.remaining().is_zero() {
+        tokio::time::sleep(ELECTION_WAIT / 10).await;
+        (planned, situation) = observe().await?;
+    }
     // A leader that has just lost its followers still appends entries.
     let has_moved = planned.is_ok() && situation.copies.values().any(|copy| copy.stamp.is_empty());
     if has_moved || planned.as_ref().is_err_and(|refusal| may_change_soon(refusal, &situation)) {

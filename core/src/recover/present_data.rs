@@ -48,6 +48,13 @@ impl Situation {
         Refusal::join(results)
     }
 
+    /// Whether enough servers run for the quorum that the present data would be saved from.
+    pub(super) fn may_elect_soon(&self) -> bool {
+        let quorum = assess_quorum(&self.facts.common);
+        let running = self.sites.values().filter(|site| site.running.known() == Some(&true));
+        self.replaces_data && !quorum.state.is_serving() && running.count() >= quorum.needed.max(1)
+    }
+
     fn find_present_source<'a>(&self, common: &'a CommonFacts) -> Option<&'a Member> {
         let is_wanted = self.replaces_data && assess_quorum(common).state.is_serving();
         let serving = list_serving_voters(common).filter(|member| is_wanted && member.reachable);

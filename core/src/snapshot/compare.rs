@@ -141,6 +141,12 @@ pub fn compare_keys(
     Ok(difference)
 }
 
+/// `about` is an estimate of the result, by which the work is divided.
+pub fn count_keys(source: &dyn KeySource, about: u64) -> Result<u64, Damage> {
+    let parts = about.div_ceil(MAX_KEYS_AT_ONCE).max(1);
+    (0..parts).map(|part| Ok(hash_current_keys(source, part, parts)?.len() as u64)).sum()
+}
+
 /// The keys of one part that exist, each with its state.
 fn hash_current_keys(source: &dyn KeySource, part: u64, parts: u64) -> Result<HashMap<u64, u64>, Damage> {
     let mut states = HashMap::new();

@@ -24,7 +24,7 @@ mod trim_log;
 pub use clear_text::ClearTextDir;
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
-    compare_keys,
+    compare_keys, count_keys,
 };
 pub use error::SaveError;
 pub use fall::{describe_fall, find_previous};

@@ -114,6 +114,10 @@ fn group_by_cluster(store: &SnapshotStore) -> Vec<ClusterSnapshots<'_>> {
                 "it is unknown whether {} is of the same cluster: {why}",
                 cluster.newest_first[0].file
             )),
+            OriginMatch::Different(why) if origin.shares_endpoint(&cluster.origins[0]) => Some(format!(
+                "{} does not replace it, as after a recovery ({why}): remove it yourself when you no longer need it",
+                cluster.newest_first[0].file
+            )),
             OriginMatch::Same | OriginMatch::Different(_) => None,
         });
         clusters.push(ClusterSnapshots { origins: vec![origin], newest_first: vec![candidate], doubt });

@@ -112,10 +112,7 @@ impl Planner<'_> {
         };
         let failure = match leave_to_distribution(planned, target) {
             Ok(mut planned) => {
-                planned.plan.notes.extend(fetched.as_ref().map(|backup| {
-                    let (name, note) = (backup.name(), backup.note());
-                    format!("The backup is {name}. {note} Its plain copy is removed when the run has ended.")
-                }));
+                fetched.iter().for_each(|backup| describe_fetched(&mut planned.plan, backup));
                 return Ok((planned, fetched));
             }
             Err(PlanningError::Failed(failure)) => failure,
@@ -126,7 +123,7 @@ impl Planner<'_> {
                     .filter(|_| backup.is_none() && refusal.rule == RefusalRule::NoSurvivor);
                 let hint = |place: &PathBuf| {
                     format!(
-                        "its backups are in `--snapshot {}`",
+                        "to use the backups of this cluster, add `--snapshot {}`",
                         quote::shell_join(&[place.display().to_string()])
                     )
                 };
@@ -157,6 +154,14 @@ impl Planner<'_> {
         };
         block_on(plan_recovery(target, operator, self.run_dirs, &read_surroundings(target, self.context)))
     }
+}
+
+/// People know the backup by the name that they gave, not by its plain copy.
+fn describe_fetched(plan: &mut Plan, backup: &OpenedBackup) {
+    for text in plan.source.iter_mut().chain(&mut plan.notes) {
+        *text = backup.relabel_text(text);
+    }
+    plan.notes.push(format!("{} Its plain copy is removed when the run has ended.", backup.note()));
 }
 
 /// A plan compares with the last known members and revision, and with the cluster that a manifest names.

@@ -107,6 +107,20 @@ pub(super) fn refuse_unfinished_recovery(
     }
 }
 
+/// While a recovery is not at its end, no other fix is safe: a member that it has stopped would serve old data beside the new.
+pub(super) fn advise_to_end_recovery(target: &Target, context: &Context) -> Option<String> {
+    let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok()?;
+    let mut unfinished = run_dirs.find_unfinished().ok()?.intact.into_iter();
+    let (run, plan) =
+        unfinished.find(|(_, plan)| plan.purpose.is_recovery() && is_cluster_of(plan, target))?;
+    let state = format!("Recovery {run} is not finished: start and change no member by hand.");
+    if run_dirs.find_busy_process(&run, &plan, &target.name).is_some() {
+        return Some(format!("{state} Another quorate is working on it."));
+    }
+    let [resume, rollback] = ["resume", "rollback"].map(|verb| next_command(verb, target, &run));
+    Some(format!("{state} Continue it with {resume}, or undo it with {rollback}."))
+}
+
 /// What an unfinished run of upkeep has left, and what to type.
 fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_rollback: bool) -> Vec<String> {
     let command = |verb: &str| next_command(verb, target, &plan.run_id);

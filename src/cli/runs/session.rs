@@ -155,6 +155,13 @@ impl RunSession<'_> {
         Some(format!("`{}` on {}", quote::shell_join(step.commands.first()?), step.host))
     }
 
+    /// The command and the host of a step that stops a server.
+    fn find_stop_command(&self, id: &str) -> Option<String> {
+        let step = self.plan.find_step(id)?;
+        let crate::plan::AnyOperation::StopService(stop) = &step.action else { return None };
+        Some(format!("`{}` on {}", stop.service.stop_command(), step.host))
+    }
+
     /// Nothing is done of which there would be no record.
     fn journal_write_failure(&self, error: JournalError) -> Failure {
         if !matches!(error, JournalError::Io { .. }) {
@@ -211,6 +218,22 @@ impl RunSession<'_> {
                     )),
                     None => failure,
                 }
+            }
+            ExecutionError::Regressed { ref step, .. }
+                if let Some(command) = self.find_stop_command(step) =>
+            {
+                Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }
+                    .hint(
+                        "an old server runs again: what clients write to it is not in the recovered cluster",
+                    )
+                    .hint(format!(
+                        "stop it with {command}, and continue: {}; its data is kept aside",
+                        on("resume")
+                    ))
+                    .hint(format!(
+                        "or roll back, if no client has written to the recovered cluster: {}",
+                        on("rollback")
+                    ))
             }
             ExecutionError::UndoFailed { .. } => {
                 Failure { kind: FailureKind::Resumable, message: stop.to_string(), hints: vec![] }

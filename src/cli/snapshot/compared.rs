@@ -111,6 +111,11 @@ fn read_consul(name: &str, unpacked: &Path, files: ConsulFiles) -> Result<Option
 fn read_zookeeper(path: &Path, files: &ZookeeperFiles) -> Option<ReadContent> {
     let last = &files.start.as_ref()?.last_zxid;
     let position = u64::from_str_radix(last.trim_start_matches("0x"), 16).ok()?;
-    let nodes = ComparedContent::Zookeeper(ZookeeperNodes { dir: path.to_owned() });
-    Some((position, files.tree.as_ref()?.nodes, nodes))
+    let nodes = ZookeeperNodes { dir: path.to_owned() };
+    let in_snapshot = files.tree.as_ref()?.nodes;
+    let logged: u64 = files.logs.iter().map(|log| log.transactions).sum();
+    // `/zookeeper/config` is not compared. The comparison reports damage.
+    let count =
+        crate::snapshot::count_keys(&nodes, in_snapshot + logged).map_or(in_snapshot, |count| count + 1);
+    Some((position, count, ComparedContent::Zookeeper(nodes)))
 }

@@ -78,8 +78,8 @@ fn verify_files(
     context: &Context,
 ) -> Result<u8, Failure> {
     let now = context.now();
-    let fetched =
-        BackupReader::new(&args.keys, context)?.fetch(&args.path, args.moment.to_moment(context)?)?;
+    let fetched = BackupReader::new(&args.keys, context)?
+        .fetch(&super::store::find_repository(&args.path, context), args.moment.to_moment(context)?)?;
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),

@@ -4,7 +4,7 @@ use super::helpers::{config_with, with};
 use super::interrupt::{kill_when_it_says, runs_until};
 use super::oracle::{Ctl, Writers};
 use super::reseed::{LONG_SESSIONS, Store};
-use crate::cluster::{Cluster, CommandResult, wait};
+use crate::cluster::{Cluster, CommandResult, Home, wait};
 
 fn start(backend: &str, version: &str, members: usize) -> Cluster {
     let options: &[&str] = if backend == "zookeeper" { &LONG_SESSIONS } else { &[] };
@@ -61,6 +61,7 @@ fn a_mistake_is_undone_and_so_is_that(backend: &str, version: &str, members: usi
     let mut kept = good;
     for wanted in [&["m-old"][..], &["m-old", "m-wrong"], &["m-old"]] {
         let said = go_back(&cluster, &kept, "--yes").exits(0).stdout;
+        assert!(!said.contains("unknown name"), "{said}");
         has_exactly(&cluster, wanted);
         kept =
             said.lines().find_map(|line| line.strip_prefix("Its data from before: ")).expect("a path").into();
@@ -121,4 +122,60 @@ fn writes_until_the_stop_are_kept_aside_and_every_member_must_be_known() {
     cluster.run(&["recover", "rollback", "--yes"]).exits(0);
     has_exactly(&cluster, &["m-old", "m-wrong"]);
     oracle.judges(cluster.endpoints()[0]);
+}
+
+#[test]
+fn check_names_the_unfinished_run_and_resume_the_server_that_was_started() {
+    let cluster = start("etcd", "3.6.16", 3);
+    let good = make_mistake(&cluster);
+    runs_until(&cluster, "verify-online", &["--snapshot", &good, "--replace-data"]);
+    let said = cluster.run(&["check", "-v"]).prints(&["is not finished", "recover resume"]).stdout;
+    assert!(!said.contains("lab start"), "{said}");
+    let stopped = ["n1", "n2", "n3"].into_iter().rev().find(|name| {
+        let at = cluster.endpoint_of(name);
+        std::net::TcpStream::connect(at.trim_start_matches("http://")).is_err()
+    });
+    let stopped = stopped.expect("two are stopped");
+    cluster.lab("start", &[stopped]);
+    wait("the old server is seen", || {
+        let address = cluster.endpoint_of(stopped);
+        std::net::TcpStream::connect(address.trim_start_matches("http://")).is_ok()
+    });
+    cluster
+        .run(&["recover", "resume", "--yes"])
+        .exits(75)
+        .says(&["an old server runs again", "stop it with"]);
+}
+
+#[test]
+fn a_declared_member_that_the_backup_lacks_is_named() {
+    let cluster = start("etcd", "3.6.16", 3);
+    cluster.wait_for_quorum_state("healthy");
+    let ctl = Ctl::new(&cluster, 0);
+    let members = ctl.does(&["member", "list"]);
+    let id = members
+        .lines()
+        .find(|line| line.contains(", n3,"))
+        .and_then(|line| line.split(',').next())
+        .expect("n3");
+    cluster.lab("kill", &["n3"]);
+    wait("n3 is removed", || ctl.run(&["member", "remove", id]).status.success());
+    let path = cluster.home.path("two").display().to_string();
+    cluster.run(&["snapshot", "save", "--to", &path]).exits(0);
+    cluster.lab("kill", &["n1", "n2"]);
+    super::oracle::take_disks(&cluster, &[0, 1, 2]);
+    let plan = Home::new().run(&["recover", "plan", "--config", cluster.config(), "--snapshot", &path]);
+    plan.exits(0).prints(&["n3: is left out", "n3 is in the config file", "member add"]);
+}
+
+#[test]
+fn the_election_of_zookeeper_is_waited_for() {
+    let cluster = start("zookeeper", "3.9.5", 3);
+    let good = make_mistake(&cluster);
+    cluster.lab("kill", &["n2", "n3"]);
+    cluster.lab("start", &["n2"]);
+    cluster
+        .run(&["recover", "plan", "--snapshot", &good, "--replace-data"])
+        .exits(0)
+        .prints(&["is saved first"]);
 }

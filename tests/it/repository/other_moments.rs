@@ -38,7 +38,8 @@ fn zookeeper_has_the_same_tree_at_each_moment_across_epochs() {
         vault.run(&["snapshot", "diff", path, REPOSITORY, "--to-revision", &format!("{zxid:#x}")]).exits(0);
     }
     vault.run(&["snapshot", "rebuild", REPOSITORY, "then", "--to-time", &time]).exits(0);
-    vault.run(&["snapshot", "diff", "then", &moments[0].0]).exits(0);
+    let diff = vault.run(&["snapshot", "diff", "then", &moments[0].0, "-o", "json"]).exits(0).json();
+    assert!(diff["a"]["keys"] == diff["b"]["keys"] && diff["a"]["keys"].as_u64() > Some(200), "{diff:#}");
 
     recover_from_store(&vault, &cluster, &["--to-time", &time]);
     let keys = Store::open(cluster.endpoints()[2]).keys();

@@ -44,7 +44,8 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     }
     let chosen = choose::choose_recovery(situation, &common)?;
     let members = common.members.iter().chain(situation.replacements.iter().map(|one| &one.new));
-    let members = members.map(|member| chosen.member_plan(member)).collect();
+    let members =
+        members.map(|member| chosen.member_plan(member)).chain(chosen.list_unknown_members()).collect();
     let mut steps = steps::build_steps(&chosen);
     situation.guard_positions(&mut steps, chosen.list_watched_members(), None);
     let loss = situation.name_newer_copies(chosen.expected_loss()?, chosen.find_source_position());

@@ -1,14 +1,14 @@
 //! What a plan says of itself: what is lost, what is kept, what becomes of each member.
 
 use super::survivor::{SnapshotMethod, Survivor};
-use super::{RecoveryChoice, Refusal};
+use super::{RecoveryChoice, Refusal, Site};
 use crate::facts::Member;
 use crate::offline::{self, EntryMark, EtcdFiles, LogEntry};
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan};
 use crate::quote;
 use crate::recover::lost_members::{describe_unusable_hosts, refuse_undecided};
 use crate::recover::token_risk::TokenRisk;
-use crate::value::format_bytes;
+use crate::value::{format_bytes, format_rfc3339};
 
 /// Prints the `kubeadm join` command for a new control-plane machine, with a new token and the certificates.
 const PRINT_JOIN_COMMAND: &str = "kubeadm token create --print-join-command --certificate-key \
@@ -32,6 +32,29 @@ impl RecoveryChoice<'_> {
             urls: self.member_urls(member),
             add: (becomes == MemberOutcome::LeftOut).then(|| self.command_to_add(member)).flatten(),
         }
+    }
+
+    /// Members of the config file that the backup does not list, where nothing else tells the members. Their peer URLs are unknown.
+    pub(super) fn list_unknown_members(&self) -> Vec<MemberPlan> {
+        let is_listed = |name: &String| {
+            let new = self.situation.replacements.iter().map(|one| &one.new);
+            self.common.members.iter().chain(new).any(|member| member.name == *name)
+        };
+        let unknown = self
+            .situation
+            .sites
+            .iter()
+            .filter(|(name, _)| self.situation.backup.is_some() && !is_listed(name));
+        let describe = |(name, site): (&String, &Site)| MemberPlan {
+            name: name.clone(),
+            id: String::new(),
+            becomes: MemberOutcome::LeftOut,
+            host: Some(site.host.clone()),
+            data_dir: Some(site.data_dir.clone()),
+            urls: Vec::new(),
+            add: Some(quote::command_line("quorate member add --peer-urls=PEER_URL", &[name])),
+        };
+        unknown.map(describe).collect()
     }
 
     /// `None` when another member takes its place.
@@ -89,7 +112,8 @@ impl RecoveryChoice<'_> {
         let seen = seen.map_or_else(String::new, |seen| {
             format!(
                 " The cluster had reached revision {} when quorate last saw it, {}.",
-                seen.revision, seen.seen_at
+                seen.revision,
+                format_rfc3339(seen.seen_at)
             )
         });
         DataLoss::AtRisk {
@@ -153,7 +177,7 @@ self.bump
                 self.tool.1
             )
         });
-        if !self.situation.replaces_data {
+        if self.method != SnapshotMethod::File {
             notes.push(format!(
                 "A rollback restarts {} on its old data. It stays unreachable until the old quorum is back.",
                 self.seed.member.label()
@@ -171,6 +195,12 @@ self.bump
             .filter(|member| !self.is_joiner(member))
             .map(|member| member.label())
             .collect();
+        notes.extend(self.list_unknown_members().iter().map(|member| {
+            format!(
+                "{} is in the config file, but is not known as a member of the cluster or the backup.",
+                member.name
+            )
+        }));
         notes.extend(describe_unusable_hosts(self.situation));
         if left_out.len() > self.situation.replacements.len() {
             notes.push(format!("Not recovered: {}. {}", left_out.join(", "), self.advise_new_members()));
@@ -263,11 +293,16 @@ self.bump
             SnapshotMethod::File => {
                 let backup = self.situation.backup.as_ref();
                 let data = backup.map_or_else(String::new, super::GivenSnapshot::description);
-                let by = match backup.and_then(|backup| backup.cluster_id.as_ref()) {
-                    Some(_) => "the manifest next to it",
-                    None => "its members, if the cluster was created with them",
-                };
-                format!("{data} It is from cluster {}, according to {by}.", self.cluster_id)
+                match backup.and_then(|backup| backup.cluster_id.as_ref()) {
+                    Some(id) => {
+                        format!("{data} It is from cluster {id}, according to the manifest next to it.")
+                    }
+                    None if self.situation.replaces_data => data,
+                    None => format!(
+                        "{data} It is from cluster {}, according to its members, if the cluster was created with them.",
+                        self.cluster_id
+                    ),
+                }
             }
             SnapshotMethod::Replay { last, .. } => {
                 let certain =

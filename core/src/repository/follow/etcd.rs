@@ -53,6 +53,7 @@ fn explain_trouble(label: &str, trouble: &Trouble) -> SourceEnd {
         TroubleKind::PermissionDenied => SourceEnd::Refused(
             Failure::failed(format!("{label}: {trouble}")).hint("the user needs the role root"),
         ),
+        TroubleKind::Garbage => SourceEnd::Lost(format!("{label}: the connection broke: {}", trouble.detail)),
         _ => SourceEnd::Lost(format!("{label}: {trouble}")),
     }
 }

@@ -149,6 +149,8 @@ impl<'s> FrameReader<'s> {
 
     /// Has up to `wanted` bytes from `offset` in the buffer; returns how many there are.
     fn fill_buffer(&mut self, offset: u64, wanted: u64) -> Result<u64, Damage> {
+        // A server may have appended since the length was taken.
+        let wanted = wanted.min(self.length.saturating_sub(offset));
         let end = self.buffer_at + self.buffer.len() as u64;
         if offset < self.buffer_at || offset + wanted > end {
             // what is wanted starts in the buffer or behind it: keep the part that is there, read on from its end

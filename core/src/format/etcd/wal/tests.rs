@@ -2,6 +2,7 @@
 
 use super::fixtures::LogWriter;
 use super::*;
+use crate::format::source::Source;
 use proptest::prelude::*;
 
 /// Five puts and a promotion over two segments; 3 to 5 were first written by another leader.
@@ -30,6 +31,26 @@ fn number_segments(files: &[Vec<u8>]) -> Vec<LogSegment<'_>> {
     numbered
         .map(|(at, file)| LogSegment { sequence: at as u64, first_index: firsts[at.min(1)], source: file })
         .collect()
+}
+
+#[test]
+fn a_log_that_grows_is_read_as_it_was_when_it_was_opened() {
+    struct Grown<'a>(&'a [u8], u64);
+    impl Source for Grown<'_> {
+        fn len(&self) -> u64 {
+            self.1
+        }
+        fn read_at(&self, offset: u64, into: &mut [u8]) -> std::io::Result<usize> {
+            self.0.read_at(offset, into)
+        }
+    }
+    let file = sample_log().remove(0);
+    let scan = |source: &dyn Source| {
+        format!("{:?}", scan_segments(&[LogSegment { sequence: 0, first_index: 0, source }]))
+    };
+    for length in 0..file.len().min(400) {
+        assert_eq!(scan(&Grown(&file, length as u64)), scan(&file[..length].to_vec()), "{length}");
+    }
 }
 
 #[test]
