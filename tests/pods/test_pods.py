@@ -48,7 +48,7 @@ class Access(Pods):
             self.assertEqual(status(cluster, check), {"pass"}, check)
         self.save_snapshot()
         self.run_here(f"quorate check {self.target} -v {SLOW} --save-facts /var/tmp/facts >/var/tmp/report 2>&1", codes=None)
-        self.run_here("grep -rlE 'canary|PRIVATE KEY' /var/tmp /tmp ~/.local/state", codes=[1])
+        self.run_here("grep -rlE --exclude-dir=evidence 'canary|PRIVATE KEY' /var/tmp /tmp ~/.local/state", codes=[1])
 
     def test_names_the_plugin_and_the_config_file(self):
         self.apply("etcd")

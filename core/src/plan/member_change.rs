@@ -111,6 +111,13 @@ impl ChangeExecution<'_> {
                     return self.wait_for_change(change, &through, why).await;
                 }
                 Err(MemberChangeError::Refused(why)) => {
+                    // Autopilot can also come between the look and the request.
+                    if matches!(change, MembershipChange::Remove { .. })
+                        && let Some(made) =
+                            self.find_change(change, &through, Deadline::after(CALL_TIMEOUT)).await
+                    {
+                        return Ok(MadeChange { id: None, ..made });
+                    }
                     return refuse(Failure::refused(format!(
                         "the server refuses: {why}; nothing was changed"
                     )));
