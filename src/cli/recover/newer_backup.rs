@@ -6,14 +6,19 @@ use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::plan::{DataLoss, Plan};
+use crate::quote::shell_join;
 use crate::repository::{Access, Repository, SpanEnd};
 use crate::target::Target;
 use crate::value::format_rfc3339;
+use jiff::SignedDuration;
 use std::path::Path;
 use std::time::Duration;
 
 /// For one request: a store that is lost too must not delay the recovery for long.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A cluster that was set up again at the same addresses counts from the beginning, and nothing else may show that.
+const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
 
 const IGNORE_HINT: &str = "to continue with the older data of the members, add --ignore-repository";
 
@@ -60,6 +65,14 @@ pub(super) fn find_newer_backup<'a>(
         BackendKind::Etcd | BackendKind::Consul => newest.to_string(),
     };
     let comparison = format!("{name} goes up to {}, and no member beyond {newest}", describe_end(&end));
+    if context.now().duration_since(end.time) > OLDEST_MOMENT {
+        entries.push(format!(
+            "{comparison}. It is not used: it is older than a day, and the cluster may have been set up again since. If not, \
+             add `--snapshot {}`.",
+            shell_join(&[name.to_string()])
+        ));
+        return Ok(None);
+    }
     if args.alone || args.restart_survivor.is_some() {
         return Err(Failure::refused(format!("the repository is newer than every disk: {comparison}"))
             .hint("to use it, leave out --alone and --restart-survivor")

@@ -110,6 +110,7 @@ def peer_certificate_for_another_address():
 def refuse_own_certificate(**flaw):
     server, peer = tls_pair()
     issue(server, **flaw)
+    server.jvm.append("-Dzookeeper.fastleader.maxNotificationInterval=2000")
     yield start_after(peer, server).wait_for_lines("Received fatal alert", NO_LEADER)
     issue(server)
     server.restart()

@@ -35,6 +35,10 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
     cluster.lab("kill", &["--signal=TERM", "n3"]);
     (0..40).for_each(|number| put(&cluster, &format!("late{number}")));
     finish(&mut vault.save(&cluster)).exits(0);
+    // As from a cluster that was at these addresses before.
+    let old = vault.shell("mkdir old; realpath old").trim().to_owned();
+    cluster.run(&["snapshot", "save", "--to", &format!("{old}/")]).exits(0);
+    vault.shell(r#"sed -i -E 's/("taken_at": *")[0-9]{4}/\12020/' old/*.json"#);
     cluster.lab("kill", &["n1", "n2"]);
     take_disks(&cluster, &[0, 1]);
     if backend != "etcd" {
@@ -55,6 +59,10 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
         "--identity",
         "--ignore-repository",
     ]);
+    recover(&vault, &old, &["plan"]).exits(0).prints(&["it is older than a day"]);
+    if backend == "zookeeper" {
+        recover(&vault, &old, &["plan", "--snapshot", &old]).exits(4).says(&["may have newer data"]);
+    }
     let ignoring = recover(&vault, REPOSITORY, &["plan", "--ignore-repository"]).exits(0);
     assert!(!ignoring.stdout.contains(REPOSITORY), "{}", ignoring.stdout);
     vault.server = None;

@@ -2,21 +2,37 @@
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
-use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member};
+use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
 use crate::recover::lost_members::ADVISE_TO_REPLACE;
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::steps::path_exists;
+use jiff::{SignedDuration, Timestamp};
 use std::path::{Path, PathBuf};
 
 const VERSION_DIR: &str = "version-2";
+
+/// Between the leader and the machine that saves.
+const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_secs(60);
 
 /// Whether the backup has every write that a member has, and more. Numbers of another cluster prove nothing.
 pub(super) fn is_backup_newest(situation: &Situation) -> bool {
     let end = situation.files_backup.as_ref().and_then(GivenBackup::find_end);
     let is_own = situation.backup_origin.as_ref().is_some_and(|origin| situation.is_own_backup(origin));
-    is_own && situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
+    is_own
+        && !has_later_write(situation)
+        && situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
+}
+
+/// An ensemble that has begun again gives the same zxids a second time.
+fn has_later_write(situation: &Situation) -> bool {
+    let Some(taken_at) = situation.backup_origin.as_ref().and_then(|origin| origin.taken_at) else {
+        return false;
+    };
+    let logs = situation.server_files.values().filter_map(Observed::known).flat_map(|files| &files.logs);
+    let mut times = logs.filter_map(|log| log.last_time.as_ref()?.parse::<Timestamp>().ok());
+    times.any(|time| time.duration_since(taken_at) > CLOCK_DIFFERENCE)
 }
 
 /// Refuses a backup where there is newer data, or where too few servers can start.
