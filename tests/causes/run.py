@@ -24,6 +24,10 @@ def name_causes(program, log):
     return [cause["id"] for cause in json.loads(done.stdout)["causes"]]
 
 
+def read_end(log):
+    return "\n".join(line[:400] for line in pathlib.Path(log).read_text(errors="replace").splitlines()[-25:])
+
+
 def provoke(args, name):
     cause, _, function = harness.PROVOCATIONS[name]
     harness.shell(MACHINE)
@@ -34,12 +38,11 @@ def provoke(args, name):
     if args.keep:
         shutil.copy(log, args.keep / f"{name}.log")
     found = name_causes(args.program, shown)
-    end = "\n".join(line[:400] for line in pathlib.Path(shown).read_text(errors="replace").splitlines()[-25:])
-    assert found[:1] == [cause], f"{found} instead of {cause}:\n{end}"
+    assert found[:1] == [cause], f"{found} instead of {cause}:\n{read_end(shown)}"
     assert next(steps, None) is None
     if args.keep:
         shutil.copy(log, args.keep / f"{name}.cured.log")
-    assert cause not in name_causes(args.program, log), f"{cause} is still named after its cure"
+    assert cause not in name_causes(args.program, log), f"{cause} is still named after its cure:\n{read_end(log)}"
 
 
 def main():

@@ -212,6 +212,14 @@ impl CommandResult {
         self
     }
 
+    /// The same for a phrase of a paragraph, wherever its lines end.
+    #[track_caller]
+    pub(crate) fn prints_phrase(self, phrase: &str) -> CommandResult {
+        let words = self.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(words.contains(phrase), "`{phrase}` is missing in the output of {}", self.describe());
+        self
+    }
+
     /// Its output as JSON.
     #[track_caller]
     pub(crate) fn json(&self) -> Value {

@@ -78,7 +78,6 @@ FAULTS = {
     # Its own member list is then really another.
     "peers-json-wrong-id": runs("deleted peers.json", files=write_peers("n{own.number}"), serves=True, also=("membership-drift",)),
     "agent-token-missing": runs("blocked by ACLs", {"acl.tokens.agent": None}, only=("login",), serves=True),
-    "connection-limit": runs("exceeded", {"limits.rpc_max_conns_per_client": 1}, serves=True),
     "node-name-reserved": runs("is reserved", files="rm -r *", serves=True),
     # It needs new data.
     "snapshot-damaged": exits(files="truncate -s 100 raft/snapshots/*/state.bin", prepare=take_snapshot),
@@ -122,6 +121,7 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 LEFT_OUT = {
     "it matters only before the first leader": "bootstrap-expect-mismatch",
     "the state of autopilot then differs from run to run, so the truth is not known": "node-id-duplicate",
+    "the server works only if that of Raft is the one connection that gets in, so the truth is not known": "connection-limit",
     "it needs a server of 1.15 or later": "log-damaged offline-too-long",
     "it needs a change on two servers": "bootstrap-twice",
     "it needs data that another version of Consul wrote": "data-from-newer-version",

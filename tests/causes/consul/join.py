@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from harness import ROOT, provokes, shell
+from harness import ROOT, provokes, shell, wait
 
 from .server import Server, cluster, correct, joiner, single
 
@@ -31,9 +31,17 @@ def machine_copied():
 
 @provokes("node-id-duplicate")
 def machine_renamed():
-    _, server = cluster(2)
+    peer, server = cluster(2)
     yield server.restart(node_name="renamed").wait_for_line("conflicting node ID").log
-    server.restart(node_name=server.name).wait_until_serving()
+    server.stop()
+
+    def is_forgotten():
+        """Until then, the peer goes on reporting the conflict."""
+        members = peer.request("agent/members")
+        return members and all(one["Name"] != "renamed" or one["Status"] != 1 for one in json.loads(members))
+
+    wait("the new name has failed", is_forgotten)
+    server.configure(node_name=server.name).start().wait_until_serving()
 
 
 @provokes("node-name-duplicate")

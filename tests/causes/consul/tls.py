@@ -1,8 +1,10 @@
 """Certificate files, and TLS between servers."""
 
-from harness import NOBODY, ROOT, provokes, shell
+import re
 
-from .server import Server, correct, joiner, single
+from harness import NOBODY, ROOT, provokes, shell, wait
+
+from .server import SERVES, Server, correct, joiner, single
 
 NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 
@@ -24,16 +26,27 @@ def pair(tls, **settings):
     return Server(1, bootstrap_expect=2, tls=issue("n1"), **settings).start(), joiner(bootstrap_expect=2, tls=tls, **settings).start()
 
 
+def wait_until_it_lasts(server, line):
+    """One line proves nothing: the server may serve after it, or the peer's port may end with 77, as that of a probe does."""
+
+    def is_repeated():
+        since_serving = re.split(SERVES, server.log.read_text(errors="replace"))[-1]
+        return len(re.findall(line, re.sub(r".*from=\S+77\b.*", "", since_serving))) >= 2
+
+    wait(line, is_repeated)
+    return server.log
+
+
 def reissue_for_peer(tls, line, **settings):
     server, peer = pair(tls, **settings)
-    yield server.wait_for_line(line).log
+    yield wait_until_it_lasts(server, line)
     peer.restart(tls=issue("n2")).wait_until_serving()
     server.wait_until_serving()
 
 
 def reissue_for_server(tls, line):
     _, server = pair(tls)
-    yield server.wait_for_line(line).log
+    yield wait_until_it_lasts(server, line)
     server.restart(tls=issue("n2")).wait_until_serving()
 
 

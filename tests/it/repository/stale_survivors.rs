@@ -53,25 +53,25 @@ fn the_plan_finds_the_newer_repository(backend: &str, version: &str) {
         );
         finish(vault.on(&cluster, &["recover"]).args(args).env("QUORATE_CONFIG", config))
     };
-    recover(&vault, &early, &["plan"]).exits(0).prints(&["is not used: it goes only up to"]);
+    recover(&vault, &early, &["plan"]).exits(0).prints_phrase("is not used: it goes only up to");
     recover(&vault, REPOSITORY, &["run", "--yes"]).exits(4).says(&[
         "newer than every disk",
         "--identity",
         "--ignore-repository",
     ]);
-    recover(&vault, &old, &["plan"]).exits(0).prints(&["it is older than a day"]);
+    recover(&vault, &old, &["plan"]).exits(0).prints_phrase("it is older than a day");
     if backend == "zookeeper" {
         recover(&vault, &old, &["plan", "--snapshot", &old]).exits(4).says(&["may have newer data"]);
     }
     let ignoring = recover(&vault, REPOSITORY, &["plan", "--ignore-repository"]).exits(0);
     assert!(!ignoring.stdout.contains(REPOSITORY), "{}", ignoring.stdout);
     vault.server = None;
-    recover(&vault, REPOSITORY, &["plan"]).exits(0).prints(&["may have newer data, and was not read"]);
+    recover(&vault, REPOSITORY, &["plan"]).exits(0).prints_phrase("may have newer data, and was not read");
     vault.start_server();
 
     recover(&vault, REPOSITORY, &["run", "--yes", "--identity", &vault.identity])
         .exits(0)
-        .prints(&["newer than every disk, and is used"]);
+        .prints_phrase("newer than every disk, and is used");
     cluster.wait_for_quorum_state("healthy");
     assert!(has_key(&cluster, "late39"));
 }

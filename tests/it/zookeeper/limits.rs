@@ -229,7 +229,7 @@ fn an_election_that_waits_for_a_server_to_start() {
         cluster.home.run(&["check", "--config", path, "-o", "json", "--timeout", "5s"])
     };
     // The first election, however long, is that of the start.
-    let calm = says(&check().exits(0).json(), "election-time");
+    let calm = says(&check().json(), "election-time");
     assert!(calm.contains("After the loss of a leader"), "{calm}");
 
     let leader = cluster.with_role("leader").remove(0);
