@@ -15,7 +15,7 @@ test:
 
 # also the other versions and chains of kills, machines with systemd, the interleavings of locks, the benches. Needs root.
 test-all:
-	@scripts/setup all
+	@scripts/setup slow
 	@scripts/test all
 
 # recoveries that are killed at every system call that writes. Needs root and half an hour.

@@ -42,6 +42,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand drill 'Practise recovery on a test cluster; keep the evidence'
             cand config 'Write, show and check the config file'
             cand runbook 'Built-in runbooks for on-call'
+            cand serve 'Run a Prometheus exporter with a status page'
+            cand baseline 'Record who is a member; show what has changed since'
+            cand merge 'Join the reports of `check --shard` into one'
             cand explain 'Explain a check, its limits, and how to fix its findings'
             cand size 'Show how many failures a cluster of N voters tolerates'
             cand schema 'Print the JSON schema of an output, or of the config file'
@@ -74,6 +77,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --timeout 'Time limit [default: 2s; containers: 5s]'
             cand --window 'Query twice, with this interval, to measure rates [default: compare with the previous run]'
             cand --before-restart 'Check if this member may restart now'
+            cand --shard 'With --all: check only part I of N, counted from 0'
             cand --save-facts 'Save all data that was read, to check it again with --facts'
             cand --snapshot 'Check a snapshot or data directory'
             cand --identity 'File with the private key of an encrypted backup'
@@ -1592,6 +1596,112 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;runbook;help;help'= {
         }
+        &'quorate;serve'= {
+            cand --listen 'Address; :PORT is every interface'
+            cand --tls-cert 'Serve HTTPS with this certificate'
+            cand --tls-key 'Its key, if it is in another file'
+            cand --token-file 'Require the token in this file'
+            cand --max-requests 'Requests at a time; more get 429'
+            cand --max-connected 'Clusters whose connections stay open'
+            cand --refresh 'Longest life of connections to a healthy cluster'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;baseline'= {
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand save 'Write members, certificates and security settings to a file'
+            cand diff 'Show what has changed since the baseline was saved'
+            cand help 'Print this message or the help of the given subcommand(s)'
+        }
+        &'quorate;baseline;save'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --timeout 'Time limit [default: 2s; containers: 5s]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --all 'All clusters in the config file'
+            cand --dry-run 'Show the changes, and write nothing'
+            cand -y 'Replace a baseline that differs without asking'
+            cand --yes 'Replace a baseline that differs without asking'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;baseline;diff'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --timeout 'Time limit [default: 2s; containers: 5s]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --all 'All clusters in the config file'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;baseline;help'= {
+            cand save 'Write members, certificates and security settings to a file'
+            cand diff 'Show what has changed since the baseline was saved'
+            cand help 'Print this message or the help of the given subcommand(s)'
+        }
+        &'quorate;baseline;help;save'= {
+        }
+        &'quorate;baseline;help;diff'= {
+        }
+        &'quorate;baseline;help;help'= {
+        }
+        &'quorate;merge'= {
+            cand -o 'Output: table, json, …'
+            cand --output 'Output: table, json, …'
+            cand --report 'Also write the result to a file in another format'
+            cand --fail-on 'Severity that fails [default: that of each check]'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
         &'quorate;explain'= {
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
@@ -1666,6 +1776,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand drill 'Practise recovery on a test cluster; keep the evidence'
             cand config 'Write, show and check the config file'
             cand runbook 'Built-in runbooks for on-call'
+            cand serve 'Run a Prometheus exporter with a status page'
+            cand baseline 'Record who is a member; show what has changed since'
+            cand merge 'Join the reports of `check --shard` into one'
             cand explain 'Explain a check, its limits, and how to fix its findings'
             cand size 'Show how many failures a cluster of N voters tolerates'
             cand schema 'Print the JSON schema of an output, or of the config file'
@@ -1852,6 +1965,18 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;runbook;show'= {
         }
         &'quorate;help;runbook;run'= {
+        }
+        &'quorate;help;serve'= {
+        }
+        &'quorate;help;baseline'= {
+            cand save 'Write members, certificates and security settings to a file'
+            cand diff 'Show what has changed since the baseline was saved'
+        }
+        &'quorate;help;baseline;save'= {
+        }
+        &'quorate;help;baseline;diff'= {
+        }
+        &'quorate;help;merge'= {
         }
         &'quorate;help;explain'= {
         }

@@ -47,6 +47,9 @@ complete -c quorate -n "__fish_quorate_needs_command" -f -a "fence" -d 'Make a d
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "config" -d 'Write, show and check the config file'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "runbook" -d 'Built-in runbooks for on-call'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "serve" -d 'Run a Prometheus exporter with a status page'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "baseline" -d 'Record who is a member; show what has changed since'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "merge" -d 'Join the reports of `check --shard` into one'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
@@ -71,6 +74,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l context -d 'Co
 complete -c quorate -n "__fish_quorate_using_subcommand check" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
 json\t'for scripts, as in `quorate schema check`'
 markdown\t'for a ticket or a job summary'
+html\t'a status page in one file'
 junit\t'for CI: a suite per cluster, a case per check'
 sarif\t'for code scanning, SARIF 2.1.0'
 github\t'annotations for GitHub Actions'
@@ -85,6 +89,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand check" -l skip -d 'Do no
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l window -d 'Query twice, with this interval, to measure rates [default: compare with the previous run]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l before-restart -d 'Check if this member may restart now' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l shard -d 'With --all: check only part I of N, counted from 0' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l save-facts -d 'Save all data that was read, to check it again with --facts' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l snapshot -d 'Check a snapshot or data directory' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l identity -d 'File with the private key of an encrypted backup' -r -F
@@ -1382,6 +1387,102 @@ complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from help" -f -a "show" -d 'Show a runbook'
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from help" -f -a "run" -d 'Run the commands of a runbook, one after the other'
 complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l listen -d 'Address; :PORT is every interface' -r
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-cert -d 'Serve HTTPS with this certificate' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-key -d 'Its key, if it is in another file' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l token-file -d 'Require the token in this file' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-requests -d 'Requests at a time; more get 429' -r
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-connected -d 'Clusters whose connections stay open' -r
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l refresh -d 'Longest life of connections to a healthy cluster' -r
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -f -a "save" -d 'Write members, certificates and security settings to a file'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -f -a "diff" -d 'Show what has changed since the baseline was saved'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and not __fish_seen_subcommand_from save diff help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l dry-run -d 'Show the changes, and write nothing'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s y -l yes -d 'Replace a baseline that differs without asking'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from help" -f -a "save" -d 'Write members, certificates and security settings to a file'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from help" -f -a "diff" -d 'Show what has changed since the baseline was saved'
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
+json\t'for scripts, as in `quorate schema check`'
+markdown\t'for a ticket or a job summary'
+html\t'a status page in one file'
+junit\t'for CI: a suite per cluster, a case per check'
+sarif\t'for code scanning, SARIF 2.1.0'
+github\t'annotations for GitHub Actions'
+prometheus\t'for the node exporter\'s textfile collector'
+nagios\t'one line with performance data; exit codes 0 to 3'"
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -l report -d 'Also write the result to a file in another format' -r
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -l fail-on -d 'Severity that fails [default: that of each check]' -r -f -a "warning\t''
+critical\t''
+never\t''"
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand merge" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand explain" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
 complete -c quorate -n "__fish_quorate_using_subcommand explain" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -1427,29 +1528,32 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "restart" -d 'Restart or upgrade one member at a time'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "restart" -d 'Restart or upgrade one member at a time'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "serve" -d 'Run a Prometheus exporter with a status page'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "baseline" -d 'Record who is a member; show what has changed since'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "merge" -d 'Join the reports of `check --shard` into one'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "up" -d 'Start a cluster and wait until every member is ready'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "status" -d 'Show labs and the state of their members'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "kill" -d 'Kill members'
@@ -1499,3 +1603,5 @@ complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from runbook" -f -a "list" -d 'List the runbooks, and the checks that refer to them'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from runbook" -f -a "show" -d 'Show a runbook'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from runbook" -f -a "run" -d 'Run the commands of a runbook, one after the other'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from baseline" -f -a "save" -d 'Write members, certificates and security settings to a file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from baseline" -f -a "diff" -d 'Show what has changed since the baseline was saved'

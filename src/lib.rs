@@ -15,6 +15,7 @@ pub use quorate_core::{
 pub mod runbook;
 pub mod finding;
 pub mod causes;
+pub mod baseline;
 pub mod checks;
 pub mod nearest;
 pub mod config;
@@ -23,4 +24,5 @@ pub mod report;
 pub mod drill;
 pub mod survey;
 pub mod render;
+pub mod exporter;
 pub mod cli;

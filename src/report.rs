@@ -1,27 +1,38 @@
 //! The document every renderer reads. Its structs are the JSON contract (`quorate.check/v1`): changing a key here is
 //! changing the contract; internal types may change freely.
 
+pub mod fsync_history;
+mod members;
 pub mod membership;
+pub mod merge;
 pub mod server_log;
 pub mod status;
 pub mod upkeep;
 mod unchecked;
 pub mod waivers;
+mod words;
 
 use crate::checks::{self, ClusterVerdict};
-use crate::facts::{BackendKind, EtcdFacts, Facts, Member, NativeFacts, Role, TroubleKind};
+use crate::config::Config;
+use crate::config::values::FailOn;
+use crate::facts::{BackendKind, Facts, Member, Observed, TroubleKind};
 use crate::finding::{self, Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
 use jiff::Timestamp;
+use members::member_reports;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use words::Word;
+
+const CHECK_SCHEMA: &str = "quorate.check/v1";
 
 /// Result of `quorate check`.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct CheckReport {
     /// `quorate.check/v1`.
-    pub schema: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub schema: Word,
     /// When it began, RFC 3339 UTC.
     pub taken_at: String,
     /// How long all clusters together took, in milliseconds.
@@ -29,22 +40,55 @@ pub struct CheckReport {
     /// Whether recorded facts were checked (`--facts`) instead of a running cluster; they are from `taken_at`.
     pub replayed: bool,
     /// The worst of the clusters: `ok`, `warning`, `unknown`, `critical`.
-    pub verdict: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub verdict: Word,
+    /// Which part of the config file was checked; absent without `--shard`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shard: Option<ShardReport>,
     /// One per target.
     pub clusters: Vec<ClusterReport>,
 }
 
+/// One part of a fleet.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct ShardReport {
+    /// From 0.
+    pub index: u32,
+    /// Number of parts.
+    pub count: u32,
+    /// Hash of the names of all clusters. Parts of the same config file have the same one.
+    pub fleet: String,
+}
+
+/// The last recovery drill of a system on this machine.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct LastDrillReport {
+    /// RFC 3339 UTC.
+    pub began_at: String,
+    /// Whether it passed.
+    pub passed: bool,
+}
+
 /// One cluster.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterReport {
     /// Target's name.
     pub name: String,
-    /// `etcd`, `zookeeper`, `consul`.
-    pub backend: &'static str,
+    /// `etcd`, `zookeeper`, `consul`; from `quorate merge` also `unknown`, for a part that is missing.
+    #[serde(deserialize_with = "words::read_word")]
+    pub backend: Word,
     /// Hex cluster id; `null` if no member reported it.
     pub cluster_id: Option<String>,
     /// `ok`, `warning`, `unknown`, `critical`.
-    pub verdict: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub verdict: Word,
+    /// Severity that makes the exit code non-zero: `warning`, `critical`, `never`.
+    #[serde(default = "default_fail_on", deserialize_with = "words::read_word")]
+    pub fail_on: Word,
+    /// When its newest snapshot was taken, RFC 3339 UTC; `null` if none is known.
+    pub last_backup_at: Option<String>,
+    /// `null` if none is known.
+    pub last_drill: Option<LastDrillReport>,
     /// Where the config file declares it; `null` for an ad-hoc target.
     pub declared_at: Option<ConfigLocation>,
     /// Quorum numbers.
@@ -63,6 +107,14 @@ pub struct ClusterReport {
     #[serde(skip)]
     #[schemars(skip)]
     pub restart: Option<RestartAnswer>,
+    /// Whether it has the mark of `quorate restart`, which only `serve` reads; not part of the document.
+    #[serde(skip)]
+    #[schemars(skip)]
+    pub is_restarting: bool,
+}
+
+fn default_fail_on() -> Word {
+    FailOn::Critical.name()
 }
 
 #[derive(Debug, Clone)]
@@ -74,7 +126,7 @@ pub struct RestartAnswer {
 }
 
 /// A line of a file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ConfigLocation {
     /// Path as it was given.
     pub file: String,
@@ -83,7 +135,7 @@ pub struct ConfigLocation {
 }
 
 /// Quorum numbers.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct QuorumReport {
     /// `healthy`, `degraded`, `at-risk`, `lost`, `unknown`.
     pub state: QuorumState,
@@ -104,14 +156,15 @@ pub struct QuorumReport {
 }
 
 /// One member.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct MemberReport {
     /// Name; `null` if it never started.
     pub name: Option<String>,
     /// Hex id; `null` if the member list could not be read, or if it is not certain which member of the list it is.
     pub id: Option<String>,
     /// `leader`, `follower`, `learner`, `leaderless`, `unlisted`, `unknown`.
-    pub role: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub role: Word,
     /// Whether it counts in the quorum.
     pub voter: bool,
     /// Whether it answered.
@@ -144,10 +197,11 @@ pub struct MemberReport {
 }
 
 /// Expiry of a certificate.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct CertificateReport {
     /// `client`, `peer`, `metrics`.
-    pub listener: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub listener: Word,
     /// `host:port` that served it.
     pub address: String,
     /// End of validity, RFC 3339 UTC.
@@ -157,7 +211,7 @@ pub struct CertificateReport {
 }
 
 /// A clock measured over the network.
-#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 pub struct ClockReport {
     /// Remote minus local, in milliseconds.
     pub offset: f64,
@@ -166,7 +220,7 @@ pub struct ClockReport {
 }
 
 /// Bounds of a percentile.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct LatencyReport {
     /// Lower bound, in milliseconds.
     pub low: f64,
@@ -175,25 +229,28 @@ pub struct LatencyReport {
     /// Number of fsyncs.
     pub samples: u64,
     /// `since start`, `since last run`, `measured now`.
-    pub window: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub window: Word,
 }
 
 /// An address without an answer.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct UnreachableReport {
     /// The address.
     pub endpoint: String,
     /// Named diagnosis.
-    pub diagnosis: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub diagnosis: Word,
     /// Details of the failure.
     pub detail: String,
 }
 
 /// One finding.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct FindingReport {
     /// Slug.
-    pub check: &'static str,
+    #[serde(deserialize_with = "words::read_word")]
+    pub check: Word,
     /// `pass`, `fail`, `unknown`, `waived`.
     pub status: Status,
     /// `info`, `warning`, `critical`; for `unknown` the highest possible severity; `null` for `pass`.
@@ -205,19 +262,20 @@ pub struct FindingReport {
     /// Member's label.
     pub member: Option<String>,
     /// The measured values.
-    #[serde(serialize_with = "serialize_evidence")]
+    #[serde(serialize_with = "serialize_evidence", deserialize_with = "words::read_evidence")]
     #[schemars(with = "serde_json::Map<String, serde_json::Value>")]
-    pub evidence: Box<[(&'static str, serde_json::Value)]>,
+    pub evidence: Box<[(Word, serde_json::Value)]>,
     /// What to do.
     pub remedy: Option<String>,
     /// Runbook page.
-    pub runbook: Option<&'static str>,
+    #[serde(default, deserialize_with = "words::read_optional_word")]
+    pub runbook: Option<Word>,
     /// The waiver that silences it.
     pub waiver: Option<WaiverReport>,
 }
 
 /// A waiver in force.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct WaiverReport {
     /// Last day, ISO 8601.
     pub until: String,
@@ -239,26 +297,50 @@ impl CheckReport {
     pub fn new(taken_at: Timestamp, duration_ms: u64, clusters: Vec<ClusterReport>) -> Self {
         let worst = clusters.iter().map(|cluster| cluster.worst).max().unwrap_or(ClusterVerdict::Unknown);
         CheckReport {
-            schema: "quorate.check/v1",
+            schema: CHECK_SCHEMA,
             taken_at: format_rfc3339(taken_at),
             duration_ms,
             replayed: false,
+            shard: None,
             verdict: worst.name(),
             clusters,
         }
     }
 }
 
+impl ConfigLocation {
+    pub fn find(config: &Config, cluster: &str) -> Option<ConfigLocation> {
+        let line = config.clusters.get(cluster)?.line;
+        Some(ConfigLocation { file: config.path.as_ref()?.display().to_string(), line })
+    }
+}
+
 impl ClusterReport {
-    pub fn new(judged: &JudgedCluster, fail_on: Severity) -> ClusterReport {
+    /// The kinds of upkeep that run now.
+    pub fn list_upkeep(&self) -> impl Iterator<Item = &'static str> {
+        let is_defragmenting =
+            self.members.iter().any(|member| member.trouble.as_deref() == Some("defragmenting"));
+        self.is_restarting.then_some("restart").into_iter().chain(is_defragmenting.then_some("defrag"))
+    }
+
+    pub fn new(judged: &JudgedCluster, fail_on: FailOn) -> ClusterReport {
         let JudgedCluster { facts, findings, declared_at } = judged;
         let common = &facts.common;
-        let worst = checks::cluster_verdict(findings, fail_on);
+        let worst = checks::cluster_verdict(findings, fail_on.severity());
+        let backup =
+            common.backups.as_ref().and_then(Observed::known).and_then(|backups| backups.newest.as_ref());
+        let drills =
+            common.drills.as_ref().and_then(Observed::known).filter(|drills| drills.broken.is_none());
+        let drill = drills.and_then(|drills| drills.last.as_ref());
         ClusterReport {
             name: facts.cluster.clone(),
             backend: common.backend.name(),
             cluster_id: common.cluster_ids.first().cloned(),
             verdict: worst.name(),
+            fail_on: fail_on.name(),
+            last_backup_at: backup.map(|backup| format_rfc3339(backup.taken_at)),
+            last_drill: drill
+                .map(|last| LastDrillReport { began_at: format_rfc3339(last.began_at), passed: last.passed }),
             declared_at: declared_at.clone(),
             quorum: quorum_report(facts),
             members: member_reports(facts),
@@ -266,6 +348,7 @@ impl ClusterReport {
             findings: findings.iter().map(|finding| finding_report(finding, common.backend)).collect(),
             worst,
             restart: None,
+            is_restarting: false,
         }
     }
 }
@@ -307,110 +390,6 @@ fn unreachable_reports(facts: &Facts) -> Vec<UnreachableReport> {
         .collect()
 }
 
-/// Members by name, as people count them: `n2` before `n10`. Servers that are not members are last.
-fn member_reports(facts: &Facts) -> Vec<MemberReport> {
-    let mut members: Vec<&Member> = facts.common.members.iter().collect();
-    members.sort_by_cached_key(|member| {
-        let label = member.label();
-        let stem = label.trim_end_matches(|c: char| c.is_ascii_digit()).len();
-        (label[..stem].to_owned(), label[stem..].parse::<u64>().unwrap_or(0), label)
-    });
-    members.extend(&facts.common.unlisted);
-    members.into_iter().map(|member| member_report(member, &facts.native, facts.taken_at)).collect()
-}
-
-fn member_report(member: &Member, native: &NativeFacts, now: Timestamp) -> MemberReport {
-    let non_empty = |text: &String| (!text.is_empty()).then(|| text.clone());
-    let store = store_numbers(member, native);
-    MemberReport {
-        name: non_empty(&member.name),
-        id: non_empty(&member.id).filter(|_| member.possible_names.is_empty()),
-        role: if member.reachable || member.role == Role::Learner {
-            member.role.name()
-        } else {
-            Role::Unknown.name()
-        },
-        voter: member.voter,
-        reachable: member.reachable,
-        version: member.version.known().cloned(),
-        endpoint: member.endpoint.clone(),
-        trouble: member.trouble.as_ref().map(|t| t.name().to_owned()),
-        fsync_p99_ms: member.log_sync.known().map(|l| LatencyReport {
-            low: l.p99_low_ms,
-            high: l.p99_high_ms,
-            samples: l.samples,
-            window: l.window.label(),
-        }),
-        zone: member.zone.clone(),
-        term: member.term.known().copied(),
-        applied_lag: store.applied_lag,
-        revision: store.revision,
-        db_size_bytes: store.size,
-        db_in_use_bytes: store.in_use,
-        certificate: first_certificate_to_expire(member, now),
-        clock_ms: member.clock.known().map(|c| ClockReport {
-            offset: round_to_micros(c.offset_ms),
-            uncertainty: round_to_micros(c.uncertainty_ms),
-        }),
-    }
-}
-
-/// To the microsecond: more digits would only be noise.
-fn round_to_micros(ms: f64) -> f64 {
-    (ms * 1000.0).round() / 1000.0
-}
-
-/// What a member's store holds, in its backend's own numbers.
-#[derive(Debug, Default)]
-struct StoreNumbers {
-    applied_lag: Option<u64>,
-    revision: Option<u64>,
-    size: Option<u64>,
-    in_use: Option<u64>,
-}
-
-fn store_numbers(member: &Member, native: &NativeFacts) -> StoreNumbers {
-    let applied: Vec<(&String, u64)> = match native {
-        NativeFacts::Etcd(etcd) => return etcd_store_numbers(member, etcd),
-        NativeFacts::Zookeeper(zookeeper) => {
-            zookeeper.members.iter().filter_map(|m| Some((&m.id, *m.zxid.known()?))).collect()
-        }
-        NativeFacts::Consul(consul) => {
-            consul.members.iter().filter_map(|m| Some((&m.id, *m.applied_index.known()?))).collect()
-        }
-    };
-    StoreNumbers { applied_lag: applied_lag(&applied, &member.id), ..StoreNumbers::default() }
-}
-
-fn etcd_store_numbers(member: &Member, etcd: &EtcdFacts) -> StoreNumbers {
-    let Some(status) = etcd.find_status(member) else { return StoreNumbers::default() };
-    StoreNumbers {
-        applied_lag: Some(etcd.find_log_end(status).saturating_sub(status.raft_applied)),
-        revision: Some(status.revision),
-        size: Some(status.db_size),
-        in_use: Some(status.db_in_use),
-    }
-}
-
-/// How far a member is behind the one that has applied most. `applied`: indexes by member id.
-fn applied_lag(applied: &[(&String, u64)], id: &str) -> Option<u64> {
-    let (_, own) = applied.iter().find(|(member, _)| *member == id)?;
-    let highest = applied.iter().map(|(_, index)| index).max()?;
-    Some(highest.saturating_sub(*own))
-}
-
-fn first_certificate_to_expire(member: &Member, now: Timestamp) -> Option<CertificateReport> {
-    let served = member.listeners.iter().filter_map(|l| Some((l, l.chain.known()?)));
-    let (listener, leaf) =
-        served.filter_map(|(l, chain)| Some((l, chain.first()?))).min_by_key(|(_, leaf)| leaf.not_after)?;
-    Some(CertificateReport {
-        listener: listener.kind.name(),
-        address: listener.address.clone(),
-        not_after: format_rfc3339(leaf.not_after),
-        days_left: (leaf.not_after.as_second() - now.as_second()).div_euclid(86_400),
-    })
-}
-
 /// Findings from `warning` on name a runbook.
 fn runbook_name(finding: &Finding, backend: BackendKind) -> Option<&'static str> {
     if finding.status == Status::Pass || finding.severity < Some(Severity::Warning) {
@@ -424,6 +403,7 @@ fn sort_evidence(finding: &Finding) -> Box<[(&'static str, serde_json::Value)]> 
     let mut evidence: Vec<_> =
         finding.evidence.iter().map(|(name, value)| (*name, value.to_json())).collect();
     evidence.sort_by_key(|(name, _)| *name);
+    evidence.dedup_by_key(|(name, _)| *name);
     evidence.into_boxed_slice()
 }
 

@@ -34,6 +34,7 @@ pages![
     "slow-disk",
     "expired-certificates",
     "etcd-old-snapshot",
+    "baseline-changed",
     "recovery-drill",
     "take-snapshots",
     "etcd-hardening",
@@ -53,6 +54,7 @@ pages![
     "full-disk",
     "rolling-upgrade",
     "fencing",
+    "no-monitoring-data",
 ];
 
 /// How the commands of a block are run.

@@ -1,11 +1,15 @@
 //! Adds to what the servers said what only machines know: data directories, backups, drills, the environment of servers, and logs.
 
 use crate::backend::{ObserveOptions, open_backend};
+use crate::baseline::parse_baseline;
 use crate::causes::{self, Effect};
+use crate::config::Config;
 use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
 use crate::drill::report::DrillVerdict;
-use crate::facts::{BackendKind, DrillFacts, Facts, LastDrill, MemberMachine, Observed, ServerActivity};
+use crate::facts::{
+    BackendKind, Baseline, DrillFacts, Facts, LastDrill, MemberMachine, Observed, ServerActivity,
+};
 use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
@@ -14,6 +18,7 @@ use crate::repository::{Access, observe_backups};
 use crate::site::machine::{Doubt, MachineLook, add_members_here, find_damage, look_at_machines};
 use crate::target::Target;
 use crate::transport::Deadline;
+use crate::trust;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -28,19 +33,37 @@ const CALLER_WAIT: Duration = Duration::from_millis(500);
 /// For one request to a bucket.
 const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub struct Survey {
+/// Reads the files of one cluster: it can wait for a disk or a bucket.
+#[derive(Clone)]
+pub struct FileSurvey {
     /// `None` if backups do not matter.
     access: Option<Access>,
-    environments: LocalEnvironments,
     machine: String,
+}
+
+impl FileSurvey {
+    pub fn add_files(&self, target: &Target, facts: &mut Facts, now: Timestamp) {
+        observe_data_dirs(target, facts);
+        if let Some(access) = self.access.as_ref().filter(|_| target.snapshots.is_some()) {
+            facts.common.backups =
+                observe_backups(target, &ClusterOrigin::from_facts(facts, &self.machine), access, now);
+        }
+    }
+}
+
+/// What all clusters share is read once.
+pub struct Survey {
+    pub files: FileSurvey,
+    environments: LocalEnvironments,
     evidence_dir: Option<PathBuf>,
+    drills: BTreeMap<BackendKind, Option<Observed<DrillFacts>>>,
     now: Timestamp,
 }
 
 impl Survey {
     /// Call it before the servers are asked: processes are listed meanwhile.
     pub fn start(
-        targets: &[Target],
+        backends: impl IntoIterator<Item = BackendKind>,
         machine: String,
         evidence_dir: Option<PathBuf>,
         access: Option<Access>,
@@ -48,23 +71,47 @@ impl Survey {
     ) -> std::io::Result<Survey> {
         let access = access.map(|access| Access { time_limit: Some(BUCKET_TIMEOUT), ..access });
         Ok(Survey {
-            access,
-            environments: LocalEnvironments::start_listing(targets)?,
-            machine,
+            files: FileSurvey { access, machine },
+            environments: LocalEnvironments::start_listing(backends)?,
             evidence_dir,
+            drills: BTreeMap::new(),
             now,
         })
     }
 
     pub fn complete(&mut self, target: &Target, facts: &mut Facts) {
-        observe_data_dirs(target, facts);
-        let cluster = ClusterOrigin::from_facts(facts, &self.machine);
-        facts.common.backups =
-            self.access.as_ref().and_then(|access| observe_backups(target, &cluster, access, self.now));
-        facts.common.drills =
-            self.evidence_dir.as_deref().and_then(|dir| observe_drills(facts.common.backend, dir));
+        self.files.add_files(target, facts, self.now);
+        self.add_shared(facts);
+    }
+
+    pub fn add_shared(&mut self, facts: &mut Facts) {
+        let backend = facts.common.backend;
+        let read = || observe_drills(backend, self.evidence_dir.as_deref()?);
+        facts.common.drills = self.drills.entry(backend).or_insert_with(read).clone();
         self.environments.observe(facts);
     }
+}
+
+/// A file that another user can change proves nothing. The error names the file.
+pub fn read_baseline(path: &Path, backend: BackendKind, sudo_uid: Option<u32>) -> Result<Baseline, String> {
+    let text = trust::read_config(path, sudo_uid).map_err(|error| error.to_string());
+    let baseline =
+        text.and_then(|text| parse_baseline(&text)).and_then(|baseline| match baseline.backend == backend {
+            true => Ok(baseline),
+            false => Err(format!("it is of {}, not of {}", baseline.backend.name(), backend.name())),
+        });
+    baseline.map_err(|why| format!("{}: {why}", path.display()))
+}
+
+/// The one that the config file names for this cluster.
+pub fn observe_baseline(config: &Config, cluster: &str, sudo_uid: Option<u32>) -> Option<Observed<Baseline>> {
+    let cluster = config.clusters.get(cluster)?;
+    Some(Observed::from_result(read_baseline(cluster.baseline.as_deref()?, cluster.backend, sudo_uid)))
+}
+
+/// Of a fleet, only the machines in the config file count.
+pub fn has_known_machines(target: &Target) -> bool {
+    target.containers.is_some() || target.members.values().any(|member| member.host.is_some())
 }
 
 /// Adds the machines of the members that do not serve, and those whose log confirms a doubt.
@@ -104,14 +151,22 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
         }
         machines.insert(name, machine);
     }
-    let down =
-        machines.iter().filter(|(_, machine)| machine.known().is_some_and(|at| is_down(at, target.backend)));
-    let down: Vec<&String> = down.map(|(name, _)| name).collect();
-    if !was_found && target.found_here && !down.is_empty() {
+    let has_stopped =
+        machines.values().filter_map(Observed::known).any(|machine| is_down(machine, target.backend));
+    if !was_found && target.found_here && has_stopped {
         ask_known_peers(target, facts, &ObserveOptions { timeout: deadline.remaining(), ..options.clone() })
             .await;
     }
-    down.into_iter().for_each(|name| mark_stopped_member(&mut facts.common, name));
+    set_machines(facts, machines);
+}
+
+/// With what follows from them: which members are stopped.
+pub fn set_machines(facts: &mut Facts, machines: BTreeMap<String, Observed<MemberMachine>>) {
+    for (name, machine) in &machines {
+        if machine.known().is_some_and(|machine| is_down(machine, facts.common.backend)) {
+            mark_stopped_member(&mut facts.common, name);
+        }
+    }
     facts.common.machines = machines;
 }
 

@@ -146,6 +146,10 @@ impl StoredFormat {
 const MAX_WRITER_BYTES: usize = 64;
 
 fn read_header(json: &[u8]) -> VersionHeader {
+    // As `add_version` writes it. No reader finds version 1 too new, so the rest need not be searched.
+    if json.starts_with(b"{\"format\":1,") && memchr::memmem::find(json, b"\"schema\"").is_none() {
+        return VersionHeader { format: 1.into(), ..VersionHeader::default() };
+    }
     serde_json::from_slice(json).unwrap_or_default()
 }
 

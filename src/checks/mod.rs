@@ -5,6 +5,9 @@ mod keeper;
 mod access;
 mod at_rest;
 mod backup;
+mod baseline_helpers;
+#[cfg(test)]
+mod baseline_tests;
 mod concern;
 mod configuration;
 mod consul_pools;
@@ -314,13 +317,14 @@ fn waiver_applies(waiver: &Waiver, check: &Check, problem: &Problem, facts: &Fac
 }
 
 /// The verdict on one cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub enum ClusterVerdict {
     /// No problem, and nothing important is unknown.
     Ok,
     /// The worst finding is a warning.
     Warning,
     /// Too much is unknown: there may be a critical problem.
+    #[default]
     Unknown,
     /// At least one finding is critical.
     Critical,
@@ -342,11 +346,20 @@ impl ClusterVerdict {
 /// `fail_on` and worse than the findings: otherwise it would not change the verdict. If every result is unknown,
 /// or there is none, so is the verdict.
 pub fn cluster_verdict(findings: &[Finding], fail_on: Severity) -> ClusterVerdict {
-    if findings.iter().all(|finding| finding.status == Status::Unknown) {
+    combine_results(
+        &findings.iter().map(|finding| (finding.status, finding.severity)).collect::<Vec<_>>(),
+        fail_on,
+    )
+}
+
+/// The same for the status and the severity of each finding.
+pub fn combine_results(results: &[(Status, Option<Severity>)], fail_on: Severity) -> ClusterVerdict {
+    if results.iter().all(|(status, _)| *status == Status::Unknown) {
         return ClusterVerdict::Unknown;
     }
-    let worst =
-        |status: Status| findings.iter().filter(|f| f.status == status).filter_map(|f| f.severity).max();
+    let worst = |wanted: Status| {
+        results.iter().filter(|(status, _)| *status == wanted).filter_map(|result| result.1).max()
+    };
     let failed = worst(Status::Fail);
     if failed == Some(Severity::Critical) {
         return ClusterVerdict::Critical;

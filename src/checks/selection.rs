@@ -7,7 +7,7 @@ const AVAILABILITY: &str = "availability";
 const SECURITY: &str = "security";
 
 /// Checks of other families that also find holes.
-const ALSO_SECURITY: [&str; 2] = ["unsafe-flags", "version-known-bug"];
+const ALSO_SECURITY: [&str; 3] = ["baseline-members", "unsafe-flags", "version-known-bug"];
 
 /// Each word is one of [`list_selectors`].
 #[derive(Debug, Clone, Default)]

@@ -52,6 +52,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         relayed_leader: None,
         workload: None,
         drills: None,
+        baseline: None,
         unlisted: Vec::new(),
         members,
     };
@@ -138,6 +139,7 @@ pub(crate) fn certificate(name: &str) -> Certificate {
     Certificate {
         subject: format!("CN={name}"),
         issuer: "CN=sample CA".into(),
+        issuer_key: None,
         serial: "01".into(),
         not_before: "2026-05-01T00:00:00Z".parse().expect("a valid time"),
         not_after: "2027-05-01T00:00:00Z".parse().expect("a valid time"),

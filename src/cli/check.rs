@@ -4,33 +4,32 @@ mod facts_file;
 mod gate;
 mod outputs;
 
-pub(super) use outputs::is_plugin_run;
+pub(super) use gate::find_exit_code;
+pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
 use super::inspect::read_all_files;
-use super::runs::advise_to_end_recovery;
-use super::settings::{load_config, load_settings, open_all_clusters};
+use super::runs::{advise_to_end_recovery, advise_to_end_restart};
+use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
-use crate::config::Config;
-use crate::config::values::{FailOn, duration};
-use crate::facts::{Facts, FileFacts, FilesVerdict, Member};
+use crate::config::values::{DEFAULT_TIMEOUT, FailOn, duration};
+use crate::config::{Config, Shard};
+use crate::facts::{BackendKind, Facts, FileFacts, FilesVerdict, Member};
 use crate::failure::{Failure, FailureKind};
 use crate::finding::Finding;
 use crate::nearest::closest_match;
+use crate::quote;
 use crate::report::waivers::note_expired_waivers;
-use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer};
+use crate::report::{CheckReport, ClusterReport, ConfigLocation, JudgedCluster, RestartAnswer, ShardReport};
 use crate::snapshot::OpenedBackup;
-use crate::survey::Survey;
+use crate::survey::{self, Survey};
 use crate::target::Target;
-use crate::{quote, render};
 use clap::Args;
-use clap::builder::{PossibleValue, PossibleValuesParser};
 use facts_file::{read_facts, save_facts};
 use gate::Gate;
-use outputs::Outputs;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -43,6 +42,8 @@ use std::time::Duration;
     quorate check prod-etcd\n  \
     quorate check etcd://10.0.0.1:2379,10.0.0.2:2379 --fail-on warning\n  \
     quorate check --all -o json --report junit=check.xml\n  \
+    quorate check --all --shard 0/4 -o json > shard-0.json\n  \
+    quorate check --all -o html > status.html\n  \
     quorate check prod-etcd --only availability -o nagios\n  \
     quorate check prod-etcd --report prometheus=/var/lib/metrics/prod-etcd.prom\n  \
     quorate check prod-etcd -o markdown >> $GITHUB_STEP_SUMMARY\n  \
@@ -58,20 +59,8 @@ use std::time::Duration;
 pub(super) struct CheckArgs {
     #[command(flatten)]
     target: TargetArgs,
-    /// Output: table, json, …
-    #[arg(
-        long,
-        short,
-        default_value = "table",
-        value_parser = formats(),
-        value_name = "FORMAT",
-        hide_possible_values = true,
-        long_help = super::list_formats(render::FORMATS.iter().map(|f| (f.name, f.about))),
-    )]
-    output: String,
-    /// Also write the result to a file in another format
-    #[arg(long, value_name = "FORMAT=PATH", hide_short_help = true)]
-    report: Vec<String>,
+    #[command(flatten)]
+    outputs: OutputArgs,
     /// Severity that fails [default: critical]
     ///
     /// The exit code is not 0 if there is a finding of this severity or worse: warning, critical, or never. The config file can
@@ -110,6 +99,12 @@ pub(super) struct CheckArgs {
     /// other voters would have no quorum or could not elect a leader.
     #[arg(long, value_name = "MEMBER", conflicts_with_all = ["only", "skip", "snapshot", "all"])]
     before_restart: Option<String>,
+    /// With --all: check only part I of N, counted from 0
+    ///
+    /// A hash of its name decides the part of a cluster. `quorate merge` joins the JSON reports of the parts.
+    #[arg(long, value_parser = Shard::parse, value_name = "I/N", requires = "all", hide_short_help = true)]
+    #[arg(conflicts_with_all = ["targets", "endpoints", "snapshot", "facts", "before_restart"])]
+    shard: Option<Shard>,
     /// Save all data that was read, to check it again with --facts
     #[arg(long, value_name = "FILE", hide_short_help = true)]
     save_facts: Option<PathBuf>,
@@ -132,10 +127,6 @@ pub(super) struct CheckArgs {
     facts: Option<PathBuf>,
 }
 
-fn formats() -> PossibleValuesParser {
-    PossibleValuesParser::new(render::FORMATS.iter().map(|f| PossibleValue::new(f.name).help(f.about)))
-}
-
 /// Exit code 2 means "critical" to scripts, so any other failure is reported as undecided.
 pub(super) fn run(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
     run_checks(args, context).map_err(|failure| match failure.kind {
@@ -146,7 +137,7 @@ pub(super) fn run(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
 
 fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
     gate::check_options(args)?;
-    let outputs = Outputs::parse(args, context.options.verbose)?;
+    let outputs = Outputs::parse(&args.outputs, context.options.verbose)?;
     if args.save_facts.as_deref() == Some(Path::new("-")) {
         return Err(Failure::usage("--save-facts -: facts are not written to stdout")
             .hint("give a file name, such as --save-facts facts.json"));
@@ -158,7 +149,7 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         let backup = BackupReader::new(&args.keys, context)?.open(path)?;
         let judged = check_file((&backup, args.wal_dir.as_deref()), &config, &gate.selection, run.began)?;
         super::inspect::warn_about_owner(path, context);
-        run.add_report(0, ClusterReport::new(&judged, gate.fail_on.severity()), gate.fail_on);
+        run.reports.insert(0, ClusterReport::new(&judged, gate.fail_on));
     } else if let Some(path) = &args.facts {
         let config = load_config(context)?;
         let clusters = read_facts(path)?;
@@ -176,7 +167,13 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let (args, context) = (run.args, run.context);
     let named = TargetArgs { search_timeout: args.timeout, ..args.target.clone() };
     let (config, opened) = if named.all {
-        open_all_clusters(&named, context)?
+        let mut config = load_fleet(context)?;
+        if let Some(shard) = args.shard {
+            run.shard = Some(ShardReport::new(shard, &config));
+            config.clusters.retain(|name, _| shard.contains(name));
+        }
+        let opened = open_all_clusters(&config, &named, context)?;
+        (config, opened)
     } else {
         let settings = load_settings(&named, context)?;
         let backends = settings.open_backends()?;
@@ -186,50 +183,30 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let mut targets = Vec::new();
     let mut backends = Vec::new();
     let mut machines_of = Vec::new();
-    let is_alone = opened.len() == 1;
+    let is_alone = opened.len() == 1 && args.shard.is_none();
     let mut declared = config.clusters.iter();
     for (place, cluster) in opened.into_iter().enumerate() {
         match (cluster, declared.next()) {
             (Ok((target, backend)), _) => {
                 let gate = Gate::new(args, &config, Some(&target.name))?;
                 let asks_why = args.before_restart.is_none() && checks::needs_machines(&gate.selection);
-                // Of a fleet, only the machines in the config file count.
-                let has_machines = is_alone
-                    || target.containers.is_some()
-                    || target.members.values().any(|member| member.host.is_some());
+                let has_machines = is_alone || survey::has_known_machines(&target);
                 machines_of.push((asks_why && has_machines).then(|| target.clone()));
-                backends
-                    .push((backend, gate.timeout.unwrap_or(target.extend_timeout(gate::DEFAULT_TIMEOUT))));
+                backends.push((backend, gate.timeout.unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT))));
                 targets.push(target);
                 places.push(place);
             }
             // Only with --all, which has the order of the file.
-            (Err(failure), Some((name, cluster))) => {
-                let remedy =
-                    failure.hints.first().map_or("correct that file, or the config file", String::as_str);
-                let declared_at = find_declaration(&config, name);
-                let report = ClusterReport::unchecked(
-                    name,
-                    cluster.backend,
-                    declared_at,
-                    &failure.message,
-                    Some(remedy.to_owned()),
-                );
-                run.add_report(place, report, Gate::new(args, &config, Some(name))?.fail_on);
+            (Err(failure), Some((name, _))) => {
+                let fail_on = Gate::new(args, &config, Some(name))?.fail_on;
+                run.reports.insert(place, ClusterReport::from_failure(name, &config, fail_on, &failure));
             }
             (Err(failure), None) => return Err(failure),
         }
     }
-    let evidence_dir = super::drill::default_evidence_dir(context);
-    let mut survey = Survey::start(
-        &targets,
-        context.host_name(),
-        evidence_dir,
-        Some(context.repository_access()),
-        run.began,
-    )?;
+    let mut survey = start_survey(targets.iter().map(|target| target.backend), context)?;
     let options = ObserveOptions {
-        timeout: gate::DEFAULT_TIMEOUT,
+        timeout: DEFAULT_TIMEOUT,
         deep: args.deep,
         for_checks: true,
         window: args.window,
@@ -240,6 +217,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
         survey.complete(target, &mut facts);
+        facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());
         let selection = Gate::new(args, &config, Some(&target.name))?.selection;
         if args.before_restart.is_none()
             && checks::needs_disk_writers(&facts, config.find_policy(&target.name), &selection, args.deep)
@@ -250,12 +228,56 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     })
 }
 
+pub(super) fn start_survey(
+    backends: impl IntoIterator<Item = BackendKind>,
+    context: &Context,
+) -> std::io::Result<Survey> {
+    let evidence_dir = super::drill::default_evidence_dir(context);
+    Survey::start(
+        backends,
+        context.host_name(),
+        evidence_dir,
+        Some(context.repository_access()),
+        context.now(),
+    )
+}
+
+pub(super) fn complete_remedies(
+    report: &mut ClusterReport,
+    facts: &Facts,
+    target: &Target,
+    context: &Context,
+) {
+    let common = &facts.common;
+    let is_whole = common.machines.is_empty()
+        && common.members.iter().all(|member| member.reachable)
+        && common.endpoints.iter().all(|endpoint| endpoint.reach.trouble().is_none());
+    let first = if is_whole { None } else { advise_to_end_recovery(target, context) };
+    // Without a quorum, and with a second member down, the usual fixes come first.
+    let lacks_one = report.quorum.state.is_serving() && report.quorum.serving + 1 == report.quorum.voters;
+    let restart = lacks_one.then(|| advise_to_end_restart(target, report.is_restarting, context)).flatten();
+    for finding in &mut report.findings {
+        let Some(remedy) = &mut finding.remedy else { continue };
+        let is_only_stopped = finding.check == "quorum-margin"
+            || finding.check == "start-failure" && is_stop(&finding.evidence);
+        if let Some(advice) = first.as_ref().or(restart.as_ref().filter(|_| is_only_stopped)) {
+            remedy.clone_from(advice);
+        }
+        context.complete_advice(remedy, target);
+    }
+}
+
+fn is_stop(evidence: &[(&str, serde_json::Value)]) -> bool {
+    evidence.iter().any(|(name, value)| *name == "cause" && value == "stopped")
+}
+
 /// Judges clusters one at a time. Facts are many times larger than the report, and are kept only to be saved.
 struct CheckRun<'a> {
     args: &'a CheckArgs,
     context: &'a Context,
     /// By index of the target.
-    reports: BTreeMap<usize, (ClusterReport, FailOn)>,
+    reports: BTreeMap<usize, ClusterReport>,
+    shard: Option<ShardReport>,
     to_save: BTreeMap<usize, Facts>,
     began: jiff::Timestamp,
     /// When the first facts were taken.
@@ -267,7 +289,16 @@ impl<'a> CheckRun<'a> {
     fn new(args: &'a CheckArgs, context: &'a Context) -> CheckRun<'a> {
         let reports = BTreeMap::new();
         let to_save = BTreeMap::new();
-        CheckRun { args, context, reports, to_save, began: context.now(), taken_at: None, duration_ms: 0.0 }
+        CheckRun {
+            args,
+            context,
+            reports,
+            shard: None,
+            to_save,
+            began: context.now(),
+            taken_at: None,
+            duration_ms: 0.0,
+        }
     }
 
     /// `target` is the cluster as it was named; recorded facts have none.
@@ -287,34 +318,22 @@ impl<'a> CheckRun<'a> {
         note_expired_waivers(&mut findings, &facts, &config.waivers);
         self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began));
         self.taken_at = Some(self.taken_at.map_or(facts.taken_at, |first| first.min(facts.taken_at)));
-        let declared_at = find_declaration(config, &facts.cluster);
+        let declared_at = ConfigLocation::find(config, &facts.cluster);
         let judged = JudgedCluster { facts, findings, declared_at };
-        let mut report = ClusterReport::new(&judged, gate.fail_on.severity());
+        let mut report = ClusterReport::new(&judged, gate.fail_on);
         if let Some(target) = target {
-            let common = &judged.facts.common;
-            let is_whole = common.machines.is_empty()
-                && common.members.iter().all(|member| member.reachable)
-                && common.endpoints.iter().all(|endpoint| endpoint.reach.trouble().is_none());
-            let first = if is_whole { None } else { advise_to_end_recovery(target, self.context) };
-            for remedy in report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut()) {
-                first.iter().for_each(|first| remedy.clone_from(first));
-                self.context.complete_advice(remedy, target);
-            }
+            complete_remedies(&mut report, &judged.facts, target, self.context);
         }
         report.restart = self.args.before_restart.clone().map(|member| RestartAnswer {
             member,
             is_safe: (report.worst != ClusterVerdict::Unknown)
                 .then(|| !gate.fail_on.is_reached_by(report.worst)),
         });
-        self.add_report(index, report, gate.fail_on);
+        self.reports.insert(index, report);
         if self.args.save_facts.is_some() {
             self.to_save.insert(index, judged.facts);
         }
         Ok(())
-    }
-
-    fn add_report(&mut self, index: usize, report: ClusterReport, fail_on: FailOn) {
-        self.reports.insert(index, (report, fail_on));
     }
 
     /// Writes the facts and the report; returns the exit code.
@@ -322,13 +341,18 @@ impl<'a> CheckRun<'a> {
         let CheckRun { args, context, .. } = self;
         let clusters: Vec<Facts> = self.to_save.into_values().collect();
         let saved = args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, context));
-        let verdicts: Vec<_> =
-            self.reports.values().map(|(report, fail_on)| (report.worst, *fail_on)).collect();
-        let reports = self.reports.into_values().map(|(report, _)| report).collect();
-        let report = CheckReport::new(self.taken_at.unwrap_or(self.began), self.duration_ms as u64, reports);
-        outputs.write(&CheckReport { replayed: args.facts.is_some(), ..report }, saved, context)?;
-        Ok(match gate::find_exit_code(&verdicts) {
-            _ if outputs.is_plugin() => gate::find_plugin_exit_code(&verdicts),
+        let reports = self.reports.into_values().collect();
+        let mut report =
+            CheckReport::new(self.taken_at.unwrap_or(self.began), self.duration_ms as u64, reports);
+        report.replayed = args.facts.is_some();
+        report.shard = self.shard;
+        if let Some(shard) = report.shard.as_ref().filter(|_| report.clusters.is_empty()) {
+            context.notify(&format!("shard {}/{} has no cluster", shard.index, shard.count));
+            report.verdict = ClusterVerdict::Ok.name();
+        }
+        outputs.write(&report, saved, context)?;
+        Ok(match find_exit_code(&report, outputs.is_plugin()) {
+            code if outputs.is_plugin() => code,
             2 if args.before_restart.is_some() => FailureKind::Refused.exit_code(),
             code => code,
         })
@@ -386,10 +410,4 @@ fn check_file(
         checks::evaluate_file_checks(&files, &facts, &config.policy, &config.waivers, selection);
     note_expired_waivers(&mut findings, &facts, &config.waivers);
     Ok(JudgedCluster { facts, findings, declared_at: None })
-}
-
-fn find_declaration(config: &Config, cluster: &str) -> Option<ConfigLocation> {
-    let path = config.path.as_ref()?;
-    let declared = config.clusters.get(cluster)?;
-    Some(ConfigLocation { file: path.display().to_string(), line: declared.line })
 }

@@ -4,18 +4,19 @@ use clap::Command;
 use std::fmt::Write as _;
 
 /// Commands that are hidden, and share the last row.
-const OTHERS: &str = "doctor, completions, man, schema";
+const OTHERS: &str = "merge, doctor, completions, man, schema";
 
-pub(super) const JOBS: [(&str, &[&str]); 5] = [
+pub(super) const JOBS: [(&str, &[&str]); 6] = [
     ("Diagnose", &["check", "status", "inspect", "probe", "explain"]),
     ("Repair", &["recover", "member", "defrag", "restart", "runbook"]),
+    ("Watch", &["serve", "baseline"]),
     ("Prepare", &["snapshot", "drill", "lab", "size"]),
     ("Run jobs", &["lock", "elect", "fence"]),
     ("Set up", &["config"]),
 ];
 
-/// The jobs are a column, because headings would not fit a screen.
-pub(super) fn group_commands(tree: Command) -> Command {
+/// The jobs are a column, because headings would not fit a screen. Nor would the options.
+pub(super) fn group_commands(tree: Command, with_options: bool) -> Command {
     let mut rows = String::new();
     for (job, names) in JOBS {
         for (at, name) in names.iter().enumerate() {
@@ -23,10 +24,9 @@ pub(super) fn group_commands(tree: Command) -> Command {
             let _ = writeln!(rows, "{:<10}{name:<10}{about}", if at == 0 { job } else { "" });
         }
     }
-    let template = format!(
-        "{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}\n{{options}}{{after-help}}",
-        ""
-    );
+    let options = if with_options { "\n{options}" } else { "; --help, --version" };
+    let template =
+        format!("{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}{options}{{after-help}}", "");
     tree.help_template(template)
 }
 

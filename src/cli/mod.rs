@@ -1,6 +1,7 @@
 //! The command line: one file per verb, each with its arguments and its `run`.
 
 mod backup_source;
+mod baseline;
 mod check;
 mod completions;
 mod config;
@@ -19,6 +20,7 @@ mod lab;
 mod lock;
 mod man;
 mod member;
+mod merge;
 
 mod observed;
 mod plugin;
@@ -28,6 +30,7 @@ mod restart;
 mod runbook;
 mod runs;
 mod schema;
+mod serve;
 mod settings;
 mod size;
 mod snapshot;
@@ -135,6 +138,12 @@ enum Command {
     /// Built-in runbooks for on-call
     #[command(subcommand)]
     Runbook(runbook::RunbookCommand),
+    Serve(serve::ServeArgs),
+    /// Record who is a member; show what has changed since
+    #[command(subcommand)]
+    Baseline(baseline::BaselineCommand),
+    #[command(hide = true)]
+    Merge(merge::MergeArgs),
     Explain(explain::ExplainArgs),
     Size(size::SizeArgs),
     #[command(hide = true)]
@@ -206,7 +215,9 @@ enum FrequentCommand {
 /// Help and errors always come from the whole tree.
 fn parse_arguments(args: &[OsString], context: &Context) -> Result<App, clap::Error> {
     let Ok(FrequentApp { global, command }) = FrequentApp::try_parse_from(args) else {
-        let tree = command_tree().term_width(help::choose_width(context.width));
+        let is_long = args.iter().any(|word| word == "--help" || word == "help");
+        let tree =
+            help::group_commands(App::command(), is_long).term_width(help::choose_width(context.width));
         return App::from_arg_matches_mut(&mut tree.try_get_matches_from(args)?);
     };
     let command = match command {
@@ -235,7 +246,7 @@ fn print_plugin_unknown(message: &str, context: &Context) -> u8 {
 
 /// The clap definition, for help, completions and manual pages.
 pub(crate) fn command_tree() -> clap::Command {
-    help::group_commands(App::command())
+    help::group_commands(App::command(), false)
 }
 
 /// The two formats of most commands.
@@ -271,6 +282,9 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Fence(verb) => fence::run(verb, context),
         Command::Drill(verb) => drill::run(verb, context),
         Command::Config(verb) => config::run(verb, context),
+        Command::Serve(args) => serve::run(args, context),
+        Command::Baseline(verb) => baseline::run(verb, context),
+        Command::Merge(args) => merge::run(args, context),
         Command::Explain(args) => explain::run(args, context),
         Command::Size(args) => size::run(args, context),
         Command::Schema(args) => schema::run(args, context),

@@ -140,6 +140,11 @@ const SCHEMAS: &[KnownSchema] = &[
         make: || schema_for!(snapshot::PruneReport),
     },
     KnownSchema {
+        name: "baseline",
+        about: "quorate baseline save and diff -o json",
+        make: || schema_for!(super::baseline::BaselineReport),
+    },
+    KnownSchema {
         name: "config-show",
         about: "quorate config show -o json",
         make: || schema_for!(super::config::ConfigShowReport),

@@ -158,48 +158,48 @@ impl Settings {
 
     /// Reads the files of one target. Errors in a file that the config file names refer to its line there.
     pub(super) fn open_backend(&self, target: &Target) -> Result<Box<dyn Backend>, Failure> {
-        backend::open_backend(target).map_err(|error| self.explain_open_error(error, target))
+        backend::open_backend(target).map_err(|error| explain_open_error(&self.config, error, target))
     }
 
     /// The same for the locks of the cluster.
     pub(super) fn open_locks(&self, target: &Target) -> Result<Box<dyn LockService>, Failure> {
-        lock::open_locks(target).map_err(|error| self.explain_open_error(error, target))
+        lock::open_locks(target).map_err(|error| explain_open_error(&self.config, error, target))
     }
+}
 
-    fn explain_open_error(&self, error: OpenError, target: &Target) -> Failure {
-        let place = match &error {
-            OpenError::Tls(error) => self.config_location(error, target),
-            _ => None,
-        };
-        let failure = Failure::from(error);
-        match place {
-            Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
-            None => failure,
-        }
+fn explain_open_error(config: &Config, error: OpenError, target: &Target) -> Failure {
+    let place = match &error {
+        OpenError::Tls(error) => config_location(config, error, target),
+        _ => None,
+    };
+    let failure = Failure::from(error);
+    match place {
+        Some(place) => Failure { message: format!("{place}: {}", failure.message), ..failure },
+        None => failure,
     }
+}
 
-    fn config_location(&self, error: &TlsFileError, target: &Target) -> Option<&str> {
-        let cluster = self.config.clusters.get(&target.name)?;
-        let key = match error {
-            TlsFileError::Unreadable { what, .. }
-            | TlsFileError::WrongContent { what, .. }
-            | TlsFileError::Password { what, .. } => match *what {
-                tls_files::CA_FILE => "tls.ca",
-                tls_files::CLIENT_CERTIFICATE => "tls.cert",
-                tls_files::KEY_STORE_PASSWORD => "tls.keystore_password_file",
-                tls_files::TRUST_STORE_PASSWORD => "tls.truststore_password_file",
-                _ => "tls.key",
-            },
-            TlsFileError::Encrypted { .. } | TlsFileError::Mismatch { .. } => "tls.key",
-            TlsFileError::HalfAPair { given, .. } if *given == "cert" => "tls.cert",
-            TlsFileError::HalfAPair { .. } => "tls.key",
-        };
-        let find = |files: &TlsFiles| {
-            files.list_files().find(|(name, ..)| key == format!("tls.{name}")).map(|file| file.2.clone())
-        };
-        let from_file = find(&cluster.tls) == find(&target.tls);
-        cluster.places.get(key).filter(|_| from_file).map(String::as_str)
-    }
+fn config_location<'c>(config: &'c Config, error: &TlsFileError, target: &Target) -> Option<&'c str> {
+    let cluster = config.clusters.get(&target.name)?;
+    let key = match error {
+        TlsFileError::Unreadable { what, .. }
+        | TlsFileError::WrongContent { what, .. }
+        | TlsFileError::Password { what, .. } => match *what {
+            tls_files::CA_FILE => "tls.ca",
+            tls_files::CLIENT_CERTIFICATE => "tls.cert",
+            tls_files::KEY_STORE_PASSWORD => "tls.keystore_password_file",
+            tls_files::TRUST_STORE_PASSWORD => "tls.truststore_password_file",
+            _ => "tls.key",
+        },
+        TlsFileError::Encrypted { .. } | TlsFileError::Mismatch { .. } => "tls.key",
+        TlsFileError::HalfAPair { given, .. } if *given == "cert" => "tls.cert",
+        TlsFileError::HalfAPair { .. } => "tls.key",
+    };
+    let find = |files: &TlsFiles| {
+        files.list_files().find(|(name, ..)| key == format!("tls.{name}")).map(|file| file.2.clone())
+    };
+    let from_file = find(&cluster.tls) == find(&target.tls);
+    cluster.places.get(key).filter(|_| from_file).map(String::as_str)
 }
 
 /// The config file in force: `--config` or `QUORATE_CONFIG` (must exist), `./quorate.toml`, then the user's.
@@ -243,32 +243,54 @@ pub(crate) fn load_settings(args: &TargetArgs, context: &Context) -> Result<Sett
 /// For `--all`: every cluster, with its connection or the reason why the files that the config file names give none. An error
 /// in an option is that of the whole run.
 pub(super) fn open_all_clusters(
+    config: &Config,
     args: &TargetArgs,
     context: &Context,
-) -> Result<(Config, Vec<OpenedCluster>), Failure> {
-    let settings = Settings { config: load_config(context)?, targets: Vec::new() };
-    check_has_clusters(&settings.config)?;
+) -> Result<Vec<OpenedCluster>, Failure> {
     let mut search = ContainerSearch::new(args, context);
-    let mut open = |name: &str, cluster: &ClusterConfig, args: &TargetArgs| {
-        let target = search.complete_declared(declared_target(name, cluster, args)?, cluster)?;
-        let backend = settings.open_backend(&target)?;
-        Ok::<_, Failure>((target, backend))
-    };
+    let mut open = |name: &str, args: &TargetArgs| open_declared(config, name, args, &mut search);
     let mut opened = Vec::new();
-    for (name, cluster) in &settings.config.clusters {
-        opened.push(match open(name, cluster, args) {
+    for name in config.clusters.keys() {
+        opened.push(match open(name, args) {
             Ok((target, backend)) => {
                 credentials::warn_if_exposed(&target, context);
                 Ok((target, backend))
             }
             Err(failure) if failure.kind == FailureKind::Failed => Err(failure),
-            Err(failure) => match open(name, cluster, &TargetArgs::default()) {
+            Err(failure) => match open(name, &TargetArgs::default()) {
                 Err(own) if own.message == failure.message => Err(own),
                 Ok(_) | Err(Failure { .. }) => return Err(failure),
             },
         });
     }
-    Ok((settings.config, opened))
+    Ok(opened)
+}
+
+/// One cluster of the config file, without options.
+pub(super) fn open_cluster(config: &Config, name: &str, context: &Context) -> OpenedCluster {
+    let args = &TargetArgs::default();
+    open_declared(config, name, args, &mut ContainerSearch::new(args, context))
+}
+
+fn open_declared(
+    config: &Config,
+    name: &str,
+    args: &TargetArgs,
+    search: &mut ContainerSearch<'_>,
+) -> OpenedCluster {
+    let cluster =
+        config.clusters.get(name).ok_or_else(|| Failure::usage(format!("there is no cluster `{name}`")))?;
+    let target = search.complete_declared(declared_target(name, cluster, args)?, cluster)?;
+    let backend =
+        backend::open_backend(&target).map_err(|error| explain_open_error(config, error, &target))?;
+    Ok((target, backend))
+}
+
+/// The config file for `--all`.
+pub(super) fn load_fleet(context: &Context) -> Result<Config, Failure> {
+    let config = load_config(context)?;
+    check_has_clusters(&config)?;
+    Ok(config)
 }
 
 pub(super) type OpenedCluster = Result<(Target, Box<dyn Backend>), Failure>;

@@ -75,6 +75,10 @@ impl Operands<'_> {
 
 /// Splits a command line behind its verb; `None` if the verb does not take a cluster.
 fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
+    // Most fixes name only these, and building the tree takes a tenth of the CPU time of a check.
+    if ["quorate runbook show ", "quorate explain "].iter().any(|verb| line.starts_with(verb)) {
+        return None;
+    }
     static TREE: OnceLock<clap::Command> = OnceLock::new();
     let mut command = TREE.get_or_init(command_tree);
     let mut end = "quorate".len();

@@ -3,6 +3,7 @@
 mod containers;
 pub mod endpoints;
 mod gate;
+mod shard;
 pub mod values;
 mod validate;
 mod raw;
@@ -25,13 +26,14 @@ use crate::trust::{self, ConfigError, ForeignWriter};
 pub use containers::ContainerPlace;
 pub use gate::{ClusterGate, parse_bytes};
 use raw::{RawCluster, RawConfig, RawMember, RawService, RawWaiver};
+pub use shard::{Shard, hash_name};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 6);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 7);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -75,6 +77,7 @@ pub struct ClusterConfig {
     pub snapshots: Option<PathBuf>,
     /// Public keys of age, or files with some.
     pub encrypt_to: Vec<String>,
+    pub baseline: Option<PathBuf>,
     pub members: BTreeMap<String, DeclaredMember>,
     pub gate: ClusterGate,
 }
@@ -304,6 +307,7 @@ impl ConfigSource<'_> {
                 .snapshots
                 .map(|place| if is_bucket(&place) { place } else { self.resolve_path(&place) }),
             encrypt_to: raw.encrypt_to.into_iter().map(|text| self.resolve_recipient(text)).collect(),
+            baseline: raw.baseline.map(|path| self.resolve_path(&path)),
             members,
             gate,
         })

@@ -66,6 +66,8 @@ pub(super) struct RawCluster {
     /// Public keys of age, or files with some, to which its snapshots are encrypted, as with `--encrypt-to`
     #[serde(default)]
     pub(super) encrypt_to: Vec<String>,
+    /// File of `quorate baseline save`: `check` reports members, issuers and security settings that differ from it
+    pub(super) baseline: Option<PathBuf>,
     /// `check` runs only these checks, families or groups, as with `--only`
     #[serde(default)]
     #[schemars(with = "Vec<String>")]

@@ -21,6 +21,14 @@ pub enum FailOn {
 }
 
 impl FailOn {
+    pub fn name(self) -> &'static str {
+        match self {
+            FailOn::Warning => "warning",
+            FailOn::Critical => "critical",
+            FailOn::Never => "never",
+        }
+    }
+
     pub fn severity(self) -> Severity {
         if self == FailOn::Warning { Severity::Warning } else { Severity::Critical }
     }
@@ -54,6 +62,9 @@ pub fn check_selection(selection: &Selection, place: &str) -> Result<(), Failure
     Err(Failure::usage(format!("no check is left: {place} names all checks{which}"))
         .hint("skip fewer checks, or select one that is not skipped"))
 }
+
+/// Time limit for a check of one cluster.
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// With a shorter limit, every result would be "unknown".
 const MIN_DURATION: Duration = Duration::from_millis(10);

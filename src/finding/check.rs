@@ -18,6 +18,11 @@ pub enum Rule {
         judge: fn(&CommonFacts, &Policy, Timestamp) -> Outcome,
         remedy: Remedy,
     },
+    /// For any backend, with its own facts too.
+    Whole {
+        judge: fn(&Facts, &Policy) -> Outcome,
+        remedy: Remedy,
+    },
     Etcd {
         judge: fn(&EtcdFacts, &CommonFacts, &Policy) -> Outcome,
         remedy: &'static str,
@@ -78,6 +83,7 @@ impl Rule {
             (Rule::Common { judge, remedy }, _) => {
                 (judge(common, policy, facts.taken_at), remedy.for_backend(common.backend))
             }
+            (Rule::Whole { judge, remedy }, _) => (judge(facts, policy), remedy.for_backend(common.backend)),
             (Rule::Etcd { judge, remedy }, NativeFacts::Etcd(etcd)) => (judge(etcd, common, policy), *remedy),
             (Rule::Zookeeper { judge, remedy }, NativeFacts::Zookeeper(zookeeper)) => {
                 (judge(zookeeper, common, policy), *remedy)
@@ -108,7 +114,9 @@ impl Rule {
     /// What to do about a problem on this backend; `None` if the rule does not judge it.
     fn remedy(&self, backend: BackendKind) -> Option<&'static str> {
         let (own, remedy) = match self {
-            Rule::Common { remedy, .. } => return Some(remedy.for_backend(backend)),
+            Rule::Common { remedy, .. } | Rule::Whole { remedy, .. } => {
+                return Some(remedy.for_backend(backend));
+            }
             Rule::Etcd { remedy, .. } | Rule::EtcdFile { remedy, .. } => (BackendKind::Etcd, remedy),
             Rule::Zookeeper { remedy, .. } | Rule::ZookeeperFile { remedy, .. } => {
                 (BackendKind::Zookeeper, remedy)

@@ -4,6 +4,7 @@ mod github;
 mod grid;
 mod etcd_files;
 mod files;
+pub mod html;
 mod json;
 mod junit;
 pub mod drill;
@@ -36,6 +37,7 @@ pub use membership::{
     describe_step, write_change_outcome, write_change_plan, write_members, write_start_instructions,
 };
 pub use page::Page;
+pub use prometheus::write_prometheus;
 pub use server_log::write_server_log;
 pub use snapshot::{write_content, write_difference, write_manifest, write_stored_snapshots};
 pub use status::write_status;
@@ -79,6 +81,7 @@ pub const FORMATS: &[CheckFormat] = &[
         write: json::write_check,
     },
     CheckFormat { name: "markdown", about: "for a ticket or a job summary", write: markdown::write_markdown },
+    CheckFormat { name: "html", about: "a status page in one file", write: html::write_html },
     CheckFormat {
         name: "junit",
         about: "for CI: a suite per cluster, a case per check",

@@ -1,12 +1,14 @@
-//! For the node exporter's textfile collector: gauges without timestamps, HELP and TYPE once, labels whose number is
+//! For `quorate serve` and the node exporter's textfile collector: gauges without timestamps, HELP and TYPE once, labels whose number is
 //! bounded by checks and members. <https://prometheus.io/docs/instrumenting/exposition_formats/>
 
 use super::text::escape;
 use super::{Page, finding_rank, group_cases};
+use crate::checks::ClusterVerdict;
 use crate::finding::{Severity, Status};
 use crate::quorum::QuorumState;
 use crate::report::{CheckReport, ClusterReport, FindingReport, MemberReport};
 use jiff::Timestamp;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The samples of a gauge by their labels. If a series occurs twice, the worse value is kept.
@@ -15,12 +17,13 @@ type Samples = BTreeMap<Vec<(&'static str, String)>, f64>;
 /// Longest label value, in characters: a server may call itself anything.
 const MAX_LABEL_CHARS: usize = 128;
 
-pub(super) fn write_prometheus(report: &CheckReport, page: &mut Page) {
+pub fn write_prometheus(report: &CheckReport, page: &mut Page) {
     let clusters = &report.clusters;
     write_checks(clusters, page);
     write_quorum(clusters, page);
     write_members(clusters, page);
-    let seconds = report.taken_at.parse::<Timestamp>().map_or(f64::NAN, |t| t.as_second() as f64);
+    write_clusters(clusters, page);
+    let seconds = parse_seconds(&report.taken_at).unwrap_or(f64::NAN);
     // The node exporter drops a series that two files have.
     let run =
         |value| clusters.iter().map(|cluster| (sample_labels(cluster, &[]), value)).collect::<Samples>();
@@ -31,6 +34,44 @@ pub(super) fn write_prometheus(report: &CheckReport, page: &mut Page) {
         run(report.duration_ms as f64 / 1000.0),
         page,
     )
+}
+
+fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
+    let each = |value: fn(&ClusterReport) -> Option<f64>| -> Samples {
+        clusters.iter().filter_map(|c| Some((sample_labels(c, &[]), value(c)?))).collect()
+    };
+    let verdicts = each(|cluster| {
+        Some(match cluster.worst {
+            ClusterVerdict::Ok => 0.0,
+            ClusterVerdict::Warning => 1.0,
+            ClusterVerdict::Critical => 2.0,
+            ClusterVerdict::Unknown => 3.0,
+        })
+    });
+    write_gauge("quorate_cluster_status", "Verdict: 0 ok, 1 warning, 2 critical, 3 unknown.", verdicts, page);
+    let backups = each(|cluster| parse_seconds(cluster.last_backup_at.as_ref()?));
+    write_gauge("quorate_backup_timestamp_seconds", "Time of the newest snapshot.", backups, page);
+    let drills =
+        each(|cluster| parse_seconds(&cluster.last_drill.as_ref().filter(|drill| drill.passed)?.began_at));
+    write_gauge(
+        "quorate_drill_timestamp_seconds",
+        "Time of the last recovery drill, if it passed.",
+        drills,
+        page,
+    );
+    let upkeep = clusters
+        .iter()
+        .flat_map(|c| c.list_upkeep().map(move |kind| (sample_labels(c, &[("kind", kind)]), 1.0)));
+    write_gauge(
+        "quorate_upkeep_running",
+        "1 during a restart or a defragmentation; else absent.",
+        upkeep.collect(),
+        page,
+    );
+}
+
+fn parse_seconds(time: &str) -> Option<f64> {
+    Some(time.parse::<Timestamp>().ok()?.as_second() as f64)
 }
 
 fn write_checks(clusters: &[ClusterReport], page: &mut Page) {
@@ -146,7 +187,10 @@ fn write_members(clusters: &[ClusterReport], page: &mut Page) {
 
 fn sample_labels(cluster: &ClusterReport, labels: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
     let cluster = [("cluster", cluster.name.as_str()), ("backend", cluster.backend)];
-    let short = |text: &str| escape(text).chars().take(MAX_LABEL_CHARS).collect::<String>();
+    let short = |text: &str| match escape(text) {
+        text if text.len() <= MAX_LABEL_CHARS => text,
+        text => text.chars().take(MAX_LABEL_CHARS).collect(),
+    };
     cluster.iter().chain(labels).map(|(name, value)| (*name, short(value))).collect()
 }
 
@@ -157,13 +201,17 @@ fn write_gauge(name: &str, help: &str, samples: Samples, page: &mut Page) {
     }
     writeln!(page, "# HELP {name} {help}\n# TYPE {name} gauge");
     for (labels, value) in samples {
-        let labels: Vec<String> =
-            labels.iter().map(|(k, v)| format!("{k}=\"{}\"", escape_label_value(v))).collect();
-        let labels = if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
-        writeln!(page, "{name}{labels} {value}");
+        write!(page, "{name}");
+        for (at, (label, text)) in labels.iter().enumerate() {
+            write!(page, "{}{label}=\"{}\"", if at == 0 { '{' } else { ',' }, escape_label_value(text));
+        }
+        writeln!(page, "{} {value}", if labels.is_empty() { "" } else { "}" });
     }
 }
 
-fn escape_label_value(text: &str) -> String {
-    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
+fn escape_label_value(text: &str) -> Cow<'_, str> {
+    if !text.bytes().any(|byte| matches!(byte, b'\\' | b'"' | b'\n')) {
+        return text.into();
+    }
+    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").into()
 }

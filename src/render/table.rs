@@ -28,14 +28,16 @@ pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
             writeln!(page);
         }
         let mut entries = entries::list_entries(cluster, page.style.verbose);
+        let mut rows = RowCounter::new(report, cluster);
         let is_tight =
-            !page.style.verbose && cluster.restart.is_none() && !fit_screen(report, cluster, &mut entries);
+            !page.style.verbose && cluster.restart.is_none() && !fit_screen(&mut rows, &mut entries);
         let mut own = Page::new(page.style);
-        write_cluster(report, cluster, &entries, &mut own);
+        write_head(report, cluster, &mut own);
+        write_findings(cluster, &entries, &mut own);
         let text = own.take().unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         // Empty lines go last, and only if that helps.
-        let is_dense = is_tight && count_rows(report, cluster, &entries).1 <= SCREEN_ROWS;
+        let is_dense = is_tight && rows.count_rows(&entries).1 <= SCREEN_ROWS;
         for line in text.lines().filter(|line| !(is_dense && line.is_empty())) {
             writeln!(page, "{line}");
         }
@@ -63,13 +65,38 @@ fn write_total(clusters: &[ClusterReport], page: &mut Page) {
 }
 
 /// On [`SCREEN`]: all rows, and those with text.
-fn count_rows(report: &CheckReport, cluster: &ClusterReport, entries: &[Entry<'_>]) -> (usize, usize) {
-    let bytes = Page::draw(SCREEN, |page| write_cluster(report, cluster, entries, page)).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
-    (text.lines().count(), text.lines().filter(|line| !line.is_empty()).count())
+type Rows = (usize, usize);
+
+/// Drawing is the dearest part of a check, so nothing is drawn twice.
+struct RowCounter<'a> {
+    cluster: &'a ClusterReport,
+    head: Rows,
+    /// With the details of its entries.
+    last: Option<(Vec<Detail>, Rows)>,
 }
 
-fn write_cluster(report: &CheckReport, cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page) {
+impl<'a> RowCounter<'a> {
+    fn new(report: &CheckReport, cluster: &'a ClusterReport) -> RowCounter<'a> {
+        RowCounter { cluster, head: measure_drawing(|page| write_head(report, cluster, page)), last: None }
+    }
+
+    fn count_rows(&mut self, entries: &[Entry<'_>]) -> Rows {
+        let details: Vec<Detail> = entries.iter().map(|entry| entry.detail).collect();
+        let rows = match self.last.take() {
+            Some((known, rows)) if known == details => rows,
+            _ => measure_drawing(|page| write_findings(self.cluster, entries, page)),
+        };
+        self.last = Some((details, rows));
+        (self.head.0 + rows.0, self.head.1 + rows.1)
+    }
+}
+
+fn measure_drawing(draw: impl FnOnce(&mut Page)) -> Rows {
+    let text = String::from_utf8(Page::draw(SCREEN, draw).unwrap_or_default()).unwrap_or_default();
+    text.lines().fold((0, 0), |(all, with_text), line| (all + 1, with_text + usize::from(!line.is_empty())))
+}
+
+fn write_head(report: &CheckReport, cluster: &ClusterReport, page: &mut Page) {
     let id = cluster.cluster_id.as_deref().map_or_else(String::new, |id| format!("  cluster {}", escape(id)));
     let when = if report.replayed {
         format!("replay of {}", report.taken_at)
@@ -83,6 +110,9 @@ fn write_cluster(report: &CheckReport, cluster: &ClusterReport, entries: &[Entry
         unreachable.retain(|address| address.diagnosis != "permission-denied");
     }
     write_unreachable(&unreachable, &cluster.members, page);
+}
+
+fn write_findings(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page) {
     draw::write_entries(entries, cluster, page);
     write_summary(cluster, entries, page);
 }
@@ -90,8 +120,8 @@ fn write_cluster(report: &CheckReport, cluster: &ClusterReport, entries: &[Entry
 /// Shortens entries, the least important first. The first about availability keeps its fix, as do critical ones about it
 /// or about data. The causes of unknown checks go only before other entries about availability do.
 /// Returns whether they fit then.
-fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<Entry<'_>>) -> bool {
-    let fits = |entries: &[Entry<'_>]| count_rows(report, cluster, entries).0 <= SCREEN_ROWS;
+fn fit_screen(rows: &mut RowCounter<'_>, entries: &mut Vec<Entry<'_>>) -> bool {
+    let fits = |rows: &mut RowCounter<'_>, entries: &[Entry<'_>]| rows.count_rows(entries).0 <= SCREEN_ROWS;
     let steps = [
         (Concern::Hardening, Detail::Short),
         (Concern::Data, Detail::Short),
@@ -102,14 +132,15 @@ fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<E
         (Concern::Availability, Detail::Line),
     ];
     for (concern, detail) in steps {
-        if fits(entries) {
+        if fits(rows, entries) {
             return true;
         }
         if (concern, detail) == (Concern::Availability, Detail::Short)
-            && cluster.worst != ClusterVerdict::Unknown
+            && rows.cluster.worst != ClusterVerdict::Unknown
         {
             unknowns::merge_unknowns(entries);
-            if fits(entries) {
+            rows.last = None;
+            if fits(rows, entries) {
                 return true;
             }
         }
@@ -121,7 +152,7 @@ fn fit_screen(report: &CheckReport, cluster: &ClusterReport, entries: &mut Vec<E
             entry.detail = entry.detail.min(if keeps_fix { detail.max(Detail::FirstMember) } else { detail });
         }
     }
-    fits(entries)
+    fits(rows, entries)
 }
 
 fn write_members(cluster: &ClusterReport, page: &mut Page) {

@@ -5,7 +5,7 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 /// Replaces control characters (C0, DEL, C1) and characters that reorder or hide text by a visible escape.
 pub fn escape(text: &str) -> String {
-    if !text.chars().any(is_unsafe_char) {
+    if is_plain(text) || !text.chars().any(is_unsafe_char) {
         return text.to_owned();
     }
     let mut safe = String::with_capacity(text.len() + 8);
@@ -21,6 +21,11 @@ pub fn escape(text: &str) -> String {
         }
     }
     safe
+}
+
+/// Printable ASCII: each byte is one column.
+fn is_plain(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
 /// Control characters, invisible characters, characters that change the text direction, and characters that XML does
@@ -40,7 +45,7 @@ pub fn escape_lines(text: &str) -> String {
 
 /// Columns that `text` takes on a terminal.
 pub fn display_width(text: &str) -> usize {
-    UnicodeWidthStr::width(text)
+    if is_plain(text) { text.len() } else { UnicodeWidthStr::width(text) }
 }
 
 /// Breaks `text` into lines of at most `width` columns at spaces, and inside a word only where it is longer than a
@@ -48,7 +53,7 @@ pub fn display_width(text: &str) -> usize {
 pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
     let Some(width) = width else { return vec![text.to_owned()] };
     let mut lines = Vec::new();
-    let mut line = String::new();
+    let mut line = String::with_capacity(width.min(text.len()));
     let mut columns = 0;
     for word in split_words(text) {
         if !line.is_empty() && columns + 1 + display_width(word) > width {
@@ -58,6 +63,11 @@ pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
         if !line.is_empty() {
             line.push(' ');
             columns += 1;
+        }
+        if columns + word.len() <= width && is_plain(word) {
+            line.push_str(word);
+            columns += word.len();
+            continue;
         }
         let is_code = word.matches('`').count() > 1 || word.starts_with('/') || word.starts_with("./");
         for character in word.chars() {

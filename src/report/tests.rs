@@ -1,3 +1,4 @@
+use super::members::first_certificate_to_expire;
 use super::*;
 use crate::checks::testing::etcd_cluster;
 

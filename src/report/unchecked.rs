@@ -1,19 +1,25 @@
-//! The report of a cluster that was not asked, because a file that its connection needs cannot be used.
+//! The report of a cluster that was not asked, such as one whose connection needs a file that cannot be used.
 
 use super::{ClusterReport, ConfigLocation, FindingReport, QuorumReport};
 use crate::checks::ClusterVerdict;
-use crate::facts::BackendKind;
+use crate::config::Config;
+use crate::config::values::FailOn;
+use crate::failure::Failure;
 use crate::finding::{Severity, Status};
 use crate::quorum::QuorumState;
 
+const NO_BACKEND: &str = "unknown";
+
 impl ClusterReport {
-    pub fn unchecked(
-        name: &str,
-        backend: BackendKind,
-        declared_at: Option<ConfigLocation>,
-        why: &str,
-        remedy: Option<String>,
-    ) -> ClusterReport {
+    /// For a cluster of the config file.
+    pub fn from_failure(name: &str, config: &Config, fail_on: FailOn, failure: &Failure) -> ClusterReport {
+        let backend = config.clusters.get(name).map_or(NO_BACKEND, |cluster| cluster.backend.name());
+        let remedy = failure.hints.first().map_or("correct that file, or the config file", String::as_str);
+        let report = ClusterReport::unchecked(name, fail_on, &failure.message, remedy);
+        ClusterReport { backend, declared_at: ConfigLocation::find(config, name), ..report }
+    }
+
+    pub(super) fn unchecked(name: &str, fail_on: FailOn, why: &str, remedy: &str) -> ClusterReport {
         // As for a cluster that does not answer: alerts on this check see it.
         let finding = FindingReport {
             check: "quorum-lost",
@@ -23,16 +29,19 @@ impl ClusterReport {
             summary: format!("cannot determine: {why}"),
             member: None,
             evidence: Box::default(),
-            remedy,
+            remedy: Some(remedy.to_owned()),
             runbook: None,
             waiver: None,
         };
         ClusterReport {
             name: name.to_owned(),
-            backend: backend.name(),
+            backend: NO_BACKEND,
             cluster_id: None,
             verdict: ClusterVerdict::Unknown.name(),
-            declared_at,
+            fail_on: fail_on.name(),
+            last_backup_at: None,
+            last_drill: None,
+            declared_at: None,
             quorum: QuorumReport {
                 state: QuorumState::Unknown,
                 voters: 0,
@@ -48,6 +57,7 @@ impl ClusterReport {
             findings: vec![finding],
             worst: ClusterVerdict::Unknown,
             restart: None,
+            is_restarting: false,
         }
     }
 }

@@ -4,7 +4,6 @@
 use crate::cluster::{Home, variable};
 use quorate::checks::{self, Selection};
 use quorate::facts::Facts;
-use quorate::finding::Severity;
 use quorate::policy::Policy;
 use quorate::render::{self, Page, Style};
 use quorate::report::{CheckReport, ClusterReport, JudgedCluster};
@@ -21,8 +20,10 @@ fn draw(name: &str, verbose: bool) -> String {
     let facts = serde_json::from_slice::<Vec<Facts>>(&bytes).expect("facts").remove(0);
     let taken_at = facts.taken_at;
     let findings = checks::evaluate_checks(&facts, &Policy::default(), &[], &Selection::default());
-    let cluster =
-        ClusterReport::new(&JudgedCluster { findings, declared_at: None, facts }, Severity::Critical);
+    let cluster = ClusterReport::new(
+        &JudgedCluster { findings, declared_at: None, facts },
+        quorate::config::values::FailOn::Critical,
+    );
     let report = CheckReport::new(taken_at, 24, vec![cluster]);
     let table = render::find_format("table").expect("exists");
     let style = Style { color: false, width: Some(80), verbose };

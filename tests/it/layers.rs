@@ -4,8 +4,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules that take values and return values: no clock, no network, no files, no async.
-const PURE: [&str; 10] =
-    ["facts", "value", "quorum", "policy", "finding", "checks", "guards", "membership", "report", "format"];
+const PURE: [&str; 11] = [
+    "baseline",
+    "facts",
+    "value",
+    "quorum",
+    "policy",
+    "finding",
+    "checks",
+    "guards",
+    "membership",
+    "report",
+    "format",
+];
 
 /// What a pure module may not name.
 const IMPURE: [&str; 9] = [

@@ -71,5 +71,6 @@ mod trust;
 mod truth;
 mod untrusted;
 mod upkeep;
+mod watch;
 mod zookeeper;
 mod zookeeper_files;

@@ -4,7 +4,6 @@
 use assert_cmd::Command;
 use quorate::checks::{self, Selection};
 use quorate::facts::Facts;
-use quorate::finding::Severity;
 use quorate::policy::Policy;
 use quorate::render::{self, Page, Style};
 use quorate::report::status::{ClusterStatus, StatusReport};
@@ -100,7 +99,10 @@ fn drawn(recording: &str, style: Style) -> String {
     let only = Selection { only: ONLY.split(',').map(str::to_owned).collect(), ..Selection::default() };
     let judge = |facts: Facts| {
         let findings = checks::evaluate_checks(&facts, &Policy::default(), &[], &only);
-        ClusterReport::new(&JudgedCluster { findings, declared_at: None, facts }, Severity::Critical)
+        ClusterReport::new(
+            &JudgedCluster { findings, declared_at: None, facts },
+            quorate::config::values::FailOn::Critical,
+        )
     };
     let status = StatusReport::new(taken_at, 24.0, facts.iter().map(ClusterStatus::new).collect());
     let judged = facts.into_iter().map(judge).collect();

@@ -2,14 +2,17 @@
 
 use super::last_run::{self, LastRun};
 use super::membership::ListedMembers;
+use super::memory::{Kept, RunMemory};
 use super::{ObserveOptions, OpenError};
 use crate::facts::*;
 use crate::listener::certificate;
 use crate::target::{KnownPeers, Target};
 use crate::transport::address::Address;
 use crate::transport::diagnose::{ExpectedService, diagnose_port};
+use crate::transport::http::HttpClient;
 use crate::transport::{Credentials, Deadline};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// A target with its addresses parsed and its TLS files read.
 #[derive(Debug)]
@@ -18,6 +21,9 @@ pub(super) struct Connection {
     /// Addresses of the endpoints, in the order given.
     pub(super) addresses: Vec<Address>,
     pub(super) credentials: Credentials,
+    /// Set if it keeps its state between observations.
+    pub(super) memory: Option<Arc<RunMemory>>,
+    http: Kept<(), HttpClient>,
 }
 
 /// Precedes the name in the id of a member that only the config file lists.
@@ -34,7 +40,42 @@ impl Connection {
             parse(endpoint).map_err(|reason| OpenError::Endpoint { endpoint: endpoint.clone(), reason })
         };
         let addresses = target.endpoints.iter().map(parse_endpoint).collect::<Result<_, _>>()?;
-        Ok(Connection { target, addresses, credentials })
+        Ok(Connection { target, addresses, credentials, memory: None, http: Kept::default() })
+    }
+
+    /// The client for one observation.
+    pub(super) fn open_http(&self) -> Result<HttpClient, Trouble> {
+        if self.memory.is_none() {
+            return HttpClient::for_one_observation(&self.credentials);
+        }
+        let client = match self.http.get(&()) {
+            Some(client) => client,
+            None => HttpClient::for_many_observations(&self.credentials)?,
+        };
+        self.http.insert((), client.clone());
+        Ok(client.with_new_budget())
+    }
+
+    pub(super) fn close_http(&self) {
+        self.http.clear();
+    }
+
+    /// What was kept, else the result of `work`. That is kept if this backend keeps its state, and if `is_lasting`.
+    pub(super) async fn reuse<K: Ord, V: Clone, F: Future<Output = V>>(
+        &self,
+        kept: &Kept<K, V>,
+        key: K,
+        is_lasting: fn(&V) -> bool,
+        work: impl FnOnce() -> F,
+    ) -> V {
+        if let Some(value) = kept.get(&key) {
+            return value;
+        }
+        let value = work().await;
+        if self.memory.is_some() && is_lasting(&value) {
+            kept.insert(key, value.clone());
+        }
+        value
     }
 
     pub(super) fn sends_credentials_to(&self, address: Result<Address, String>) -> bool {
@@ -117,13 +158,18 @@ impl Connection {
     }
 
     pub(super) fn load_last_run(&self, options: &ObserveOptions) -> Option<LastRun> {
-        last_run::load_last_run(options.state_dir.as_deref()?, &self.state_key())
+        match &self.memory {
+            Some(memory) => memory.load_run(),
+            None => last_run::load_last_run(options.state_dir.as_deref()?, &self.state_key()),
+        }
     }
 
     /// Best effort: without this file, the next run has no earlier sample and no remembered members.
-    pub(super) fn save_last_run(&self, options: &ObserveOptions, run: &LastRun) {
-        if let Some(dir) = &options.state_dir {
-            let _ = last_run::save_last_run(dir, &self.state_key(), run);
+    pub(super) fn save_last_run(&self, options: &ObserveOptions, run: LastRun) {
+        if let Some(memory) = &self.memory {
+            memory.save_run(run);
+        } else if let Some(dir) = &options.state_dir {
+            let _ = last_run::save_last_run(dir, &self.state_key(), &run);
         }
     }
 
@@ -177,6 +223,7 @@ impl Connection {
             data_dirs: BTreeMap::new(),
             machines: BTreeMap::new(),
             drills: None,
+            baseline: None,
             unlisted: Vec::new(),
             votes: VoteRule::Majority,
             forming: None,
@@ -219,6 +266,11 @@ impl Connection {
             native,
         }
     }
+}
+
+/// Whether a probe has learnt what it asks of a listener.
+pub(super) fn is_settled(listener: &Listener) -> bool {
+    listener.plaintext.known().is_some() && listener.anonymous.known().is_some()
 }
 
 /// The id of a listed member; empty if only the config file lists it.

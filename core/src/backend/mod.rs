@@ -9,13 +9,16 @@ mod exposure;
 pub mod fleet;
 pub mod last_run;
 pub mod membership;
+mod memory;
 mod quorum_read;
 mod refused_connection;
 pub mod snapshots;
+pub mod upkeep_mark;
 mod workload;
 pub mod zookeeper;
 
 pub(crate) use connection::DECLARED_PREFIX;
+pub use memory::RunMemory;
 
 use crate::facts::{BackendKind, Facts, Member, Role};
 use crate::target::Target;
@@ -23,6 +26,7 @@ use crate::transport::tls::TlsFileError;
 use async_trait::async_trait;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The epoch of fencing tokens, which is compared before the token: a key of etcd and of Consul.
@@ -63,6 +67,15 @@ pub trait Backend: Send {
     /// Reads the state of the cluster within `options.timeout`, and never writes to it. What cannot be read is in the facts as
     /// unknown, with the reason.
     async fn observe(&self, options: &ObserveOptions) -> Facts;
+
+    /// From now on it remembers its runs in `memory` instead of a file, and keeps its connections and what it has found at listeners.
+    /// All observations must then use one runtime. To see all of it again, open a new backend.
+    fn keep_state(&mut self, memory: Arc<RunMemory>);
+
+    /// Ends the connections that it has kept, and keeps the rest.
+    fn close_connections(&self);
+
+    fn marks(&self) -> &dyn upkeep_mark::MarkStore;
 
     fn commit_probe(&self) -> Option<&dyn commit_probe::CommitProbe> {
         None

@@ -10,6 +10,9 @@ pub struct Certificate {
     pub subject: String,
     /// Distinguished name of the issuer.
     pub issuer: String,
+    /// The issuer's key identifier in hex, if the certificate has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer_key: Option<String>,
     /// Serial number in hex.
     pub serial: String,
     pub not_before: Timestamp,

@@ -1,8 +1,8 @@
 //! Facts that mean the same on every backend: voters, leader, versions, disk, clock, listeners.
 
 use super::{
-    Backups, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine, Observed, OwnCertificate,
-    Reachability, SyncLatency, Trouble, Workload,
+    Backups, Baseline, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine, Observed,
+    OwnCertificate, Reachability, SyncLatency, Trouble, Workload,
 };
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -300,6 +300,9 @@ pub struct CommonFacts {
     /// Drills of this system; `None` where no evidence of any is kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drills: Option<Observed<DrillFacts>>,
+    /// `None` where the config file names none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub baseline: Option<Observed<Baseline>>,
     /// Which sets of voters are a quorum.
     #[serde(default)]
     pub votes: VoteRule,

@@ -4,6 +4,7 @@
 //! default; members that disagree keep their own answers. This module never does I/O and never reads a clock.
 
 mod backups;
+mod baseline;
 mod certificate;
 mod common;
 mod consul;
@@ -19,6 +20,7 @@ mod workload;
 mod zookeeper;
 
 pub use backups::*;
+pub use baseline::*;
 pub use certificate::*;
 pub use common::*;
 pub use consul::*;

@@ -2,13 +2,16 @@
 //! Lines that do not parse are skipped and counted; nothing panics on any input.
 
 use crate::facts::Histogram;
-use std::collections::{BTreeMap, HashMap};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+type Labels<'a> = Vec<(&'a str, Cow<'a, str>)>;
 
 /// One sample.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PrometheusSample<'a> {
     /// Label names and values in order of appearance. Values are unescaped only when they need to be.
-    pub labels: Vec<(&'a str, String)>,
+    pub labels: Labels<'a>,
     /// The number; NaN and infinities included.
     pub value: f64,
 }
@@ -16,14 +19,14 @@ pub struct PrometheusSample<'a> {
 impl PrometheusSample<'_> {
     /// A label's value.
     pub fn label(&self, name: &str) -> Option<&str> {
-        self.labels.iter().find(|(key, _)| *key == name).map(|(_, value)| value.as_str())
+        self.labels.iter().find(|(key, _)| *key == name).map(|(_, value)| value.as_ref())
     }
 }
 
 /// The samples of a page, by metric name. Only names for which `wanted` is true are kept.
 #[derive(Debug, Clone, Default)]
 pub struct PrometheusPage<'a> {
-    samples: HashMap<&'a str, Vec<PrometheusSample<'a>>>,
+    samples: BTreeMap<&'a str, Vec<PrometheusSample<'a>>>,
     /// Lines that are not comments and did not parse.
     pub bad_lines: usize,
 }
@@ -36,7 +39,7 @@ impl<'a> PrometheusPage<'a> {
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let name_end = line.find(['{', ' ', '\t']).unwrap_or(line.len());
+            let name_end = memchr::memchr3(b'{', b' ', b'\t', line.as_bytes()).unwrap_or(line.len());
             let name = &line[..name_end];
             if !wanted(name) {
                 continue;
@@ -87,33 +90,33 @@ impl<'a> PrometheusPage<'a> {
     }
 
     fn collect_histograms(&self, name: &str, label: Option<&str>) -> BTreeMap<String, Histogram> {
-        let key_of = |sample: &PrometheusSample<'_>| match label {
-            Some(label) => sample.label(label).map(str::to_owned),
-            None => Some(String::new()),
-        };
-        let mut found: BTreeMap<String, Histogram> = BTreeMap::new();
+        let mut found: BTreeMap<&str, Histogram> = BTreeMap::new();
         for sample in self.samples_of(&format!("{name}_bucket")) {
-            let (Some(key), Some(bound)) = (key_of(sample), sample.label("le")) else { continue };
+            let (Some(key), Some(bound)) = (find_key(sample, label), sample.label("le")) else { continue };
             let Some(bound) = parse_number(bound) else { continue };
             if sample.value.is_finite() && bound.is_finite() {
                 found.entry(key).or_default().buckets.push((bound, sample.value));
             }
         }
         for sample in self.samples_of(&format!("{name}_count")) {
-            if let Some(histogram) = key_of(sample).and_then(|key| found.get_mut(&key)) {
+            if let Some(histogram) = find_key(sample, label).and_then(|key| found.get_mut(key)) {
                 histogram.count = if sample.value.is_finite() { sample.value } else { 0.0 };
             }
         }
         for sample in self.samples_of(&format!("{name}_sum")) {
-            if let Some(histogram) = key_of(sample).and_then(|key| found.get_mut(&key)) {
+            if let Some(histogram) = find_key(sample, label).and_then(|key| found.get_mut(key)) {
                 histogram.sum = if sample.value.is_finite() { sample.value } else { 0.0 };
             }
         }
         for histogram in found.values_mut() {
             histogram.buckets.sort_by(|a, b| a.0.total_cmp(&b.0));
         }
-        found
+        found.into_iter().map(|(key, histogram)| (key.to_owned(), histogram)).collect()
     }
+}
+
+fn find_key<'s>(sample: &'s PrometheusSample<'_>, label: Option<&str>) -> Option<&'s str> {
+    label.map_or(Some(""), |label| sample.label(label))
 }
 
 /// What follows the name: `{labels} value [timestamp]`.
@@ -127,7 +130,7 @@ fn parse_sample(rest: &str) -> Option<PrometheusSample<'_>> {
 }
 
 /// Label pairs up to the closing brace, and what follows it.
-fn parse_labels(mut rest: &str) -> Option<(Vec<(&str, String)>, &str)> {
+fn parse_labels(mut rest: &str) -> Option<(Labels<'_>, &str)> {
     let mut labels = Vec::new();
     loop {
         rest = rest.trim_start_matches([' ', ',']);
@@ -142,12 +145,16 @@ fn parse_labels(mut rest: &str) -> Option<(Vec<(&str, String)>, &str)> {
 }
 
 /// A quoted value after its opening quote, unescaped, and what follows the closing quote.
-fn parse_quoted(text: &str) -> Option<(String, &str)> {
+fn parse_quoted(text: &str) -> Option<(Cow<'_, str>, &str)> {
+    let end = memchr::memchr2(b'"', b'\\', text.as_bytes())?;
+    if let Some(rest) = text[end..].strip_prefix('"') {
+        return Some((text[..end].into(), rest));
+    }
     let mut value = String::new();
     let mut characters = text.char_indices();
     while let Some((at, character)) = characters.next() {
         match character {
-            '"' => return Some((value, &text[at + 1..])),
+            '"' => return Some((value.into(), &text[at + 1..])),
             '\\' => match characters.next()?.1 {
                 'n' => value.push('\n'),
                 other => value.push(other),

@@ -1,10 +1,9 @@
 //! Environment variables of etcd members on this machine. A member publishes its arguments, but not its environment, which
 //! can set everything too.
 
-use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed};
+use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed, ProcessMemory};
 use crate::host::local::{list_stats, read_process};
 use crate::host::{Process, ProcessStat};
-use crate::target::Target;
 use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
 use std::io;
@@ -23,7 +22,11 @@ const TOLERANCE_SECONDS: f64 = 0.05;
 pub struct LocalEnvironments {
     listing: Option<JoinHandle<ProcessList>>,
     list: ProcessList,
+    /// By the start of the server, as bits, and by its arguments.
+    found: BTreeMap<(Option<u64>, Vec<String>), FoundProcess>,
 }
+
+type FoundProcess = (Observed<BTreeMap<String, String>>, Option<ProcessMemory>);
 
 #[derive(Default)]
 struct ProcessList {
@@ -33,15 +36,15 @@ struct ProcessList {
 
 impl LocalEnvironments {
     /// Lists the processes on another thread, while the members are queried.
-    pub fn start_listing(targets: &[Target]) -> io::Result<LocalEnvironments> {
-        if !targets.iter().any(|target| target.backend == BackendKind::Etcd) {
+    pub fn start_listing(backends: impl IntoIterator<Item = BackendKind>) -> io::Result<LocalEnvironments> {
+        if !backends.into_iter().any(|backend| backend == BackendKind::Etcd) {
             return Ok(LocalEnvironments::default());
         }
         let listing = std::thread::Builder::new().spawn(|| ProcessList {
             stats: list_stats(),
             boot_seconds: trust::read_text("/proc/stat").ok().and_then(|text| parse_boot_time(&text)),
         })?;
-        Ok(LocalEnvironments { listing: Some(listing), list: ProcessList::default() })
+        Ok(LocalEnvironments { listing: Some(listing), ..LocalEnvironments::default() })
     }
 
     /// Adds the variables of each member that runs here.
@@ -50,19 +53,24 @@ impl LocalEnvironments {
         if let Some(listing) = self.listing.take() {
             self.list = listing.join().unwrap_or_default();
         }
-        let starts: Vec<Option<f64>> =
-            etcd.members.iter().map(|member| member_start_ticks(member, self.list.boot_seconds)).collect();
-        let is_candidate = |ticks| starts.iter().any(|started| is_same_start(*started, ticks));
-        let candidates = self.list.stats.iter().filter(|(_, stat)| is_candidate(stat.start_ticks));
+        for member in &mut etcd.members {
+            let started = member_start_ticks(member, self.list.boot_seconds);
+            let Observed::Known(vars) = &mut member.vars else { continue };
+            let key = (started.map(f64::to_bits), vars.cmdline.clone());
+            let found = self.found.entry(key).or_insert_with(|| self.list.read_server(vars, started));
+            (vars.environment, vars.memory) = found.clone();
+        }
+    }
+}
+
+impl ProcessList {
+    fn read_server(&self, vars: &EtcdVars, started: Option<f64>) -> FoundProcess {
+        let candidates = self.stats.iter().filter(|(_, stat)| is_same_start(started, stat.start_ticks));
         let candidates: Vec<Process> =
             candidates.filter_map(|(pid, _)| read_process(*pid, &[PREFIX])).collect();
-        for (member, started) in etcd.members.iter_mut().zip(starts) {
-            if let Observed::Known(vars) = &mut member.vars {
-                vars.environment = find_environment(vars, started, &candidates);
-                vars.memory = find_process(vars, started, &candidates)
-                    .and_then(|process| super::memory::read_memory(process.id.pid));
-            }
-        }
+        let memory = find_process(vars, started, &candidates)
+            .and_then(|process| super::memory::read_memory(process.id.pid));
+        (find_environment(vars, started, &candidates), memory)
     }
 }
 

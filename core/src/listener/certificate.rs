@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use std::net::IpAddr;
 use x509_parser::asn1_rs::Oid;
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::GeneralName;
+use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::oid_registry::{
     OID_EC_P256, OID_KEY_TYPE_EC_PUBLIC_KEY, OID_NIST_EC_P384, OID_NIST_EC_P521, OID_PKCS1_RSAENCRYPTION,
     OID_SIG_ED25519,
@@ -27,6 +27,7 @@ pub fn parse_certificate(der: &[u8]) -> Result<Certificate, String> {
     Ok(Certificate {
         subject: x509.subject().to_string(),
         issuer: x509.issuer().to_string(),
+        issuer_key: find_issuer_key(&x509),
         serial: format_hex(x509.raw_serial()),
         not_before: to_timestamp(x509.validity().not_before.timestamp()),
         not_after: to_timestamp(x509.validity().not_after.timestamp()),
@@ -50,6 +51,15 @@ pub fn parse_chain(chain: &[Vec<u8>]) -> Result<Vec<Certificate>, String> {
 fn to_timestamp(seconds: i64) -> Timestamp {
     let end = if seconds < 0 { Timestamp::MIN } else { Timestamp::MAX };
     Timestamp::from_second(seconds).unwrap_or(end)
+}
+
+fn find_issuer_key(x509: &X509Certificate<'_>) -> Option<String> {
+    x509.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+        ParsedExtension::AuthorityKeyIdentifier(authority) => {
+            Some(format_hex(authority.key_identifier.as_ref()?.0))
+        }
+        _ => None,
+    })
 }
 
 fn alternative_names(x509: &X509Certificate<'_>) -> Vec<String> {

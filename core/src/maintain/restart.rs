@@ -1,6 +1,7 @@
 //! Restarting members one at a time, with a command of the user while each is stopped.
 
 use super::{Upkeep, join_names, state_skipped};
+use crate::backend::upkeep_mark::MARK_KEY;
 use crate::facts::{BackendKind, Member, Observed};
 use crate::plan::MembersServe;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -144,6 +145,7 @@ fn list_notes(upkeep: &Upkeep<'_>, options: &RestartOptions) -> Vec<String> {
         }
     };
     notes.push(format!("The next member stops only when the last one has caught up. {leader}"));
+    notes.push(format!("Meanwhile the key {MARK_KEY} tells `quorate serve` that a restart runs."));
     notes.extend(
         options
             .command

@@ -7,6 +7,7 @@ mod client_writes;
 pub(crate) mod condition;
 mod container_ref;
 mod copies;
+pub mod announcement;
 pub mod driver;
 pub mod executor;
 mod hand_over;

@@ -17,6 +17,7 @@ pub mod earlier_runs;
 mod lost_members;
 mod observe;
 mod planner;
+pub mod newer_backup;
 pub mod planning;
 mod position_guards;
 mod present_data;

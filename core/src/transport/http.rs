@@ -1,6 +1,8 @@
 //! An HTTP client with deadlines and a limit on answers. It uses no proxy and follows no redirect, so that credentials go nowhere
 //! else.
 
+mod lines;
+
 use super::Deadline;
 use super::address::Address;
 use super::credentials::{Credentials, Recipients};
@@ -12,6 +14,7 @@ use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Secret;
 use futures_util::StreamExt;
+use lines::LineFilter;
 use reqwest::Method;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -34,6 +37,8 @@ pub struct HttpClient {
     proxy_login: Option<(Secret, Arc<Recipients>)>,
     dialer: Dialer,
     budget: Option<Budget>,
+    /// Whether a long page ends its connection, whose buffer has grown to the size of the page.
+    closes_after_page: bool,
 }
 
 /// The URL of a request with a route names the route, so each address needs a client that verifies its own name.
@@ -42,6 +47,7 @@ struct RoutedClients {
     with_certificate: TlsMaterial,
     without_certificate: TlsMaterial,
     recipients: Arc<Recipients>,
+    max_idle: usize,
     /// By address in lower case.
     made: Mutex<BTreeMap<Address, reqwest::Client>>,
 }
@@ -57,7 +63,7 @@ impl RoutedClients {
         } else {
             &self.without_certificate
         };
-        let client = build_client(material, Some(&address.host))?;
+        let client = build_client(material, Some(&address.host), self.max_idle)?;
         made.insert(address.clone(), client.clone());
         Ok(client)
     }
@@ -87,39 +93,60 @@ impl HttpResponse {
 impl HttpClient {
     /// Presents the client certificate to every address.
     pub fn new(material: &TlsMaterial) -> Result<HttpClient, Trouble> {
-        Ok(HttpClient {
-            client: build_client(material, None)?,
+        Ok(HttpClient::from_client(build_client(material, None, usize::MAX)?))
+    }
+
+    fn from_client(client: reqwest::Client) -> HttpClient {
+        HttpClient {
+            client,
             others: None,
             proxy_login: None,
             routed: None,
             dialer: Dialer::default(),
             budget: None,
-        })
+            closes_after_page: false,
+        }
     }
 
     /// Presents the client certificate only to addresses that may receive credentials.
     pub fn with_credentials(credentials: &Credentials) -> Result<HttpClient, Trouble> {
+        HttpClient::with_idle_limit(credentials, usize::MAX)
+    }
+
+    /// `max_idle`: connections to one address that stay open.
+    fn with_idle_limit(credentials: &Credentials, max_idle: usize) -> Result<HttpClient, Trouble> {
         let (with, without, recipients) = credentials.http_material();
         let proxy_login = credentials.proxy_login.clone().map(|login| (login, recipients.clone()));
         let others = match with.client_certificate() {
-            Some(_) => Some((recipients.clone(), build_client(without, None)?)),
+            Some(_) => Some((recipients.clone(), build_client(without, None, max_idle)?)),
             None => None,
         };
         let routed = Some(Arc::new(RoutedClients {
             with_certificate: with.clone(),
             without_certificate: without.clone(),
             recipients,
+            max_idle,
             made: Mutex::default(),
         }));
         let dialer = credentials.dialer.clone();
-        Ok(HttpClient { others, proxy_login, routed, dialer, ..HttpClient::new(with)? })
+        let plain = HttpClient::from_client(build_client(with, None, max_idle)?);
+        Ok(HttpClient { others, proxy_login, routed, dialer, ..plain })
     }
 
     /// An observation keeps what it reads from many addresses, so all its answers share one limit. The limit is never refilled:
     /// the client must end with the observation.
     pub fn for_one_observation(credentials: &Credentials) -> Result<HttpClient, Trouble> {
-        let budget = Some(Budget::new(MAX_TOTAL_BYTES));
-        Ok(HttpClient { budget, ..HttpClient::with_credentials(credentials)? })
+        Ok(HttpClient::with_credentials(credentials)?.with_new_budget())
+    }
+
+    /// It keeps few connections, because a process has one for each cluster. Each observation takes [`Self::with_new_budget`].
+    pub fn for_many_observations(credentials: &Credentials) -> Result<HttpClient, Trouble> {
+        Ok(HttpClient { closes_after_page: true, ..HttpClient::with_idle_limit(credentials, 1)? })
+    }
+
+    #[must_use]
+    pub fn with_new_budget(self) -> HttpClient {
+        HttpClient { budget: Some(Budget::new(MAX_TOTAL_BYTES)), ..self }
     }
 
     /// See [`Dialer::limit_probe`].
@@ -256,9 +283,11 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let mut lines = LineFilter { begun: Vec::new(), wanted };
-        let mut answer = self
-            .send(self.request(Method::GET, url)?, |piece, body| lines.push(piece, body), deadline)
-            .await?;
+        let mut request = self.request(Method::GET, url)?;
+        if self.closes_after_page {
+            request = request.header(reqwest::header::CONNECTION, "close");
+        }
+        let mut answer = self.send(request, |piece, body| lines.push(piece, body), deadline).await?;
         lines.finish(&mut answer.body);
         Ok(answer)
     }
@@ -341,13 +370,18 @@ fn append(piece: &[u8], body: &mut Vec<u8>) {
     body.extend_from_slice(piece);
 }
 
-fn build_client(material: &TlsMaterial, host: Option<&str>) -> Result<reqwest::Client, Trouble> {
+fn build_client(
+    material: &TlsMaterial,
+    host: Option<&str>,
+    max_idle: usize,
+) -> Result<reqwest::Client, Trouble> {
     let config = material.http_config(host)?;
     reqwest::Client::builder()
         .tls_backend_preconfigured((*config).clone())
         .no_proxy()
         .redirect(reqwest::redirect::Policy::none())
         .http1_only()
+        .pool_max_idle_per_host(max_idle)
         .build()
         .map_err(|error| Trouble::new(TroubleKind::TlsFailure, format_error_chain(&error)))
 }
@@ -403,41 +437,6 @@ async fn read_response(
         }
     }
     Ok(HttpResponse { status, headers, body })
-}
-
-/// A line may start in one piece and end in another.
-struct LineFilter<W> {
-    begun: Vec<u8>,
-    wanted: W,
-}
-
-impl<W: Fn(&[u8]) -> bool> LineFilter<W> {
-    fn push(&mut self, piece: &[u8], body: &mut Vec<u8>) {
-        let mut from = 0;
-        for end in memchr::memchr_iter(b'\n', piece) {
-            if self.begun.is_empty() {
-                self.push_line(&piece[from..end], body);
-            } else {
-                self.begun.extend_from_slice(&piece[from..end]);
-                self.finish(body);
-            }
-            from = end + 1;
-        }
-        self.begun.extend_from_slice(&piece[from..]);
-    }
-
-    /// The last line may lack a line break.
-    fn finish(&mut self, body: &mut Vec<u8>) {
-        let line = std::mem::take(&mut self.begun);
-        self.push_line(&line, body);
-    }
-
-    fn push_line(&self, line: &[u8], body: &mut Vec<u8>) {
-        if (self.wanted)(line) {
-            body.extend_from_slice(line);
-            body.push(b'\n');
-        }
-    }
 }
 
 fn classify_http_error(error: &reqwest::Error) -> Trouble {

@@ -104,6 +104,11 @@ impl TlsMaterial {
         self.identity.as_ref()?.cert.first().map(|c| c.as_ref())
     }
 
+    /// Our own certificate with its key.
+    pub fn identity(&self) -> Option<Arc<CertifiedKey>> {
+        self.identity.clone()
+    }
+
     /// The name to verify instead of the dialled one.
     pub fn server_name(&self) -> Option<&str> {
         self.server_name.as_deref()

@@ -2,6 +2,7 @@
 
 use super::files::{self, SETTINGS_LIMIT};
 use super::ownership::{ForeignWriter, PathEntry, TrustedUsers};
+use rustix::fs::StatVfsMountFlags;
 use std::collections::VecDeque;
 use std::ffi::OsString;
 use std::io;
@@ -100,11 +101,22 @@ pub(super) fn path_components(path: &Path) -> VecDeque<OsString> {
 /// The entry at a path, and whether it is a link. Links have no mode.
 fn read_entry(path: &Path) -> io::Result<(PathEntry, bool)> {
     let about = path.symlink_metadata()?;
-    let mode = if about.is_symlink() { 0 } else { about.mode() & 0o7777 };
+    let mut mode = if about.is_symlink() { 0 } else { about.mode() & 0o7777 };
+    if about.is_dir() && mode & FOREIGN_WRITES != 0 && is_volume_of_kubelet(path) {
+        mode &= !FOREIGN_WRITES;
+    }
     let uid = about.uid();
     let gid = about.gid();
     let is_directory = about.is_dir();
     Ok((PathEntry { path: path.to_owned(), uid, gid, mode, is_directory }, about.is_symlink()))
+}
+
+const FOREIGN_WRITES: u32 = 0o022;
+
+/// The kubelet gives the directory of a ConfigMap or a Secret the mode 777, and mounts it read-only.
+fn is_volume_of_kubelet(dir: &Path) -> bool {
+    dir.join("..data").symlink_metadata().is_ok_and(|link| link.is_symlink() && link.uid() == 0)
+        && rustix::fs::statvfs(dir).is_ok_and(|mount| mount.f_flag.contains(StatVfsMountFlags::RDONLY))
 }
 
 /// Users and groups of a machine's files. A group that only a directory service knows belongs to no single user.

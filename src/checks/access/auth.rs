@@ -53,8 +53,8 @@ fn judge(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
         let message = "login failed with the given user and password: {why}";
         let problem = Problem::new(Severity::Warning, message).with_value("why", why.as_str());
         return Outcome::from_problem(problem.with_remedy(
-            "Give the right password with --password-file or ETCDCTL_PASSWORD. Checks that need a login were not \
-             complete.",
+            "Give the right password: auth.password_file in the config file, or --password-file FILE of `check`. Checks \
+             that need a login were not complete.",
         ));
     }
     match &etcd.auth_enabled {

@@ -1,6 +1,7 @@
 //! Authentication and permissions.
 
 mod auth;
+mod baseline_security;
 mod gossip_encryption;
 mod open_acls;
 mod quorum_auth;
@@ -8,5 +9,11 @@ mod token_rights;
 
 use crate::finding::Check;
 
-pub(super) const CHECKS: &[&Check] =
-    &[&auth::CHECK, &open_acls::CHECK, &gossip_encryption::CHECK, &token_rights::CHECK, &quorum_auth::CHECK];
+pub(super) const CHECKS: &[&Check] = &[
+    &auth::CHECK,
+    &open_acls::CHECK,
+    &gossip_encryption::CHECK,
+    &token_rights::CHECK,
+    &quorum_auth::CHECK,
+    &baseline_security::CHECK,
+];

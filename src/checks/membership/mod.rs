@@ -1,6 +1,7 @@
 //! Member lists, addresses and identities.
 
 mod advertised_urls;
+mod baseline_members;
 mod bootstrap_expect;
 mod duplicate_identity;
 mod gossip_membership;
@@ -22,4 +23,5 @@ pub(super) const CHECKS: &[&Check] = &[
     &gossip_membership::CHECK,
     &bootstrap_expect::CHECK,
     &recovery_file::CHECK,
+    &baseline_members::CHECK,
 ];

@@ -70,6 +70,7 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
             relayed_leader: None,
             workload: None,
             drills: None,
+            baseline: None,
             unlisted: Vec::new(),
             members,
         },

@@ -2,6 +2,7 @@
 
 mod admin_exposed;
 mod auto_tls;
+mod certificate_age;
 mod certificate_expiry;
 mod certificate_names;
 mod client_cert_auth;
@@ -27,6 +28,7 @@ pub(super) const CHECKS: &[&Check] = &[
     &peer_cert_auth::CHECK,
     &certificate_expiry::CHECK,
     &certificate_names::CHECK,
+    &certificate_age::CHECK,
     &tls_version::CHECK,
     &admin_exposed::CHECK,
     &auto_tls::CHECK,

@@ -3,9 +3,8 @@
 use super::{CheckArgs, Config, Failure};
 use crate::checks::{ClusterVerdict, Selection};
 use crate::config::values::{FailOn, check_selection, check_selector};
+use crate::report::CheckReport;
 use std::time::Duration;
-
-pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The settings in force for one cluster.
 pub(super) struct Gate {
@@ -43,18 +42,13 @@ pub(super) fn check_options(args: &CheckArgs) -> Result<(), Failure> {
     check_selection(&Selection { only: args.only.clone(), skip: args.skip.clone() }, "--skip")
 }
 
-/// Of the worst cluster that fails by its own setting.
-pub(super) fn find_exit_code(clusters: &[(ClusterVerdict, FailOn)]) -> u8 {
-    find_worst_code(clusters.iter().filter(|(verdict, fail_on)| fail_on.is_reached_by(*verdict)))
-}
-
-/// Monitors know four codes; a warning is always 1 to them.
-pub(super) fn find_plugin_exit_code(clusters: &[(ClusterVerdict, FailOn)]) -> u8 {
-    find_worst_code(clusters.iter().filter(|(_, fail_on)| *fail_on != FailOn::Never))
-}
-
-fn find_worst_code<'a>(clusters: impl Iterator<Item = &'a (ClusterVerdict, FailOn)>) -> u8 {
-    match clusters.map(|(verdict, _)| *verdict).max() {
+/// Of the worst cluster that fails by its own setting. Monitors know four codes; a warning is always 1 to them.
+pub(in crate::cli) fn find_exit_code(report: &CheckReport, is_plugin: bool) -> u8 {
+    let failing = report.clusters.iter().filter(|cluster| match cluster.find_fail_on() {
+        fail_on if is_plugin => fail_on != FailOn::Never,
+        fail_on => fail_on.is_reached_by(cluster.worst),
+    });
+    match failing.map(|cluster| cluster.worst).max() {
         None | Some(ClusterVerdict::Ok) => 0,
         Some(ClusterVerdict::Warning) => 1,
         Some(ClusterVerdict::Critical) => 2,

@@ -1,16 +1,40 @@
 //! Where the result of `check` goes, and in which formats.
 
-use super::{CheckArgs, Context, Failure};
+use super::{Context, Failure};
 use crate::cli::files::{replace_file, write_failure};
 use crate::render::{self, Page, Style};
 use crate::report::CheckReport;
+use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 const NAGIOS: &str = "nagios";
 
+#[derive(Debug, Args)]
+pub(in crate::cli) struct OutputArgs {
+    /// Output: table, json, …
+    #[arg(
+        long,
+        short,
+        default_value = "table",
+        value_parser = formats(),
+        value_name = "FORMAT",
+        hide_possible_values = true,
+        long_help = crate::cli::list_formats(render::FORMATS.iter().map(|f| (f.name, f.about))),
+    )]
+    output: String,
+    /// Also write the result to a file in another format
+    #[arg(long, value_name = "FORMAT=PATH", hide_short_help = true)]
+    report: Vec<String>,
+}
+
+fn formats() -> PossibleValuesParser {
+    PossibleValuesParser::new(render::FORMATS.iter().map(|f| PossibleValue::new(f.name).help(f.about)))
+}
+
 /// Destinations of the result.
-pub(super) struct Outputs {
+pub(in crate::cli) struct Outputs {
     stdout: &'static render::CheckFormat,
     reports: Vec<ReportFile>,
 }
@@ -32,7 +56,7 @@ impl ReportFile {
 }
 
 impl Outputs {
-    pub(super) fn parse(args: &CheckArgs, verbose: bool) -> Result<Outputs, Failure> {
+    pub(in crate::cli) fn parse(args: &OutputArgs, verbose: bool) -> Result<Outputs, Failure> {
         let format = |name: &str| {
             render::find_format(name).ok_or_else(|| {
                 let names: Vec<&str> = render::FORMATS.iter().map(|f| f.name).collect();
@@ -52,12 +76,12 @@ impl Outputs {
         Ok(Outputs { stdout: format(&args.output)?, reports })
     }
 
-    pub(super) fn is_plugin(&self) -> bool {
+    pub(in crate::cli) fn is_plugin(&self) -> bool {
         self.stdout.name == NAGIOS
     }
 
     /// `saved` is the result of saving the facts.
-    pub(super) fn write(
+    pub(in crate::cli) fn write(
         &self,
         report: &CheckReport,
         saved: Result<(), Failure>,
@@ -90,5 +114,6 @@ pub(in crate::cli) fn is_plugin_run(args: &[OsString]) -> bool {
     let words: Vec<&str> = args.iter().filter_map(|arg| arg.to_str()).collect();
     let asked = |pair: &[&str]| matches!(pair, ["-o" | "--output", NAGIOS]);
     let joined = |word: &&str| matches!(*word, "-onagios" | "-o=nagios" | "--output=nagios");
-    words.contains(&"check") && (words.windows(2).any(asked) || words.iter().any(joined))
+    (words.contains(&"check") || words.first_chunk().is_some_and(|[_, verb]| *verb == "merge"))
+        && (words.windows(2).any(asked) || words.iter().any(joined))
 }

@@ -40,6 +40,14 @@ impl Backend for ScriptedCluster {
         BackendKind::Etcd
     }
 
+    fn keep_state(&mut self, _: std::sync::Arc<crate::backend::RunMemory>) {}
+
+    fn close_connections(&self) {}
+
+    fn marks(&self) -> &dyn crate::backend::upkeep_mark::MarkStore {
+        unreachable!("a change of members sets no mark")
+    }
+
     fn sends_credentials_to(&self, _: &str) -> bool {
         true
     }

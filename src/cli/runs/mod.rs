@@ -121,6 +121,27 @@ pub(super) fn advise_to_end_recovery(target: &Target, context: &Context) -> Opti
     Some(format!("{state} Continue it with {resume}, or undo it with {rollback}."))
 }
 
+/// For a member that a restart has stopped: its command may be replacing the server's files. `is_marked`: the cluster says that one runs.
+pub(super) fn advise_to_end_restart(target: &Target, is_marked: bool, context: &Context) -> Option<String> {
+    let find_own = || {
+        let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok()?;
+        run_dirs.find_unfinished().ok()?.intact.into_iter().find_map(|(run, plan)| {
+            let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).ok()?;
+            let held = list_held_members(&plan, &lines).join(", ");
+            let state = format!("Restart {run} has stopped {held}: do not start it by hand.");
+            let way_on = match run_dirs.find_busy_process(&run, &plan, &target.name) {
+                Some(_) => "Another quorate is working on it.".to_owned(),
+                None => format!("Continue the run with {}.", next_command("resume", target, &run)),
+            };
+            let is_own = plan.purpose == crate::plan::Purpose::Restart && is_cluster_of(&plan, target);
+            (is_own && !held.is_empty()).then(|| format!("{state} {way_on}"))
+        })
+    };
+    let elsewhere = "A restart is running, and starts each member that it stops: wait for its end. If it was interrupted, resume it on \
+                     its machine.";
+    find_own().or_else(|| is_marked.then(|| elsewhere.to_owned()))
+}
+
 /// What an unfinished run of upkeep has left, and what to type.
 fn list_ways_on(plan: &Plan, lines: &[JournalLine], target: &Target, offers_rollback: bool) -> Vec<String> {
     let command = |verb: &str| next_command(verb, target, &plan.run_id);

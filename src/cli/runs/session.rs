@@ -5,6 +5,8 @@ use crate::backend::last_run::forget_last_run;
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
+use crate::plan::Purpose;
+use crate::plan::announcement::Announcement;
 use crate::plan::driver::LiveDriver;
 use crate::plan::executor::{ExecutionError, Executor, StepEvent};
 use crate::plan::journal::{Journal, JournalError, JournalFile, JournalRecord};
@@ -92,8 +94,14 @@ impl RunSession<'_> {
             emit: &mut emit,
             cancelled: &interrupt::is_requested,
         };
+        let announcement =
+            Announcement { driver: self.driver, consent, run: &self.plan.run_id, clock: &clock };
         let steps = async {
             match self.way {
+                RunMode::Run | RunMode::Resume if self.plan.purpose == Purpose::Restart => {
+                    let warn = |text: &str| context.notify(&format!("warning: {text}"));
+                    announcement.keep_during(warn, Box::pin(executor.run(consent))).await
+                }
                 RunMode::Run | RunMode::Resume => executor.run(consent).await,
                 RunMode::Rollback => executor.rollback(consent).await,
             }

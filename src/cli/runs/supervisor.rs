@@ -40,13 +40,7 @@ impl Supervisor for Checks {
     }
 
     fn judge_restart(&self, mut facts: Facts, member: &str, skipped: &[String]) -> CheckResult {
-        match Survey::start(
-            std::slice::from_ref(&self.target),
-            self.context.host_name(),
-            None,
-            None,
-            self.now(),
-        ) {
+        match Survey::start([self.target.backend], self.context.host_name(), None, None, self.now()) {
             Ok(mut survey) => survey.complete(&self.target, &mut facts),
             Err(error) => return CheckResult::Unknown(error.to_string()),
         }

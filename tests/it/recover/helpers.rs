@@ -93,8 +93,12 @@ impl Running {
     }
 
     /// Starts a command that is ready.
-    pub(crate) fn of(cluster: &Cluster, mut command: Command) -> Running {
-        let said = (0..).map(|n| cluster.home.path(&format!("said-{n}"))).find(|path| !path.exists());
+    pub(crate) fn of(cluster: &Cluster, command: Command) -> Running {
+        Running::in_home(&cluster.home, command)
+    }
+
+    pub(crate) fn in_home(home: &crate::cluster::Home, mut command: Command) -> Running {
+        let said = (0..).map(|n| home.path(&format!("said-{n}"))).find(|path| !path.exists());
         let said = said.expect("a name");
         let file = std::fs::File::create(&said).expect("a file");
         command.stdout(file.try_clone().expect("once more")).stderr(file);

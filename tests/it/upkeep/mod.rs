@@ -36,7 +36,7 @@ fn fill(cluster: &Cluster, prefix: &str, count: usize, keys: usize) -> bool {
 }
 
 /// Leaves 8 MiB of free pages in every file.
-fn fragment(cluster: &Cluster) {
+pub(crate) fn fragment(cluster: &Cluster) {
     fill(cluster, "/old/", 32, 32);
     block_on(async {
         let mut client = cluster.client().await;

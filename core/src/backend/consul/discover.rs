@@ -14,7 +14,6 @@ use crate::facts::{EndpointOrigin, Facts, GossipServer, RaftServer};
 use crate::quorum;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
-use crate::transport::http::HttpClient;
 use crate::transport::limits::{MAX_ADDRESSES, too_many_addresses};
 use futures_util::FutureExt;
 use futures_util::stream::{FuturesUnordered, StreamExt};
@@ -26,7 +25,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
     let deadline = Deadline::after(options.timeout);
     let last = consul.connection.load_last_run(options);
     let mut responses = Responses::default();
-    let Ok(http) = HttpClient::for_one_observation(&consul.connection.credentials) else {
+    let Ok(http) = consul.connection.open_http() else {
         return merge::merge_facts(consul, options, responses, last, deadline.elapsed_ms());
     };
     let http = &http;
@@ -99,7 +98,7 @@ pub(super) async fn observe_cluster(consul: &Consul, options: &ObserveOptions) -
                         (member.address.url(), details.await)
                     });
                     sockets.push(async move {
-                        let listeners = listeners::probe_listeners(&consul.connection.credentials.dialer, &status, options.deep, deadline).await;
+                        let listeners = listeners::probe_listeners(consul, &status, options.deep, deadline).await;
                         (status.address.url(), listeners)
                     });
                 } else {

@@ -1,12 +1,14 @@
 //! Reads and writes of keys through one server, as an application makes them.
 
-use super::Consul;
-use super::connect::{ServerConnection, require_success};
+use super::connect::{ServerApi, ServerConnection, require_success};
 use super::parse::parse_json;
+use super::{Consul, parse_address};
+use crate::backend::upkeep_mark::{MARK_KEY, MarkStore};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::format::base64::{decode_base64, encode_base64};
 use crate::transport::Deadline;
+use async_trait::async_trait;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -88,19 +90,53 @@ impl KeyClient {
         mode: &str,
         deadline: Deadline,
     ) -> Result<BTreeMap<String, Vec<u8>>, Trouble> {
-        let answer = self.server.api().get(&format!("kv/{prefix}?recurse&{mode}"), deadline).await?;
-        if super::is_missing_key(&answer) {
-            return Ok(BTreeMap::new());
-        }
-        let keys: Vec<StoredKey> = parse_json(&require_success(answer)?.body, "the keys")?;
-        let decode = |key: StoredKey| match decode_base64(key.value.as_deref().unwrap_or_default()) {
-            Some(value) => Ok((key.key, value)),
-            None => {
-                Err(Trouble::new(TroubleKind::Garbage, format!("the value of {} is not base64", key.key)))
-            }
-        };
-        keys.into_iter().map(decode).collect()
+        read_prefix(self.server.api(), prefix, mode, deadline).await
     }
+}
+
+#[async_trait(?Send)]
+impl MarkStore for Consul {
+    /// As a prefix: Consul logs a refusal of one key, and only leaves it out of a list.
+    async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
+        let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
+        let http = self.connection.open_http()?;
+        let api = ServerApi::new(&http, &address, &self.connection.credentials);
+        Ok(read_prefix(api, MARK_KEY, "stale", deadline).await?.remove(MARK_KEY))
+    }
+
+    async fn write_mark(
+        &self,
+        _: &Consent,
+        endpoint: &str,
+        value: Option<&[u8]>,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
+        let operation = match value {
+            Some(value) => set_operation(MARK_KEY, value),
+            None => json!({ "KV": { "Verb": "delete", "Key": MARK_KEY } }),
+        };
+        let server = ServerConnection::open(self, endpoint)?;
+        let answer = server.api().put("txn", json!([operation]).to_string().as_bytes(), deadline).await?;
+        require_success(answer).map(drop)
+    }
+}
+
+async fn read_prefix(
+    api: ServerApi<'_>,
+    prefix: &str,
+    mode: &str,
+    deadline: Deadline,
+) -> Result<BTreeMap<String, Vec<u8>>, Trouble> {
+    let answer = api.get(&format!("kv/{prefix}?recurse&{mode}"), deadline).await?;
+    if super::is_missing_key(&answer) {
+        return Ok(BTreeMap::new());
+    }
+    let keys: Vec<StoredKey> = parse_json(&require_success(answer)?.body, "the keys")?;
+    let decode = |key: StoredKey| match decode_base64(key.value.as_deref().unwrap_or_default()) {
+        Some(value) => Ok((key.key, value)),
+        None => Err(Trouble::new(TroubleKind::Garbage, format!("the value of {} is not base64", key.key))),
+    };
+    keys.into_iter().map(decode).collect()
 }
 
 fn set_operation(key: &str, value: &[u8]) -> Value {

@@ -1,8 +1,9 @@
 //! The client sockets of a server, probed without credentials: the one that answered, and those that its settings reveal. A
 //! plaintext HTTP socket beside one with TLS is visible only there.
 
-use super::grpc_ports;
 use super::response::MemberStatus;
+use super::{Consul, grpc_ports};
+use crate::backend::connection::is_settled;
 use crate::dialer::Dialer;
 use crate::facts::{ConsulSettings, Listener, ListenerKind};
 use crate::listener::anonymous::{Socket, probe_socket};
@@ -11,6 +12,17 @@ use crate::transport::address::Address;
 use futures_util::future::{join, join_all};
 
 pub(super) async fn probe_listeners(
+    consul: &Consul,
+    status: &MemberStatus,
+    deep: bool,
+    deadline: Deadline,
+) -> Vec<Listener> {
+    let probe = || probe_sockets(&consul.connection.credentials.dialer, status, deep, deadline);
+    let is_lasting = |listeners: &Vec<Listener>| listeners.iter().all(is_settled);
+    consul.connection.reuse(&consul.kept_listeners, status.address.clone(), is_lasting, probe).await
+}
+
+async fn probe_sockets(
     dialer: &Dialer,
     status: &MemberStatus,
     deep: bool,

@@ -49,7 +49,7 @@ pub(super) fn merge_facts(
     let native = to_consul_facts(consul, options, &responses);
     leader::drop_stale_leader(&mut common.members, &native.members);
     if common.unconfirmed_membership_reason().is_none() {
-        consul.connection.save_last_run(options, &build_last_run(options, &common));
+        consul.connection.save_last_run(options, build_last_run(options, &common));
     }
     consul.connection.assemble_facts(options, duration_ms, common, NativeFacts::Consul(native))
 }

@@ -39,23 +39,33 @@ pub(crate) use parse::parse_json;
 use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
+use super::memory::Kept;
 use super::snapshots::Snapshots;
-use super::{Backend, ObserveOptions, OpenError};
-use crate::facts::{BackendKind, Facts};
+use super::upkeep_mark::MarkStore;
+use super::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::facts::{BackendKind, Facts, Listener, Trouble};
 use crate::target::Target;
 use crate::transport::address::Address;
+use crate::transport::http::HttpResponse;
 use async_trait::async_trait;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// A cluster of Consul servers.
 #[derive(Debug)]
 pub struct Consul {
     connection: Connection,
+    /// By the address that answered.
+    kept_listeners: Kept<Address, Vec<Listener>>,
+    /// The query for the keys goes to every agent. By the RPC addresses of the servers that are alive.
+    kept_keyrings: Kept<BTreeSet<String>, Result<HttpResponse, Trouble>>,
 }
 
 impl Consul {
     /// Reads the target's TLS files and its endpoints' addresses.
     pub fn open(target: Target) -> Result<Consul, OpenError> {
-        Ok(Consul { connection: Connection::open(target, parse_address)? })
+        let connection = Connection::open(target, parse_address)?;
+        Ok(Consul { connection, kept_listeners: Kept::default(), kept_keyrings: Kept::default() })
     }
 }
 
@@ -76,6 +86,18 @@ impl Backend for Consul {
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
         discover::observe_cluster(self, options).await
+    }
+
+    fn keep_state(&mut self, memory: Arc<RunMemory>) {
+        self.connection.memory = Some(memory);
+    }
+
+    fn close_connections(&self) {
+        self.connection.close_http();
+    }
+
+    fn marks(&self) -> &dyn MarkStore {
+        self
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

@@ -200,7 +200,7 @@ pub(super) async fn query_details(
     let (own, quorum, pool) = futures_util::future::join3(
         query_server(api, status, deadline),
         query_quorum(api, status, shared, deadline, quorum_lost, options.now),
-        query_gossip_pool(api, status, shared, options, deadline),
+        query_gossip_pool(consul, api, status, shared, options, deadline),
     )
     .await;
     // Without a token, a refusal says nothing about the token.
@@ -262,6 +262,7 @@ async fn query_server(api: ServerApi<'_>, status: &MemberStatus, deadline: Deadl
 /// One server queries its whole gossip pool: it needs no leader, but waits for nodes that are gone. A server whose gossip is not
 /// encrypted has no keys, and would need 150 ms to find none.
 async fn query_gossip_pool(
+    consul: &Consul,
     api: ServerApi<'_>,
     status: &MemberStatus,
     shared: &SharedQueries,
@@ -276,8 +277,11 @@ async fn query_gossip_pool(
         details.keyring = Some(Observed::unknown(format!("{KEYRING_NOT_ASKED} {server}")));
         return details;
     }
-    let page =
-        api.get_ok("operator/keyring?local-only=true", api.http.limit_probe(deadline, KEYRING_TIMEOUT)).await;
+    let ask =
+        || api.get_ok("operator/keyring?local-only=true", api.http.limit_probe(deadline, KEYRING_TIMEOUT));
+    let alive = status.gossip.iter().flatten().filter(|server| server.status == GossipServer::ALIVE);
+    let pool = alive.map(|server| server.address.clone()).collect();
+    let page = consul.connection.reuse(&consul.kept_keyrings, pool, Result::is_ok, ask).await;
     record_denial(&mut details.denied, "operator/keyring", page.as_ref().err());
     details.keyring = Some(match page {
         Err(trouble) if trouble.detail.contains("Keyring is empty") => Observed::Known(Vec::new()),

@@ -22,7 +22,7 @@ impl Consul {
     pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
         super::merge::add_declared_names(&mut members, self);
         self.connection
-            .save_last_run(options, &LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
+            .save_last_run(options, LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
     }
 
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for

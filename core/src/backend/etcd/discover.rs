@@ -34,9 +34,10 @@ const SILENCE: Duration = Duration::from_millis(500);
 
 pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Facts {
     let deadline = Deadline::after(options.timeout);
-    let http = HttpClient::for_one_observation(&etcd.connection.credentials).ok();
+    let http = etcd.connection.open_http().ok();
     let last = etcd.connection.load_last_run(options);
-    let store = kubernetes::SharedStore::new(etcd.connection.target.kubernetes_prefix.as_deref());
+    let store = kubernetes::SharedStore::new(etcd.connection.target.kubernetes_prefix.as_deref())
+        .with_earlier_result(etcd.kept.kubernetes.get(&()));
     let mut responses = {
         let mut collector = Collector {
             etcd,
@@ -61,6 +62,11 @@ pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Fa
         collector.responses
     };
     responses.kubernetes = store.into_facts();
+    if let Some(store) = responses.kubernetes.known().filter(|store| store.unfinished.is_none())
+        && etcd.connection.memory.is_some()
+    {
+        etcd.kept.kubernetes.insert((), store.clone());
+    }
     if let (Some(window), Some(http)) = (options.window, &http) {
         let deadline = deadline.extended_by(window);
         window::read_metrics_again(&mut responses.details, window, http, options, deadline).await;
@@ -241,7 +247,15 @@ impl<'a> Collector<'a> {
 
     fn query_peer(&mut self, url: &str) {
         if self.queried_peers.len() < MAX_ADDRESSES && self.queried_peers.insert(url.to_owned()) {
-            let query = peer_port::query_peer(url.to_owned(), self.http, self.options.now, self.deadline);
+            let (etcd, http, now, deadline) = (self.etcd, self.http, self.options.now, self.deadline);
+            let asked = url.to_owned();
+            let ask = move || peer_port::query_peer(asked, http, now, deadline);
+            let query = etcd.connection.reuse(
+                &etcd.kept.refusals,
+                url.to_owned(),
+                PeerResponse::refuses_certificate,
+                ask,
+            );
             self.peer_queries.push(query.boxed_local());
         }
     }
@@ -340,13 +354,9 @@ impl<'a> Collector<'a> {
     }
 
     fn probe_sockets(&mut self, status: &Arc<MemberStatus>, sockets: Vec<Socket>) {
-        if let Some(probe) = listeners::probe_sockets(
-            &self.etcd.connection.credentials.dialer,
-            status,
-            sockets,
-            self.options.deep,
-            self.deadline,
-        ) {
+        if let Some(probe) =
+            listeners::probe_sockets(self.etcd, status, sockets, self.options.deep, self.deadline)
+        {
             self.start_query(probe.map(Response::Listeners));
         }
     }
@@ -386,13 +396,7 @@ impl<'a> Collector<'a> {
                 peer_list,
                 &mut self.claimed,
             )?;
-            listeners::probe_sockets(
-                &self.etcd.connection.credentials.dialer,
-                &status,
-                sockets,
-                self.options.deep,
-                self.deadline,
-            )
+            listeners::probe_sockets(self.etcd, &status, sockets, self.options.deep, self.deadline)
         });
         let found = join_all(probes.collect::<Vec<_>>()).await;
         self.responses.listeners.extend(found);

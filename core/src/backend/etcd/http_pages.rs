@@ -51,8 +51,9 @@ pub(super) async fn query_open_status(
         return Some(status);
     }
     // A load balancer leads two connections to two members. One request after the other uses one connection.
+    let vars_page = http.get(&vars, deadline).await.ok()?;
     let metrics_page = http.get_matching_lines(&metrics, parse::is_status_metric, deadline).await.ok()?;
-    parse::parse_open_status(&metrics_page.body, &http.get(&vars, deadline).await.ok()?.body)
+    parse::parse_open_status(&metrics_page.body, &vars_page.body)
 }
 
 struct PageReader<'a> {

@@ -52,6 +52,11 @@ impl SharedStore {
         SharedStore { state: Mutex::default(), prefixes }
     }
 
+    /// With a result, no member is asked.
+    pub(super) fn with_earlier_result(self, earlier: Option<KubernetesStore>) -> SharedStore {
+        SharedStore { state: Mutex::new(earlier.map_or(StoreState::Nothing, StoreState::Store)), ..self }
+    }
+
     pub(super) fn into_facts(self) -> Observed<KubernetesStore> {
         match self.state.into_inner() {
             StoreState::Nothing => Observed::unknown("no member answered"),

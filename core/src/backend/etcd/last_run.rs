@@ -24,6 +24,7 @@ pub(super) fn build_last_run(
 ) -> LastRun {
     let same = last.filter(|last| last.cluster_id == cluster_id).unwrap_or_default();
     let mut etcd_metrics = same.etcd_metrics;
+    etcd_metrics.retain(|id, _| list.is_empty() || list.contains_key(id));
     etcd_metrics.extend(natives.iter().filter_map(|n| Some((n.id.clone(), n.metrics.known()?.clone()))));
     let ours = natives.iter().filter_map(|n| n.status.known()).filter(|s| s.cluster_id == cluster_id);
     // Only a leader has all that is committed and nothing else; another member may be late, or differ.

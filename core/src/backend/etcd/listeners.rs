@@ -4,7 +4,8 @@
 
 use super::peer_port::PeerResponse;
 use super::response::MemberStatus;
-use super::{connect, query};
+use super::{Etcd, connect, query};
+use crate::backend::connection::is_settled;
 use crate::backend::membership::ListedMembers;
 use crate::dialer::Dialer;
 use crate::facts::*;
@@ -18,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// What was found on sockets of one member.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Clone)]
 pub(super) struct MemberListeners {
     member_id: String,
     /// Address of a member that gave no status: its id is not known.
@@ -128,20 +129,22 @@ pub(super) fn peer_urls_in_arguments(vars: &EtcdVars) -> Vec<String> {
 }
 
 /// Probes sockets of one member; `None` if there are none.
-pub(super) fn probe_sockets(
-    dialer: &Dialer,
+pub(super) fn probe_sockets<'a>(
+    etcd: &'a Etcd,
     status: &Arc<MemberStatus>,
     sockets: Vec<Socket>,
     deep: bool,
     deadline: Deadline,
-) -> Option<impl Future<Output = MemberListeners> + use<>> {
+) -> Option<impl Future<Output = MemberListeners> + use<'a>> {
     if sockets.is_empty() {
         return None;
     }
     let status = status.clone();
-    let dialer = dialer.clone();
-    Some(async move {
-        let dialer = &dialer;
+    let dialer = &etcd.connection.credentials.dialer;
+    let id = status.answer.as_ref().map(|answer| answer.member_id.clone()).unwrap_or_default();
+    let key = (id, sockets.iter().map(|socket| socket.address.clone()).collect());
+    let is_lasting = |found: &MemberListeners| found.listeners.iter().all(is_settled);
+    Some(etcd.connection.reuse(&etcd.kept.listeners, key, is_lasting, move || async move {
         let probes =
             sockets.iter().map(|socket| probe_socket(dialer, socket, &status.address, deep, deadline));
         let listeners: Vec<Listener> = join_all(probes).await.into_iter().flatten().collect();
@@ -157,7 +160,7 @@ pub(super) fn probe_sockets(
             _ => None,
         };
         MemberListeners { member_id: answer.member_id.clone(), client: None, listeners, serves_clients }
-    })
+    }))
 }
 
 /// Probes the TLS sockets of a member that gives no status at `client`: its certificates may be the reason.

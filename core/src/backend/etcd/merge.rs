@@ -78,7 +78,7 @@ pub(super) fn merge_facts(
     peers.mark_reachable(&mut common);
     let remembered = last.as_ref().and_then(|last| remembered_revision(last, main.as_deref()));
     if let Some(main) = main {
-        etcd.connection.save_last_run(options, &build_last_run(options, &list, &own, main, last));
+        etcd.connection.save_last_run(options, build_last_run(options, &list, &own, main, last));
     }
     listeners::add_listeners(responses.listeners, &mut common, &mut natives, options.now);
     common.members.iter_mut().for_each(|member| shared.drop_shared_listeners(member));

@@ -8,10 +8,12 @@ mod discover;
 mod hash;
 mod heard_peers;
 mod http_pages;
+mod kept;
 mod kubernetes;
 mod last_run;
 mod leases;
 mod listeners;
+mod mark;
 mod membership;
 mod merge;
 mod parse;
@@ -32,16 +34,19 @@ use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
 use super::snapshots::{Snapshots, StoreHashes};
-use super::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError};
+use super::upkeep_mark::MarkStore;
+use super::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
 use crate::transport::address::Address;
 use async_trait::async_trait;
+use std::sync::Arc;
 
 /// An etcd cluster.
 #[derive(Debug)]
 pub struct Etcd {
     connection: Connection,
+    kept: kept::KeptState,
 }
 
 impl Etcd {
@@ -51,7 +56,7 @@ impl Etcd {
 
     /// Reads the target's TLS files and its endpoints' addresses.
     pub fn open(target: Target) -> Result<Etcd, OpenError> {
-        Ok(Etcd { connection: Connection::open(target, parse_address)? })
+        Ok(Etcd { connection: Connection::open(target, parse_address)?, kept: Default::default() })
     }
 
     /// The URL that the config file declares for the metrics of the member with this client address.
@@ -101,6 +106,19 @@ impl Backend for Etcd {
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
         discover::observe_cluster(self, options).await
+    }
+
+    fn keep_state(&mut self, memory: Arc<RunMemory>) {
+        self.connection.memory = Some(memory);
+    }
+
+    fn close_connections(&self) {
+        self.connection.close_http();
+        self.kept.close_clients();
+    }
+
+    fn marks(&self) -> &dyn MarkStore {
+        self
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

@@ -257,47 +257,48 @@ pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
 pub(super) fn is_known_metric(line: &[u8]) -> bool {
     const PREFIXES: [&str; 4] =
         ["etcd_disk_wal_fsync_", "etcd_disk_backend_commit_", "etcd_network_peer_round_trip_", "os_fd_"];
-    const NAMES: [&str; 27] = [
-        "etcd_server_has_leader",
-        "etcd_server_id",
-        "etcd_cluster_version",
-        "etcd_server_is_learner",
-        "etcd_server_version",
-        "process_start_time_seconds",
-        "process_open_fds",
-        "process_max_fds",
-        "etcd_server_leader_changes_seen_total",
-        "etcd_server_proposals_failed_total",
-        "etcd_server_proposals_pending",
-        "etcd_server_heartbeat_send_failures_total",
-        "etcd_server_slow_read_indexes_total",
-        "etcd_server_read_indexes_failed_total",
-        "etcd_server_slow_apply_total",
-        "etcd_server_quota_backend_bytes",
-        "etcd_network_peer_sent_failures_total",
-        "etcd_network_active_peers",
-        "etcd_network_peer_received_bytes_total",
-        "etcd_debugging_mvcc_compact_revision",
-        "etcd_debugging_mvcc_current_revision",
-        "etcd_debugging_mvcc_db_compaction_last",
-        "etcd_debugging_mvcc_keys_total",
-        "etcd_debugging_mvcc_watcher_total",
-        "etcd_debugging_mvcc_slow_watcher_total",
-        "etcd_debugging_lease_granted_total",
-        "etcd_debugging_lease_revoked_total",
-    ];
     // Most lines are metrics of gRPC and the Go runtime: the first byte excludes them.
     if !matches!(line.first(), Some(b'e' | b'o' | b'p')) {
         return false;
     }
-    let end = line.iter().position(|b| matches!(b, b'{' | b' ')).unwrap_or(line.len());
+    let end = memchr::memchr2(b'{', b' ', line).unwrap_or(line.len());
     let name = &line[..end];
     PREFIXES.iter().any(|prefix| name.starts_with(prefix.as_bytes()))
-        || NAMES.iter().any(|n| n.as_bytes() == name)
+        || matches!(
+            name,
+            b"etcd_server_has_leader"
+                | b"etcd_server_id"
+                | b"etcd_cluster_version"
+                | b"etcd_server_is_learner"
+                | b"etcd_server_version"
+                | b"process_start_time_seconds"
+                | b"process_open_fds"
+                | b"process_max_fds"
+                | b"etcd_server_leader_changes_seen_total"
+                | b"etcd_server_proposals_failed_total"
+                | b"etcd_server_proposals_pending"
+                | b"etcd_server_heartbeat_send_failures_total"
+                | b"etcd_server_slow_read_indexes_total"
+                | b"etcd_server_read_indexes_failed_total"
+                | b"etcd_server_slow_apply_total"
+                | b"etcd_server_quota_backend_bytes"
+                | b"etcd_network_peer_sent_failures_total"
+                | b"etcd_network_active_peers"
+                | b"etcd_network_peer_received_bytes_total"
+                | b"etcd_debugging_mvcc_compact_revision"
+                | b"etcd_debugging_mvcc_current_revision"
+                | b"etcd_debugging_mvcc_db_compaction_last"
+                | b"etcd_debugging_mvcc_keys_total"
+                | b"etcd_debugging_mvcc_watcher_total"
+                | b"etcd_debugging_mvcc_slow_watcher_total"
+                | b"etcd_debugging_lease_granted_total"
+                | b"etcd_debugging_lease_revoked_total"
+        )
 }
 
 pub(super) fn parse_metrics(body: &[u8], read_at: Timestamp) -> Observed<EtcdMetrics> {
-    let text = String::from_utf8_lossy(body);
+    // The lossy form alone is several times slower.
+    let text = str::from_utf8(body).map_or_else(|_| String::from_utf8_lossy(body), Into::into);
     let page = PrometheusPage::parse(&text, |_| true);
     if page.first_value("etcd_server_quota_backend_bytes").is_none()
         && page.first_value("process_start_time_seconds").is_none()

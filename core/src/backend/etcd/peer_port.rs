@@ -15,6 +15,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 /// The response of one peer URL.
+#[derive(Clone)]
 pub(super) struct PeerResponse {
     /// As the member list has it, or as it is presumed.
     pub(super) url: String,
@@ -27,6 +28,7 @@ pub(super) struct PeerResponse {
 const PROMPT_MS: f64 = 300.0;
 
 /// `/members` of a peer port.
+#[derive(Clone)]
 struct PeerMembers {
     cluster_id: Option<String>,
     members: ListedMembers,
@@ -86,6 +88,10 @@ impl PeerResponse {
 
     pub(super) fn has_answered(&self) -> bool {
         self.answer.is_ok()
+    }
+
+    pub(super) fn refuses_certificate(&self) -> bool {
+        self.answer.as_ref().is_err_and(|refusal| refusal.kind.is_about_certificate())
     }
 
     pub(super) fn members(&self) -> Option<&ListedMembers> {
@@ -197,12 +203,9 @@ impl PeerResponses {
     /// The response that proves that the process is running. If the client port refuses connections, a peer port that refuses
     /// our certificate proves it too.
     fn find_running(&self, urls: &[String], trouble: TroubleKind) -> Option<&PeerResponse> {
-        let refuses_certificate = |response: &&PeerResponse| {
-            response.answer.as_ref().is_err_and(|refusal| refusal.kind.is_about_certificate())
-        };
         self.first_response(urls).or_else(|| {
             let mut responses = urls.iter().filter_map(|url| self.0.get(url));
-            responses.find(refuses_certificate).filter(|_| trouble.proves_down())
+            responses.find(|response| response.refuses_certificate()).filter(|_| trouble.proves_down())
         })
     }
 

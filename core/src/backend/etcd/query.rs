@@ -39,7 +39,7 @@ impl MemberConnection {
         origin: EndpointOrigin,
         deadline: Deadline,
     ) -> MemberConnection {
-        let client = connect::connect_without_login(&address, &etcd.connection.credentials, deadline).await;
+        let client = etcd.open_observer(&address, deadline).await;
         MemberConnection { address, origin, client }
     }
 }
@@ -89,7 +89,7 @@ pub(super) async fn query_status(
     if wants_login && withheld.is_none() && etcd.connection.credentials.has_login() {
         // The rest of the time is for the pages that need no login.
         let limit = deadline.limited_to(deadline.remaining().mul_f64(0.8));
-        match connect::connect_with_login(address, &etcd.connection.credentials, limit).await {
+        match etcd.log_observer_in(address, limit).await {
             Ok(new_client) => {
                 client = new_client;
                 logged_in = true;
@@ -165,7 +165,7 @@ async fn login_if_auth_enabled(
         return None;
     }
     let grace = etcd.connection.credentials.dialer.limit_probe(deadline, LOGIN_GRACE);
-    Some(connect::connect_with_login(address, &etcd.connection.credentials, grace).await)
+    Some(etcd.log_observer_in(address, grace).await)
 }
 
 type StatusAndMembers = (Result<EtcdStatus, Trouble>, Result<ListedMembers, Trouble>);

@@ -190,7 +190,7 @@ impl Session {
     }
 
     /// Ends it, and waits until the server no longer counts its connection.
-    async fn close(self, deadline: Deadline) {
+    pub(super) async fn close(self, deadline: Deadline) {
         let Session { client, relay } = self;
         drop(client);
         relay.wait_closed(deadline).await;

@@ -26,12 +26,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 pub(super) async fn observe_cluster(zookeeper: &Zookeeper, options: &ObserveOptions) -> Facts {
-    observe_through(
-        zookeeper,
-        HttpClient::for_one_observation(&zookeeper.connection.credentials).ok(),
-        options,
-    )
-    .await
+    observe_through(zookeeper, zookeeper.connection.open_http().ok(), options).await
 }
 
 impl Zookeeper {
@@ -66,8 +61,7 @@ async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, option
     replace_outdated_lists(&mut servers);
     let hosts = resolve_hosts(&zookeeper.connection.credentials.dialer, &servers, deadline).await;
     let members = members::find_members(zookeeper, &servers, &hosts, last.as_ref());
-    let (peer_ports, quorum_port) =
-        probe_peer_ports(&zookeeper.connection.credentials.dialer, &servers, &members, deadline).await;
+    let (peer_ports, quorum_port) = probe_peer_ports(zookeeper, &servers, &members, deadline).await;
     let unknown_addresses = port_probe.finish(&members, &mut servers, deadline).await;
     let rechecks = servers.iter_mut().map(|server| {
         let page = admin_address(zookeeper, &server.address);
@@ -230,7 +224,7 @@ async fn resolve_hosts(dialer: &Dialer, servers: &[ServerResponse], deadline: De
 /// The peer port of each member, by client address, and the leader's quorum port: it shows for all of them whether they speak
 /// TLS.
 async fn probe_peer_ports(
-    dialer: &Dialer,
+    zookeeper: &Zookeeper,
     servers: &[ServerResponse],
     members: &Members,
     deadline: Deadline,
@@ -248,7 +242,7 @@ async fn probe_peer_ports(
     }
     let leads = |server: &ServerResponse| server.latest_srvr().is_some_and(|srvr| srvr.mode == "leader");
     let (protocol, quorum_port) = match matched.iter().find(|(server, ..)| leads(server)) {
-        Some((_, quorum, _)) => listeners::probe_quorum_port(dialer, quorum, deadline).await,
+        Some((_, quorum, _)) => listeners::probe_quorum_port(zookeeper, quorum, deadline).await,
         None => {
             let why = "the leader is unknown, and only its quorum port shows this";
             (listeners::QuorumProtocol::Unknown(why.into()), Observed::unknown(why))
@@ -257,7 +251,7 @@ async fn probe_peer_ports(
     let probes = matched.iter().map(|(server, _, election)| {
         let protocol = &protocol;
         async move {
-            let listener = listeners::probe_peer_port(dialer, election, protocol, deadline).await;
+            let listener = listeners::probe_peer_port(zookeeper, election, protocol, deadline).await;
             (server.address.authority(), listener)
         }
     });

@@ -4,6 +4,7 @@
 use super::parse::{self, WordAnswer};
 use super::response::ServerResponse;
 use super::{Zookeeper, client_port};
+use crate::backend::connection::is_settled;
 use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, TroubleKind, ZookeeperQuorumPort};
 use crate::listener::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
@@ -31,8 +32,9 @@ pub(super) async fn probe_client_ports(
         let answers = answers_plaintext(zookeeper, &address, deadline).await;
         answers.then(|| plaintext_listener(&new_socket(ListenerKind::Client, &address), true))
     };
-    let (tls, plaintext) =
-        futures_util::future::join(probe_client_tls(zookeeper, address, deadline), plaintext).await;
+    let probe = || probe_client_tls(zookeeper, address, deadline);
+    let tls = zookeeper.connection.reuse(&zookeeper.kept_listeners, address.clone(), is_settled, probe);
+    let (tls, plaintext) = futures_util::future::join(tls, plaintext).await;
     std::iter::once(tls).chain(plaintext).collect()
 }
 
@@ -81,7 +83,7 @@ fn tls_listener(socket: &Socket, session: &TlsProbe) -> Listener {
 }
 
 /// What the leader's quorum port speaks. All other peer ports speak the same, because followers connect to it.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) enum QuorumProtocol {
     Tls,
     Plain,
@@ -89,6 +91,16 @@ pub(super) enum QuorumProtocol {
 }
 
 pub(super) async fn probe_quorum_port(
+    zookeeper: &Zookeeper,
+    leader: &Address,
+    deadline: Deadline,
+) -> (QuorumProtocol, Observed<ZookeeperQuorumPort>) {
+    let probe = || greet_quorum_port(&zookeeper.connection.credentials.dialer, leader, deadline);
+    let is_lasting = |found: &(_, Observed<_>)| found.1.known().is_some();
+    zookeeper.connection.reuse(&zookeeper.kept_quorum_ports, leader.clone(), is_lasting, probe).await
+}
+
+async fn greet_quorum_port(
     dialer: &Dialer,
     leader: &Address,
     deadline: Deadline,
@@ -132,7 +144,7 @@ pub(super) async fn probe_quorum_port(
 }
 
 pub(super) async fn probe_peer_port(
-    dialer: &Dialer,
+    zookeeper: &Zookeeper,
     election: &Address,
     protocol: &QuorumProtocol,
     deadline: Deadline,
@@ -141,7 +153,12 @@ pub(super) async fn probe_peer_port(
     match protocol {
         QuorumProtocol::Plain => plaintext_listener(&socket, true),
         QuorumProtocol::Unknown(why) => unknown_listener(&socket, why),
-        QuorumProtocol::Tls => tls_listener(&socket, &probe_tls(dialer, election, "/", None, deadline).await),
+        QuorumProtocol::Tls => {
+            let dialer = &zookeeper.connection.credentials.dialer;
+            let probe =
+                || async { tls_listener(&socket, &probe_tls(dialer, election, "/", None, deadline).await) };
+            zookeeper.connection.reuse(&zookeeper.kept_listeners, election.clone(), is_settled, probe).await
+        }
     }
 }
 

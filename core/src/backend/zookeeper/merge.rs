@@ -48,7 +48,7 @@ pub(super) fn merge_facts(
         ..zookeeper.connection.common_facts(members.source.clone())
     };
     if common.unconfirmed_membership_reason().is_none() {
-        zookeeper.connection.save_last_run(options, &build_last_run(options, members, &natives));
+        zookeeper.connection.save_last_run(options, build_last_run(options, members, &natives));
     }
     let first_known = |select: fn(&SessionResponse) -> &Observed<bool>| {
         let reported = servers.iter().map(|server| select(&server.session).clone());

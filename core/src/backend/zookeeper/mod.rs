@@ -12,6 +12,7 @@ mod guessed_ports;
 mod identity;
 mod listeners;
 mod local;
+mod mark;
 mod member_list;
 mod members;
 mod membership;
@@ -35,20 +36,26 @@ pub use znodes::ZnodeClient;
 use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;
+use super::memory::Kept;
 use super::snapshots::Snapshots;
-use super::{Backend, ObserveOptions, OpenError};
-use crate::facts::{BackendKind, Facts};
+use super::upkeep_mark::MarkStore;
+use super::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::facts::{BackendKind, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::target::Target;
 use crate::transport::address::Address;
 use crate::transport::four_letter;
 use async_trait::async_trait;
 use client_port::ClientPorts;
+use std::sync::Arc;
 
 /// A ZooKeeper ensemble, or one server.
 #[derive(Debug)]
 pub struct Zookeeper {
     connection: Connection,
     client_ports: ClientPorts,
+    /// A server logs an exception for each probe of a TLS port or a peer port.
+    kept_listeners: Kept<Address, Listener>,
+    kept_quorum_ports: Kept<Address, (listeners::QuorumProtocol, Observed<ZookeeperQuorumPort>)>,
 }
 
 impl Zookeeper {
@@ -56,7 +63,12 @@ impl Zookeeper {
     pub fn open(target: Target) -> Result<Zookeeper, OpenError> {
         let tls = uses_tls(&target);
         let connection = Connection::open(target, |text| four_letter::parse_server_address(text, tls))?;
-        Ok(Zookeeper { client_ports: ClientPorts::new(connection.credentials.dialer.clone()), connection })
+        Ok(Zookeeper {
+            client_ports: ClientPorts::new(connection.credentials.dialer.clone()),
+            connection,
+            kept_listeners: Kept::default(),
+            kept_quorum_ports: Kept::default(),
+        })
     }
 
     /// The address of a member by its `HOST:PORT` in facts, with TLS if the target uses it there.
@@ -86,6 +98,18 @@ impl Backend for Zookeeper {
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
         discover::observe_cluster(self, options).await
+    }
+
+    fn keep_state(&mut self, memory: Arc<RunMemory>) {
+        self.connection.memory = Some(memory);
+    }
+
+    fn close_connections(&self) {
+        self.connection.close_http();
+    }
+
+    fn marks(&self) -> &dyn MarkStore {
+        self
     }
 
     fn commit_probe(&self) -> Option<&dyn CommitProbe> {

@@ -154,6 +154,7 @@ impl Facts {
                 relayed_leader: None,
                 workload: None,
                 drills: None,
+                baseline: None,
                 unlisted: Vec::new(),
             },
             native,

@@ -85,6 +85,7 @@ mod tests {
                 data_dirs: Default::default(),
                 machines: Default::default(),
                 drills: None,
+                baseline: None,
                 votes: Default::default(),
                 forming: None,
                 relayed_leader: None,

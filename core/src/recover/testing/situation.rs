@@ -76,6 +76,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
                 relayed_leader: None,
                 workload: None,
                 drills: None,
+                baseline: None,
                 unlisted: Vec::new(),
             },
             native: NativeFacts::Etcd(EtcdFacts {

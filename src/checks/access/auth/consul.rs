@@ -36,8 +36,8 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
     if consul.token && refusals.any(|why| why.contains("ACL not found")) {
         let problem = Problem::new(Severity::Warning, "the cluster does not know the given token");
         tally.add_problem(problem.with_remedy(
-            "Give the right token with --token-file FILE. After a restore, only the tokens of the snapshot exist. Checks that \
-             need a token were not complete.",
+            "Give the right token: auth.token_file in the config file, or --token-file FILE of `check`. After a restore, only \
+             the tokens of the snapshot exist. Checks that need a token were not complete.",
         ));
     }
     tally.add_evidence("access_controls", "deny by default");

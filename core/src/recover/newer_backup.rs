@@ -1,0 +1,92 @@
+//! A member that is left may have been behind for long. Then the repository of its cluster has writes that no disk has.
+
+use crate::facts::BackendKind;
+use crate::failure::{Failure, FailureKind};
+use crate::plan::{DataLoss, Plan};
+use crate::quote::shell_join;
+use crate::repository::SpanEnd;
+use crate::value::format_rfc3339;
+use jiff::{SignedDuration, Timestamp};
+use std::path::Path;
+
+/// A cluster that was set up again at the same addresses counts from the beginning, and nothing else may show that.
+const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
+
+const IGNORE_HINT: &str = "to continue with the older data of the members, add --ignore-repository";
+
+pub struct NewerBackup<'a> {
+    pub place: &'a Path,
+    /// What both have, as a phrase.
+    comparison: String,
+}
+
+/// `newest_data` is the highest position that a member can have. The plan gets a line if the repository cannot be compared.
+/// `read_end` is called only if writes may be lost.
+pub fn weigh_repository<'a>(
+    plan: &mut Plan,
+    (backend, newest_data): (BackendKind, Option<u64>),
+    place: &'a Path,
+    read_end: impl FnOnce() -> Result<Option<SpanEnd>, Failure>,
+    now: Timestamp,
+) -> Option<NewerBackup<'a>> {
+    let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss else { return None };
+    let name = place.display();
+    let (end, newest) = match (read_end(), newest_data) {
+        (Ok(None), _) => return None,
+        (Ok(Some(end)), Some(newest)) => (end, newest),
+        (Ok(Some(end)), None) => {
+            entries.push(format!(
+                "{name} goes up to {}, and may be newer than the members.",
+                describe_end(&end)
+            ));
+            return None;
+        }
+        (Err(failure), _) => {
+            entries.push(format!("{name} may have newer data, and was not read: {}.", failure.message));
+            return None;
+        }
+    };
+    if u64::try_from(end.revision).is_ok_and(|position| position <= newest) {
+        plan.notes.push(format!("{name} is not used: it goes only up to {}.", describe_end(&end)));
+        return None;
+    }
+    let newest = match backend {
+        BackendKind::Zookeeper => format!("{newest:#x}"),
+        BackendKind::Etcd | BackendKind::Consul => newest.to_string(),
+    };
+    let comparison = format!("{name} goes up to {}, and no member beyond {newest}", describe_end(&end));
+    if now.duration_since(end.time) > OLDEST_MOMENT {
+        entries.push(format!(
+            "{comparison}. It is not used: it is older than a day, and the cluster may have been set up again since. If not, \
+             add `--snapshot {}`.",
+            shell_join(&[name.to_string()])
+        ));
+        return None;
+    }
+    Some(NewerBackup { place, comparison })
+}
+
+fn describe_end(end: &SpanEnd) -> String {
+    format!("{} ({})", end.position, format_rfc3339(end.time))
+}
+
+impl NewerBackup<'_> {
+    pub fn describe_use(&self, plan: &mut Plan) {
+        let sentence = format!("The repository is newer than every disk, and is used: {}.", self.comparison);
+        plan.source = Some(format!("{sentence} {}", plan.source.take().unwrap_or_default()));
+    }
+
+    pub fn refuse_survivor_options(&self) -> Failure {
+        Failure::refused(format!("the repository is newer than every disk: {}", self.comparison))
+            .hint("to use it, leave out --alone and --restart-survivor")
+            .hint(IGNORE_HINT)
+    }
+
+    /// The operator gave no `--snapshot`, so advice about that does not apply.
+    pub fn explain_failure(&self, mut failure: Failure) -> Failure {
+        failure.hints.retain(|hint| !hint.contains("--snapshot"));
+        let message =
+            format!("the repository is newer than every disk ({}), but {}", self.comparison, failure.message);
+        Failure { message, kind: FailureKind::Refused, ..failure }.hint(IGNORE_HINT)
+    }
+}

@@ -1,0 +1,113 @@
+//! One cluster of the exporter: at most one probe at a time, and its last result.
+
+use super::Exporter;
+use super::probe::ProbeState;
+use crate::config::values::FailOn;
+use crate::facts::BackendKind;
+use crate::failure::Failure;
+use crate::finding::Status;
+use crate::render::{Page, Style, write_prometheus};
+use crate::report::fsync_history::FsyncHistory;
+use crate::report::{CheckReport, ClusterReport};
+use crate::transport::Deadline;
+use futures_util::FutureExt;
+use futures_util::future::{LocalBoxFuture, Shared};
+use hyper::body::Bytes;
+use jiff::Timestamp;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// A probe keeps to its deadline by itself. This is for one that does not.
+const GRACE: Duration = Duration::from_millis(100);
+
+pub(super) struct WatchedCluster {
+    name: String,
+    backend: BackendKind,
+    endpoints: Vec<String>,
+    /// It gives the metrics.
+    running: RefCell<Option<Shared<LocalBoxFuture<'static, Bytes>>>>,
+    /// `None` while the probe has it.
+    state: RefCell<Option<ProbeState>>,
+    pub(super) last: RefCell<Option<LastResult>>,
+}
+
+pub(super) struct LastResult {
+    /// Without the checks that passed.
+    pub(super) report: ClusterReport,
+    pub(super) checked_at: Timestamp,
+    pub(super) fsync: FsyncHistory,
+}
+
+impl WatchedCluster {
+    pub(super) fn new(name: &str, backend: BackendKind, endpoints: &[String]) -> WatchedCluster {
+        WatchedCluster {
+            name: name.to_owned(),
+            backend,
+            endpoints: endpoints.to_vec(),
+            running: RefCell::default(),
+            state: RefCell::default(),
+            last: RefCell::default(),
+        }
+    }
+
+    pub(super) fn is_at(&self, backend: BackendKind, endpoints: &[String]) -> bool {
+        self.backend == backend && self.endpoints.iter().any(|own| endpoints.contains(own))
+    }
+
+    /// Returns its metrics. Requests at the same time share one probe, which goes on if they leave.
+    pub(super) async fn probe(self: Rc<Self>, exporter: Rc<Exporter>, deadline: Deadline) -> Bytes {
+        let start = || {
+            let task = tokio::task::spawn_local(self.clone().run_probe(exporter.clone(), deadline));
+            task.map(Result::unwrap_or_default).boxed_local().shared()
+        };
+        let running = self.running.borrow_mut().get_or_insert_with(start).clone();
+        let began = exporter.environment.now();
+        // The probe of another request can have a later deadline.
+        let metrics = deadline.extended_by(GRACE * 2).run(running).await;
+        metrics.unwrap_or_else(|| {
+            draw_metrics(self.report_failure(&exporter, &describe_timeout()), began, deadline).1
+        })
+    }
+
+    async fn run_probe(self: Rc<Self>, exporter: Rc<Exporter>, deadline: Deadline) -> Bytes {
+        let began = exporter.environment.now();
+        let mut state = self.state.take().unwrap_or_default();
+        let checked =
+            deadline.extended_by(GRACE).run(Box::pin(state.check(&self.name, &exporter, deadline))).await;
+        let report = checked.unwrap_or_else(|| Err(describe_timeout())).unwrap_or_else(|failure| {
+            state.close_connections();
+            self.report_failure(&exporter, &failure)
+        });
+        let (report, metrics) = draw_metrics(report, began, deadline);
+        exporter.counters.count_probe(deadline.elapsed_ms());
+        report.clusters.into_iter().for_each(|cluster| self.keep_result(cluster, began));
+        self.state.replace(Some(state));
+        self.running.take();
+        metrics
+    }
+
+    fn report_failure(&self, exporter: &Exporter, failure: &Failure) -> ClusterReport {
+        ClusterReport::from_failure(&self.name, &exporter.config(), FailOn::Critical, failure)
+    }
+
+    fn keep_result(&self, mut report: ClusterReport, checked_at: Timestamp) {
+        report.findings.retain(|finding| finding.status != Status::Pass);
+        report.findings.shrink_to_fit();
+        report.findings.iter_mut().for_each(|finding| finding.evidence = Box::default());
+        let mut fsync = self.last.take().map(|last| last.fsync).unwrap_or_default();
+        fsync.add_report(&report, checked_at.as_second());
+        self.last.replace(Some(LastResult { report, checked_at, fsync }));
+    }
+}
+
+fn draw_metrics(cluster: ClusterReport, began: Timestamp, deadline: Deadline) -> (CheckReport, Bytes) {
+    let report = CheckReport::new(began, deadline.elapsed_ms() as u64, vec![cluster]);
+    let metrics = Page::draw(Style::FILE, |page| write_prometheus(&report, page)).unwrap_or_default();
+    (report, metrics.into())
+}
+
+pub(super) fn describe_timeout() -> Failure {
+    Failure::failed("the check did not end within the scrape timeout")
+        .hint("raise scrape_timeout in Prometheus")
+}

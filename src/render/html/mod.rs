@@ -1,0 +1,207 @@
+//! The status page, of `quorate serve` and of `check -o html`. It needs no other file, and shows everything without its script.
+
+mod cluster;
+mod fleet;
+mod plot;
+
+use super::Page;
+use super::text::escape;
+use crate::checks::ClusterVerdict;
+use crate::format::base64::encode_base64;
+use crate::report::fsync_history::FsyncHistory;
+use crate::report::{CheckReport, ClusterReport, format_rfc3339};
+use crate::runbook;
+use crate::value::format_count;
+use jiff::Timestamp;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+
+const STYLE: &str = include_str!("page.css");
+const SCRIPT: &str = include_str!("page.js");
+
+/// Prometheus forgets a series after this time too.
+const STALE_SECONDS: i64 = 300;
+
+/// One cluster with its last result.
+pub struct ClusterView<'a> {
+    pub report: &'a ClusterReport,
+    pub checked_at: Timestamp,
+    pub fsync: Option<&'a FsyncHistory>,
+}
+
+pub struct StatusPage<'a> {
+    pub now: Timestamp,
+    /// Whether `quorate serve` shows it: it then has links to other pages, and loads itself again.
+    pub is_served: bool,
+    /// Whether the clusters are shown in full below the table.
+    pub has_details: bool,
+    /// Troubles of the exporter itself.
+    pub notices: Vec<String>,
+    pub clusters: Vec<ClusterView<'a>>,
+    /// Names of the clusters without a result.
+    pub unchecked: Vec<&'a str>,
+}
+
+impl StatusPage<'_> {
+    fn is_stale(&self, cluster: &ClusterView<'_>) -> bool {
+        self.is_served && self.now.duration_since(cluster.checked_at).as_secs() > STALE_SECONDS
+    }
+
+    /// An old "ok" says nothing about now.
+    fn find_verdict(&self, cluster: &ClusterView<'_>) -> ClusterVerdict {
+        if self.is_stale(cluster) {
+            cluster.report.worst.max(ClusterVerdict::Unknown)
+        } else {
+            cluster.report.worst
+        }
+    }
+
+    /// The script keeps the age current.
+    fn draw_age(&self, moment: Timestamp, is_data: bool) -> Markup {
+        let text = match self.is_served {
+            true => format_age(self.now.duration_since(moment).as_secs()),
+            false => moment.strftime("%Y-%m-%d %H:%M UTC").to_string(),
+        };
+        let exact = format_rfc3339(moment);
+        html! { time datetime=(exact) title=(exact) data-stale=[is_data.then_some(STALE_SECONDS)] { (text) } }
+    }
+
+    pub fn draw_fleet(mut self) -> String {
+        let mut clusters = std::mem::take(&mut self.clusters);
+        clusters.sort_by_key(|cluster| {
+            let quorum = &cluster.report.quorum;
+            let missing = quorum.voters.saturating_sub(quorum.serving);
+            std::cmp::Reverse((self.find_verdict(cluster), !quorum.state.is_serving(), missing))
+        });
+        self.clusters = clusters;
+        let worst = self.clusters.first().map_or("unknown", |cluster| self.find_verdict(cluster).name());
+        let content = html! {
+            (fleet::draw_summary(&self))
+            (fleet::draw_table(&self))
+            @if self.has_details {
+                @for (number, cluster) in self.clusters.iter().enumerate() { (cluster::draw_cluster(&self, cluster, number)) }
+            }
+            @if !self.is_served { (self.draw_named_runbooks()) }
+        };
+        let filter = html! { input #filter type="search" placeholder="Filter: name, verdict, check" aria-label="Filter" hidden; };
+        self.draw_frame(&format!("quorate: {worst}"), &filter, &content)
+    }
+
+    /// The page of its first cluster alone.
+    pub fn draw_single(self) -> String {
+        let name = self.clusters.first().map(|cluster| escape(&cluster.report.name)).unwrap_or_default();
+        let content = html! { @for cluster in &self.clusters { (cluster::draw_cluster(&self, cluster, 0)) } };
+        self.draw_frame(&format!("quorate: {name}"), &html! { a href="./" { "All clusters" } }, &content)
+    }
+
+    fn draw_frame(&self, title: &str, tools: &Markup, content: &Markup) -> String {
+        let body = html! {
+            header { h1 { "quorate" } (tools) }
+            p #offline .notice role="alert" hidden { "quorate does not answer. This page is not up to date." }
+            main data-now=[self.is_served.then(|| format_rfc3339(self.now))] {
+                @for notice in &self.notices { p.notice role="alert" { (escape(notice)) } }
+                (content)
+            }
+            script { (PreEscaped(SCRIPT)) }
+        };
+        draw_document(title, &body)
+    }
+
+    fn draw_named_runbooks(&self) -> Markup {
+        let findings = self.clusters.iter().flat_map(|cluster| &cluster.report.findings);
+        let names: BTreeSet<&str> = findings.filter_map(|finding| finding.runbook).collect();
+        html! {
+            @if !names.is_empty() { h2 { "Runbooks" } }
+            @for page in names.into_iter().filter_map(runbook::find_runbook) {
+                details.runbook {
+                    summary { (page.title()) }
+                    div id={ "runbook-" (page.name) } { (draw_markdown(page.text.split_once('\n').unwrap_or_default().1)) }
+                }
+            }
+        }
+    }
+}
+
+pub(super) fn write_html(report: &CheckReport, page: &mut Page) {
+    let checked_at = report.taken_at.parse().unwrap_or_default();
+    let part = report
+        .shard
+        .iter()
+        .map(|shard| format!("This is only shard {}/{} of the fleet.", shard.index, shard.count));
+    let status = StatusPage {
+        now: checked_at,
+        is_served: false,
+        has_details: true,
+        notices: part
+            .chain(report.replayed.then(|| "This is a replay of recorded facts.".to_owned()))
+            .collect(),
+        clusters: report
+            .clusters
+            .iter()
+            .map(|report| ClusterView { report, checked_at, fsync: None })
+            .collect(),
+        unchecked: Vec::new(),
+    };
+    writeln!(page, "{}", status.draw_fleet());
+}
+
+/// For the path `/runbooks/NAME`.
+pub fn draw_runbook(page: &runbook::Page) -> String {
+    let body = html! {
+        header { a href="../" { "All clusters" } }
+        main.runbook { (draw_markdown(page.text)) }
+    };
+    draw_document(page.title(), &body)
+}
+
+/// The policy lets nothing run or load but the page's own style and script.
+fn draw_document(title: &str, body: &Markup) -> String {
+    let [style, script] = [STYLE, SCRIPT].map(|text| encode_base64(&Sha256::digest(text)));
+    let policy = format!(
+        "default-src 'none'; style-src 'sha256-{style}'; script-src 'sha256-{script}'; connect-src 'self'; img-src data:; base-uri 'none'"
+    );
+    let document = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta http-equiv="Content-Security-Policy" content=(policy);
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                link rel="icon" href="data:,";
+                title { (title) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body { (body) }
+        }
+    };
+    document.into_string()
+}
+
+/// Only for built-in pages. Their links lead to files of the repository, and become text.
+fn draw_markdown(text: &'static str) -> Markup {
+    let events = Parser::new_ext(text, Options::ENABLE_TABLES).filter_map(|event| match event {
+        Event::Start(Tag::Link { .. }) | Event::End(TagEnd::Link) => None,
+        Event::Html(text) | Event::InlineHtml(text) => Some(Event::Text(text)),
+        event => Some(event),
+    });
+    let mut markup = String::new();
+    pulldown_cmark::html::push_html(&mut markup, events);
+    PreEscaped(markup)
+}
+
+/// As page.js writes it.
+fn format_age(seconds: i64) -> String {
+    match seconds {
+        ..-60 => "in the future".to_owned(),
+        -60..120 => format!("{} s ago", seconds.max(0)),
+        120..7200 => format!("{} min ago", seconds / 60),
+        7200..172_800 => format!("{} h ago", seconds / 3600),
+        _ => format!("{} ago", format_count(seconds / 86_400, "day")),
+    }
+}
+
+fn draw_badge(word: &str) -> Markup {
+    html! { span class={ "badge " (word) } { (word) } }
+}
