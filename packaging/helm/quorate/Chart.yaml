@@ -1,0 +1,7 @@
+apiVersion: v2
+name: quorate
+description: Exporter, status page and backups for etcd, ZooKeeper and Consul
+type: application
+version: 0.2.0
+appVersion: 0.2.0
+kubeVersion: ">=1.27.0-0"

@@ -1,0 +1,54 @@
+{{- define "quorate.name" -}}
+{{ contains "quorate" .Release.Name | ternary .Release.Name (printf "%s-quorate" .Release.Name) | trunc 40 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "quorate.selector" -}}
+app.kubernetes.io/name: quorate
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "quorate.labels" -}}
+{{ include "quorate.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* What all pods have. It meets the Pod Security Standard `restricted`. */}}
+{{- define "quorate.pod" -}}
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* It ends inside `volumeMounts`. */}}
+{{- define "quorate.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+env:
+- {name: QUORATE_CONFIG, value: /etc/quorate/config/config.toml}
+- {name: XDG_STATE_HOME, value: /tmp/state}
+envFrom: {{ toJson .Values.envFrom }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+volumeMounts:
+- {name: config, mountPath: /etc/quorate/config}
+{{- if .Values.secretName }}
+- {name: secrets, mountPath: /etc/quorate/secrets}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.volumes" -}}
+- {name: config, configMap: {name: {{ include "quorate.name" . }}}}
+{{- with .Values.secretName }}
+- {name: secrets, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+{{- end }}
+{{- end }}
