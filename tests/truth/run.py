@@ -150,6 +150,7 @@ class Trial:
         if grade != "right":
             print(*[quorum["why"], *(f"{f['check']}: {f['summary']} Fix: {f.get('remedy')}" for f in failed), *cluster["unreachable"]], sep="\n    ")
         if grade == "WRONG" and standpoint == "broken-machine":
+            print("   ", *(finding for finding in cluster["findings"] if finding["check"] == "start-failure"))
             print_log(victim)
         if failed and grade not in ("WRONG", "reported"):
             if fault.before_fix and standpoint == "broken-machine":

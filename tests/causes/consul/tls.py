@@ -26,28 +26,35 @@ def pair(tls, **settings):
     return Server(1, bootstrap_expect=2, tls=issue("n1"), **settings).start(), joiner(bootstrap_expect=2, tls=tls, **settings).start()
 
 
-def wait_until_it_lasts(server, line):
-    """One line proves nothing: the server may serve after it, or the peer's port may end with 77, as that of a probe does."""
+def show_and_cure(server, line, cure):
+    """Yields a copy of the log from a moment when it ends with the fault. The server may say later that it serves."""
+    copy = ROOT / "seen.log"
 
-    def is_repeated():
-        since_serving = re.split(SERVES, server.log.read_text(errors="replace"))[-1]
-        return len(re.findall(line, re.sub(r".*from=\S+77\b.*", "", since_serving))) >= 2
+    def is_last():
+        copy.write_bytes(server.log.read_bytes())
+        since_serving = re.split(SERVES, copy.read_text(errors="replace"))[-1]
+        # A port that ends with 77 is taken for that of a probe.
+        return len(re.findall(line, re.sub(r".*from=\S+:\d+77\b.*", "", since_serving))) >= 2
 
-    wait(line, is_repeated)
-    return server.log
+    wait(line, is_last)
+    yield copy
+    cure()
+    copy.write_bytes(server.log.read_bytes())
 
 
 def reissue_for_peer(tls, line, **settings):
     server, peer = pair(tls, **settings)
-    yield wait_until_it_lasts(server, line)
-    peer.restart(tls=issue("n2")).wait_until_serving()
-    server.wait_until_serving()
+
+    def cure():
+        peer.restart(tls=issue("n2")).wait_until_serving()
+        server.wait_until_serving()
+
+    yield from show_and_cure(server, line, cure)
 
 
 def reissue_for_server(tls, line):
     _, server = pair(tls)
-    yield wait_until_it_lasts(server, line)
-    server.restart(tls=issue("n2")).wait_until_serving()
+    yield from show_and_cure(server, line, lambda: server.restart(tls=issue("n2")).wait_until_serving())
 
 
 @provokes("certificate-file")
