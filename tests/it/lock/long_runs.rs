@@ -66,7 +66,10 @@ fn renew_for_days(
         assert!(Command::new("kill").arg(holder.id().to_string()).status().expect("kill runs").success());
     }
     let ran = CommandResult::new(verb.join(" "), &holder.wait_with_output().expect("it ends")).exits(143);
-    assert!(done >= renewals && ran.stderr.lines().all(|line| line.starts_with("elected")), "{}", ran.stderr);
+    // The signal can meet a run of the job.
+    let is_expected =
+        |line: &str| line.starts_with("elected") || line == "the command failed with exit code 143";
+    assert!(done >= renewals && ran.stderr.lines().all(is_expected), "{}", ran.stderr);
     let (first, last) = (samples[0], samples[samples.len() - 1]);
     println!(
         "{} renewals: {} to {} KiB, {} to {} descriptors",
