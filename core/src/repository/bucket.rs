@@ -95,6 +95,16 @@ fn build_store(
     })
 }
 
+fn describe_bad_client(place: &str, error: &Error) -> Failure {
+    let why = crate::transport::trouble::format_error_chain(error);
+    let failure = Failure::usage(format!("{place}: {why}"));
+    match why.contains("No CA certificates") {
+        true => failure
+            .hint("install the package ca-certificates, or name a file of CA certificates in SSL_CERT_FILE"),
+        false => failure,
+    }
+}
+
 /// Without any of these, the library asks the metadata service of the machine.
 fn lacks_keys_of_s3(access: &Access) -> bool {
     let has = |name: &str| access.env.get(name).is_some_and(|value| !value.is_empty());
@@ -133,8 +143,7 @@ impl Bucket {
         crate::transport::tls::install_provider();
         let runtime = start_runtime()?;
         let build = |headers| {
-            build_store(scheme, bucket, access, headers)
-                .map_err(|error| Failure::usage(format!("{place}: {error}")))
+            build_store(scheme, bucket, access, headers).map_err(|error| describe_bad_client(place, &error))
         };
         let only_new = HeaderMap::from_iter([(http::header::IF_NONE_MATCH, HeaderValue::from_static("*"))]);
         let completer =

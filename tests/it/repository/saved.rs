@@ -62,6 +62,9 @@ fn each_failure_has_its_own_message() {
         .exits(2)
         .says(&["does not accept the access key"]);
     finish(vault.save(&cluster).env_remove("AWS_ACCESS_KEY_ID")).exits(64).says(&["there are no keys"]);
+    finish(vault.save(&cluster).envs([("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "/nonexistent")]))
+        .exits(64)
+        .says(&["No CA certificates", "SSL_CERT_FILE"]);
     save_anonymously().exits(2).says(&["may not write"]);
     let private = finish(vault.save(&cluster).args(["--encrypt-to", &vault.identity]))
         .exits(64)
