@@ -90,6 +90,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             voter.started
                 && voter.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::AddressUnknown)
         };
+        let is_hung = |voter: &&Member| {
+            voter.trouble.as_ref().is_some_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
+        };
         let is_busy = |voter: &&Member| voter.trouble.as_ref().is_some_and(Trouble::is_defragmenting);
         let busy = silent.iter().copied().filter(is_busy).map(|voter| Hazard::Removal(voter.id.clone()));
         let problem = problem.with_hazards(busy);
@@ -99,6 +102,8 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             problem.with_remedy(super::unstarted_member::LEAVE_OTHER_CLUSTER)
         } else if silent.iter().all(is_unasked) {
             problem.with_remedy(VOTER_NOT_ASKED)
+        } else if silent.iter().all(is_hung) {
+            problem.with_remedy(VOTER_HANGS)
         } else {
             problem
         });
@@ -116,6 +121,9 @@ const ASK_ALL: &str = "Give the client address of every voter, or run the check 
 const VOTER_NOT_ASKED: &str = "The missing voters could not be asked, and may be running: do not remove them. Give \
                                the client address of every voter, separated by commas or in the config file, or run \
                                the check on their machines.";
+
+const VOTER_HANGS: &str = "The missing voter accepts connections and does not answer: it may be paused, or wait for its \
+                           disk or memory. Look at its process and its log. If it stays silent, restart it on its own disk.";
 
 const MISSING_VOTER_RUNS: &str = "The missing voter is running: do not remove it, and do not empty its data directory. Check \
                                   its log, and its network to the other voters.";
@@ -141,6 +149,13 @@ mod tests {
         };
         assert!(advise(TroubleKind::AddressUnknown).contains("may be running"));
         assert!(!advise(TroubleKind::ConnectionRefused).contains("may be running"));
+    }
+
+    #[test]
+    fn a_voter_that_hangs_cannot_just_be_started() {
+        let hung = etcd_cluster(3).make_unreachable("n3", TroubleKind::NoAnswer);
+        let Outcome::Judged { problems, .. } = hung.run_check(&CHECK) else { unreachable!("a problem") };
+        assert_eq!(problems[0].remedy, Some(VOTER_HANGS));
     }
 
     #[test]
