@@ -7,16 +7,17 @@ use super::Deadline;
 use super::address::Address;
 use super::credentials::{Credentials, Recipients};
 use super::exchange::await_connection;
-use super::limits::{Budget, MAX_BODY_BYTES, MAX_TOTAL_BYTES};
+use super::limits::{Budget, MAX_TOTAL_BYTES, check_body_length};
 use super::tls::TlsMaterial;
 use super::trouble::{classify_error, format_error_chain};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Secret;
-use futures_util::StreamExt;
-use lines::LineFilter;
+use lines::PageFilter;
 use reqwest::Method;
+use reqwest::header::{ACCEPT_ENCODING, CONNECTION, CONTENT_ENCODING};
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::io::AsyncReadExt;
 
@@ -37,8 +38,9 @@ pub struct HttpClient {
     proxy_login: Option<(Secret, Arc<Recipients>)>,
     dialer: Dialer,
     budget: Option<Budget>,
-    /// Whether a long page ends its connection, whose buffer has grown to the size of the page.
-    closes_after_page: bool,
+    /// Whether a long page ends its connection. The buffer of a connection grows to the size of an answer and stays so: a client
+    /// that lasts sets this once a page has come uncompressed.
+    closes_after_page: Option<Arc<AtomicBool>>,
 }
 
 /// The URL of a request with a route names the route, so each address needs a client that verifies its own name.
@@ -104,7 +106,7 @@ impl HttpClient {
             routed: None,
             dialer: Dialer::default(),
             budget: None,
-            closes_after_page: false,
+            closes_after_page: None,
         }
     }
 
@@ -141,7 +143,10 @@ impl HttpClient {
 
     /// It keeps few connections, because a process has one for each cluster. Each observation takes [`Self::with_new_budget`].
     pub fn for_many_observations(credentials: &Credentials) -> Result<HttpClient, Trouble> {
-        Ok(HttpClient { closes_after_page: true, ..HttpClient::with_idle_limit(credentials, 1)? })
+        Ok(HttpClient {
+            closes_after_page: Some(Arc::default()),
+            ..HttpClient::with_idle_limit(credentials, 1)?
+        })
     }
 
     #[must_use]
@@ -198,7 +203,7 @@ impl HttpClient {
 
     /// No HTTP status is an error.
     pub async fn get(&self, url: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
-        self.send(self.request(Method::GET, url)?, append, deadline).await
+        self.send(self.request(Method::GET, url)?, deadline).await
     }
 
     /// The header may hold a secret. No HTTP status is an error.
@@ -209,7 +214,7 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let request = add_secret_header(self.request(Method::GET, url)?, header)?;
-        self.send(request, append, deadline).await
+        self.send(request, deadline).await
     }
 
     /// For data that goes to disk: its length is not limited here. Ends when the headers have come. The header may hold a secret.
@@ -230,7 +235,7 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let request = add_secret_header(self.request(Method::PUT, url)?.body(body.to_vec()), header)?;
-        self.send(request, append, deadline).await
+        self.send(request, deadline).await
     }
 
     /// The body is a file, which is not held in memory. The header may hold a secret. No HTTP status is an error.
@@ -248,7 +253,7 @@ impl HttpClient {
             Ok::<_, std::io::Error>((count > 0).then_some((piece, file)))
         });
         let request = self.request(Method::PUT, url)?.body(reqwest::Body::wrap_stream(pieces));
-        self.send(add_secret_header(request, header)?, append, deadline).await
+        self.send(add_secret_header(request, header)?, deadline).await
     }
 
     /// The header may hold a secret. No HTTP status is an error.
@@ -260,7 +265,7 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let request = add_secret_header(self.request(Method::POST, url)?.body(body.to_vec()), header)?;
-        self.send(request, append, deadline).await
+        self.send(request, deadline).await
     }
 
     /// The header may hold a secret. No HTTP status is an error.
@@ -271,25 +276,33 @@ impl HttpClient {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let request = add_secret_header(self.request(Method::DELETE, url)?, header)?;
-        self.send(request, append, deadline).await
+        self.send(request, deadline).await
     }
 
     /// Keeps only the wanted lines while the page arrives: nine tenths of a metrics page are not used. `wanted` gets a line without
-    /// its line break.
+    /// its line break. Compressed, such a page has a fourteenth of its size.
     pub async fn get_matching_lines(
         &self,
         url: &str,
-        wanted: impl Fn(&[u8]) -> bool,
+        wanted: fn(&[u8]) -> bool,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let mut lines = LineFilter { begun: Vec::new(), wanted };
-        let mut request = self.request(Method::GET, url)?;
-        if self.closes_after_page {
-            request = request.header(reqwest::header::CONNECTION, "close");
+        let mut request = self.request(Method::GET, url)?.header(ACCEPT_ENCODING, "gzip");
+        if self.closes_after_page.as_ref().is_some_and(|closes| closes.load(Ordering::Relaxed)) {
+            request = request.header(CONNECTION, "close");
         }
-        let mut answer = self.send(request, |piece, body| lines.push(piece, body), deadline).await?;
-        lines.finish(&mut answer.body);
-        Ok(answer)
+        let request = self.check_route(request, deadline).await?;
+        let read = async {
+            let response = request.send().await.map_err(|error| classify_http_error(&error))?;
+            let is_compressed = response.headers().get(CONTENT_ENCODING).is_some_and(|name| name == "gzip");
+            if let Some(closes) = self.closes_after_page.as_ref().filter(|_| response.status() == 200) {
+                closes.store(!is_compressed, Ordering::Relaxed);
+            }
+            let mut page = PageFilter::new(wanted, is_compressed, self.budget.clone());
+            let head = read_pieces(response, |piece| page.push(piece)).await?;
+            Ok(HttpResponse { body: page.finish()?, ..head })
+        };
+        deadline.run(read).await.unwrap_or_else(describe_silence)
     }
 
     /// Any status but 200 is an error.
@@ -304,7 +317,7 @@ impl HttpClient {
         body: &serde_json::Value,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        self.send(self.request(Method::POST, url)?.json(body), append, deadline).await
+        self.send(self.request(Method::POST, url)?.json(body), deadline).await
     }
 
     async fn check_route(
@@ -323,12 +336,14 @@ impl HttpClient {
     async fn send(
         &self,
         request: reqwest::RequestBuilder,
-        keep: impl FnMut(&[u8], &mut Vec<u8>),
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let request = self.check_route(request, deadline).await?;
-        let answer = deadline.run(fetch_response(request, keep, self.budget.as_ref())).await;
-        answer.unwrap_or_else(|| Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")))
+        let read = async {
+            let response = request.send().await.map_err(|error| classify_http_error(&error))?;
+            read_response(response, self.budget.as_ref()).await
+        };
+        deadline.run(read).await.unwrap_or_else(describe_silence)
     }
 }
 
@@ -361,13 +376,15 @@ impl HttpStream {
 
     /// The whole answer, within the limits of any other.
     pub async fn read_all(self, deadline: Deadline) -> Result<HttpResponse, Trouble> {
-        let answer = deadline.run(read_response(self.response, append, self.budget.as_ref())).await;
-        answer.unwrap_or_else(|| Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")))
+        deadline
+            .run(read_response(self.response, self.budget.as_ref()))
+            .await
+            .unwrap_or_else(describe_silence)
     }
 }
 
-fn append(piece: &[u8], body: &mut Vec<u8>) {
-    body.extend_from_slice(piece);
+fn describe_silence() -> Result<HttpResponse, Trouble> {
+    Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline"))
 }
 
 fn build_client(
@@ -402,41 +419,33 @@ fn add_secret_header(
     Ok(request.header(name, value))
 }
 
-async fn fetch_response(
-    request: reqwest::RequestBuilder,
-    keep: impl FnMut(&[u8], &mut Vec<u8>),
-    budget: Option<&Budget>,
-) -> Result<HttpResponse, Trouble> {
-    let response = request.send().await.map_err(|error| classify_http_error(&error))?;
-    read_response(response, keep, budget).await
-}
-
 async fn read_response(
     response: reqwest::Response,
-    mut keep: impl FnMut(&[u8], &mut Vec<u8>),
     budget: Option<&Budget>,
 ) -> Result<HttpResponse, Trouble> {
-    let status = response.status().as_u16();
-    let headers = response.headers().clone();
     let mut body = Vec::new();
+    let keep = |piece: &[u8]| {
+        budget.iter().try_for_each(|budget| budget.take(piece.len()))?;
+        body.extend_from_slice(piece);
+        Ok(())
+    };
+    let head = read_pieces(response, keep).await?;
+    Ok(HttpResponse { body, ..head })
+}
+
+/// Returns the answer without its body.
+async fn read_pieces(
+    mut response: reqwest::Response,
+    mut on_piece: impl FnMut(&[u8]) -> Result<(), Trouble>,
+) -> Result<HttpResponse, Trouble> {
     let mut received = 0;
-    let mut stream = response.bytes_stream();
-    while let Some(piece) = stream.next().await {
-        let piece = piece.map_err(|error| classify_http_error(&error))?;
+    while let Some(piece) = response.chunk().await.map_err(|error| classify_http_error(&error))? {
         received += piece.len();
-        if received > MAX_BODY_BYTES {
-            return Err(Trouble::new(
-                TroubleKind::Garbage,
-                format!("the answer is longer than {MAX_BODY_BYTES} bytes"),
-            ));
-        }
-        let kept = body.len();
-        keep(&piece, &mut body);
-        if let Some(budget) = budget {
-            budget.take(body.len() - kept)?;
-        }
+        check_body_length(received)?;
+        on_piece(&piece)?;
     }
-    Ok(HttpResponse { status, headers, body })
+    let headers = std::mem::take(response.headers_mut());
+    Ok(HttpResponse { status: response.status().as_u16(), headers, body: Vec::new() })
 }
 
 fn classify_http_error(error: &reqwest::Error) -> Trouble {

@@ -21,6 +21,13 @@ pub const MAX_TOTAL_BYTES: usize = 128 << 20;
 /// Longest frame of ZooKeeper's protocol, in bytes: its own default (jute.maxbuffer).
 pub const MAX_ZOOKEEPER_FRAME_BYTES: usize = 1 << 20;
 
+pub(super) fn check_body_length(bytes: usize) -> Result<(), Trouble> {
+    if bytes <= MAX_BODY_BYTES {
+        return Ok(());
+    }
+    Err(Trouble::new(TroubleKind::Garbage, format!("the answer is longer than {MAX_BODY_BYTES} bytes")))
+}
+
 /// A list beyond the limits is not used at all: a part of it would give a wrong quorum.
 pub fn check_member_list(members: usize, addresses: usize) -> Result<(), Trouble> {
     let refused = |count: usize, what: &str, limit: usize| {

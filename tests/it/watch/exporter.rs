@@ -95,6 +95,34 @@ fn it_logs_in_once_only_reads_and_takes_a_new_password() {
     }
 }
 
+/// Over TLS, each new one is a handshake.
+#[test]
+fn later_probes_of_etcd_use_the_same_connections() {
+    let cluster = Cluster::etcd("3.6.16", 1);
+    let exporter = Exporter::start(&cluster.home, &write_config(&cluster, ""), &[]);
+    let client_port =
+        cluster.endpoints()[0].rsplit(':').next().expect("a port").parse::<u16>().expect("a port");
+    let probe = || {
+        exporter.wait_for_state("etcd", "healthy");
+        let process = Path::new("/proc").join(exporter.process.pid().to_string());
+        let links = std::fs::read_dir(process.join("fd")).expect("it runs").flatten();
+        let own: BTreeSet<PathBuf> = links.filter_map(|link| link.path().read_link().ok()).collect();
+        let table = std::fs::read_to_string(process.join("net/tcp")).expect("readable");
+        // proc_net(5): the remote address, and the inode.
+        let rows = table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>());
+        let to_member = rows.filter(|row| row[2].ends_with(&format!(":{client_port:04X}")));
+        to_member
+            .map(|row| PathBuf::from(format!("socket:[{}]", row[9])))
+            .filter(|socket| own.contains(socket))
+            .collect::<BTreeSet<_>>()
+    };
+    // One for gRPC, and one for pages.
+    wait("a probe keeps its connections", || {
+        let before = probe();
+        before.len() == 2 && probe() == before
+    });
+}
+
 #[test]
 fn fsync_latency_is_that_since_an_earlier_probe() {
     let cluster = Cluster::etcd("3.6.16", 1);

@@ -6,9 +6,15 @@ use crate::backend::{ObserveOptions, clock};
 use crate::facts::{ClockOffset, EtcdMetrics, EtcdStatus, EtcdVars, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::http::{HttpClient, HttpResponse};
+use futures_util::future::maybe_done;
+use std::pin::pin;
+use std::time::Duration;
 
-/// Metrics, variables, versions and clock of the member at `url`. The server takes longest for the metrics, so the
-/// variables have a connection of their own. `/version` is read only if the metrics lack the versions.
+/// So long the variables wait for the connection of the metrics, for which the server takes longest. Then they open
+/// their own: a page that hangs must not cost the other.
+const SHARED_CONNECTION_WAIT: Duration = Duration::from_millis(100);
+
+/// Metrics, variables, versions and clock of the member at `url`. `/version` is read only if the metrics lack the versions.
 ///
 /// `metrics_url`: the address that the config file declares for the metrics. With `--listen-client-http-urls` it serves the
 /// other pages too, and the client port serves none; with `--listen-metrics-urls` they stay at the client port.
@@ -22,8 +28,10 @@ pub(super) async fn query_pages(
     let Some(http) = http else { return MemberDetails::default() };
     let urls = metrics_url.iter().map(String::as_str).chain([url]).collect();
     let pages = PageReader { http, options, deadline, urls };
-    let ((metrics, metrics_url), (vars, clock)) =
-        futures_util::future::join(pages.read_metrics(), pages.read_variables()).await;
+    let mut metrics = pin!(maybe_done(pages.read_metrics()));
+    deadline.limited_to(SHARED_CONNECTION_WAIT.min(deadline.remaining() / 10)).run(&mut metrics).await;
+    let ((), (vars, clock)) = futures_util::future::join(&mut metrics, pages.read_variables()).await;
+    let (metrics, metrics_url) = metrics.take_output().unwrap_or_default();
     let versions = match metrics.known().and_then(|metrics| metrics.versions.clone()) {
         Some(versions) => Observed::Known(versions),
         None => {
@@ -137,5 +145,48 @@ pub(super) fn explain_missing_page(trouble: Trouble) -> Trouble {
     match trouble.kind {
         TroubleKind::EmptyReply | TroubleKind::Garbage => Trouble::new(TroubleKind::ServerError, NO_PAGES),
         _ => trouble,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::transport::tls::{TlsMaterial, install_provider};
+    use std::io::{Read, Write};
+
+    /// Returns its URL. It never answers the request for `hanging`.
+    fn serve_pages(hanging: &'static str) -> String {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("an address"));
+        let serve = move |mut client: std::net::TcpStream| {
+            let mut request = [0; 4096];
+            while let Ok(length @ 1..) = client.read(&mut request) {
+                let request = String::from_utf8_lossy(&request[..length]);
+                let page = if request.contains("/metrics") { "process_start_time_seconds 1\n" } else { "{}" };
+                if !request.contains(hanging) {
+                    let _ = write!(client, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{page}", page.len());
+                }
+            }
+        };
+        std::thread::spawn(move || {
+            listener.incoming().flatten().for_each(|client| drop(std::thread::spawn(move || serve(client))))
+        });
+        url
+    }
+
+    #[tokio::test]
+    async fn a_page_that_hangs_does_not_cost_the_other() {
+        install_provider();
+        let http = HttpClient::new(&TlsMaterial::anonymous()).expect("a client");
+        let (timeout, now) = (Duration::from_secs(5), jiff::Timestamp::UNIX_EPOCH);
+        let options =
+            ObserveOptions { timeout, deep: false, for_checks: true, window: None, state_dir: None, now };
+        let read = async |hanging| {
+            let pages =
+                query_pages(&serve_pages(hanging), None, Some(&http), &options, Deadline::after(timeout))
+                    .await;
+            (pages.vars.known().is_some(), pages.metrics.known().is_some())
+        };
+        assert_eq!(tokio::join!(read("/debug/vars"), read("/metrics")), ((false, true), (true, false)));
     }
 }

@@ -1,6 +1,7 @@
 use super::*;
 use crate::facts::BackendKind;
 use crate::target::Target;
+use crate::transport::limits::MAX_BODY_BYTES;
 use std::io::{Read, Write};
 use std::time::Duration;
 
@@ -50,18 +51,5 @@ async fn only_the_client_of_an_observation_can_be_used_up() {
             client.get(&url, deadline).await.expect("within the limit");
         }
         assert_eq!(client.get(&url, deadline).await.is_ok(), lasts);
-    }
-}
-
-#[test]
-fn lines_are_the_same_however_the_answer_is_cut() {
-    let page = b"keep one\ndrop\nkeep two\n\nkeep three";
-    for cut in 0..page.len() {
-        let mut lines = LineFilter { begun: Vec::new(), wanted: |line: &[u8]| line.starts_with(b"keep") };
-        let mut body = Vec::new();
-        lines.push(&page[..cut], &mut body);
-        lines.push(&page[cut..], &mut body);
-        lines.finish(&mut body);
-        assert_eq!(String::from_utf8_lossy(&body), "keep one\nkeep two\nkeep three\n", "cut at {cut}");
     }
 }
