@@ -57,7 +57,8 @@ pub(super) struct ServeArgs {
     max_connected: u16,
     /// Longest life of connections to a healthy cluster
     ///
-    /// Its listeners, their certificates, its gossip keys and the encryption of its secrets are read again only then.
+    /// Its listeners, their certificates, its gossip keys, whether etcd asks for a login, and the encryption of its secrets are read
+    /// again only then.
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     refresh: Duration,
 }

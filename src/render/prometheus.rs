@@ -11,8 +11,8 @@ use jiff::Timestamp;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// The samples of a gauge by their labels. If a series occurs twice, the worse value is kept.
-type Samples = BTreeMap<Vec<(&'static str, String)>, f64>;
+/// The samples of a gauge by the text of their labels. If a series occurs twice, the worse value is kept.
+type Samples = BTreeMap<String, f64>;
 
 /// Longest label value, in characters: a server may call itself anything.
 const MAX_LABEL_CHARS: usize = 128;
@@ -79,15 +79,15 @@ fn write_checks(clusters: &[ClusterReport], page: &mut Page) {
     let mut waived = Samples::new();
     for cluster in clusters {
         for case in group_cases(&cluster.findings) {
-            let labels = |labels: &[(&'static str, &str)]| sample_labels(cluster, labels);
             let Some(worst) = case.worst_finding() else { continue };
-            let key = labels(&[("check", case.check), ("member", case.member.unwrap_or_default())]);
-            let value = status.entry(key.clone()).or_insert(0.0);
+            let key =
+                sample_labels(cluster, &[("check", case.check), ("member", case.member.unwrap_or_default())]);
+            if finding_rank(worst) == 1 {
+                waived.insert(key.clone(), 1.0);
+            }
+            let value = status.entry(key).or_insert(0.0);
             if value_rank(status_value(worst)) > value_rank(*value) {
                 *value = status_value(worst);
-            }
-            if finding_rank(worst) == 1 {
-                waived.insert(key, 1.0);
             }
         }
     }
@@ -185,13 +185,17 @@ fn write_members(clusters: &[ClusterReport], page: &mut Page) {
     )
 }
 
-fn sample_labels(cluster: &ClusterReport, labels: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
+fn sample_labels(cluster: &ClusterReport, labels: &[(&str, &str)]) -> String {
     let cluster = [("cluster", cluster.name.as_str()), ("backend", cluster.backend)];
-    let short = |text: &str| match escape(text) {
-        text if text.len() <= MAX_LABEL_CHARS => text,
-        text => text.chars().take(MAX_LABEL_CHARS).collect(),
-    };
-    cluster.iter().chain(labels).map(|(name, value)| (*name, short(value))).collect()
+    let mut text = String::with_capacity(MAX_LABEL_CHARS);
+    for (name, value) in cluster.iter().chain(labels) {
+        let value = match escape(value) {
+            value if value.len() <= MAX_LABEL_CHARS => value,
+            value => value.chars().take(MAX_LABEL_CHARS).collect(),
+        };
+        text.extend([if text.is_empty() { "" } else { "," }, name, "=\"", &escape_label_value(&value), "\""]);
+    }
+    text
 }
 
 /// One metric; nothing at all when it has no sample.
@@ -201,11 +205,7 @@ fn write_gauge(name: &str, help: &str, samples: Samples, page: &mut Page) {
     }
     writeln!(page, "# HELP {name} {help}\n# TYPE {name} gauge");
     for (labels, value) in samples {
-        write!(page, "{name}");
-        for (at, (label, text)) in labels.iter().enumerate() {
-            write!(page, "{}{label}=\"{}\"", if at == 0 { '{' } else { ',' }, escape_label_value(text));
-        }
-        writeln!(page, "{} {value}", if labels.is_empty() { "" } else { "}" });
+        writeln!(page, "{name}{{{labels}}} {value}");
     }
 }
 

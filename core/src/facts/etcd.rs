@@ -318,15 +318,15 @@ impl EtcdVars {
             let Some(rest) = argument.strip_prefix("--").or_else(|| argument.strip_prefix('-')) else {
                 continue;
             };
-            match rest.split_once('=') {
-                Some((key, value)) if key == name => found = Some(value),
-                None if rest == name => {
+            match rest.strip_prefix(name) {
+                Some("") => {
                     found = match arguments.peek() {
                         Some(next) if !next.starts_with('-') => Some(next.as_str()),
                         _ => Some("true"),
                     }
                 }
-                _ => {}
+                Some(after) => found = after.strip_prefix('=').or(found),
+                None => {}
             }
         }
         found

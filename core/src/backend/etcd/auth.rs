@@ -24,7 +24,10 @@ pub(super) async fn is_auth_enabled(
     let (Ok(_), Some(client)) = (&status.answer, &status.client) else {
         return Observed::unknown("the member did not answer");
     };
-    if etcd.connection.credentials.client_certificate().is_some() {
+    let probe = async || {
+        if etcd.connection.credentials.client_certificate().is_none() {
+            return probe_auth(client, deadline).await;
+        }
         // A client port that serves only gRPC has its gateway at the address of the metrics.
         let client_url = status.address.url();
         let answer = probe_auth_through_gateway(&client_url, http, deadline).await;
@@ -32,9 +35,10 @@ pub(super) async fn is_auth_enabled(
             Some(url) => probe_auth_through_gateway(&url, http, deadline).await,
             None => answer,
         }
-    } else {
-        probe_auth(client, deadline).await
-    }
+    };
+    etcd.connection
+        .reuse(&etcd.kept.auth, status.address.clone(), |answer| answer.known().is_some(), probe)
+        .await
 }
 
 /// Whether the member refused a query because it came without a login.

@@ -19,7 +19,7 @@ struct HashedMember {
     /// Whether its address receives the credentials, and whether only this member advertises it.
     rank: (bool, bool),
     revision: u64,
-    client: Client,
+    client: Arc<Client>,
     withheld: Option<Trouble>,
 }
 

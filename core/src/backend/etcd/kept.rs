@@ -4,12 +4,15 @@ use super::listeners::MemberListeners;
 use super::peer_port::PeerResponse;
 use super::{Etcd, connect};
 use crate::backend::memory::Kept;
-use crate::facts::{KubernetesStore, Trouble, TroubleKind};
+use crate::facts::{KubernetesStore, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use etcd_client::{Client, GetOptions};
+use futures_util::TryFutureExt;
+use std::sync::Arc;
 
-type KeptClients = Kept<Address, Result<Client, Trouble>>;
+/// A client has some kilobytes, and a copy of it makes one of its channel for each service.
+type KeptClients = Kept<Address, Result<Arc<Client>, Trouble>>;
 
 #[derive(Debug, Default)]
 pub(super) struct KeptState {
@@ -20,6 +23,8 @@ pub(super) struct KeptState {
     pub(super) listeners: Kept<(String, Vec<Address>), MemberListeners>,
     /// Peer ports that refuse our certificate, and log each attempt. By URL.
     pub(super) refusals: Kept<String, PeerResponse>,
+    /// Whether authentication is on. With a client certificate, the question takes a connection of its own.
+    pub(super) auth: Kept<Address, Observed<bool>>,
     pub(super) kubernetes: Kept<(), KubernetesStore>,
 }
 
@@ -36,8 +41,10 @@ impl Etcd {
         &self,
         address: &Address,
         deadline: Deadline,
-    ) -> Result<Client, Trouble> {
-        let open = || connect::connect_without_login(address, &self.connection.credentials, deadline);
+    ) -> Result<Arc<Client>, Trouble> {
+        let open = || {
+            connect::connect_without_login(address, &self.connection.credentials, deadline).map_ok(Arc::new)
+        };
         self.connection.reuse(&self.kept.clients, address.clone(), Result::is_ok, open).await
     }
 
@@ -45,17 +52,18 @@ impl Etcd {
         &self,
         address: &Address,
         deadline: Deadline,
-    ) -> Result<Client, Trouble> {
+    ) -> Result<Arc<Client>, Trouble> {
         if let Some(client) = self.find_logged_in(address)
             && !is_token_accepted(&client, deadline).await
         {
             self.kept.logged_in.remove(address);
         }
-        let open = || connect::connect_with_login(address, &self.connection.credentials, deadline);
+        let open =
+            || connect::connect_with_login(address, &self.connection.credentials, deadline).map_ok(Arc::new);
         self.connection.reuse(&self.kept.logged_in, address.clone(), Result::is_ok, open).await
     }
 
-    pub(super) fn find_logged_in(&self, address: &Address) -> Option<Client> {
+    pub(super) fn find_logged_in(&self, address: &Address) -> Option<Arc<Client>> {
         self.kept.logged_in.get(address)?.ok()
     }
 }

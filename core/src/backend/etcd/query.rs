@@ -16,6 +16,7 @@ use crate::transport::http::HttpClient;
 use etcd_client::{Client, GetOptions};
 use std::cell::Cell;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
@@ -28,7 +29,7 @@ const LOGIN_NEEDED: &str = "authentication is on: log in with --user and --passw
 pub(super) struct MemberConnection {
     pub(super) address: Address,
     pub(super) origin: EndpointOrigin,
-    client: Result<Client, Trouble>,
+    client: Result<Arc<Client>, Trouble>,
 }
 
 impl MemberConnection {
@@ -48,7 +49,7 @@ impl MemberConnection {
 #[derive(Clone, Default)]
 pub(super) struct QueryProgress {
     /// A client that may send further queries; `Some(None)` if the address did not answer.
-    client: Option<Option<Client>>,
+    client: Option<Option<Arc<Client>>>,
     /// Whether too few voters answer for any quorum.
     pub(super) hopeless: bool,
 }
@@ -157,7 +158,7 @@ async fn login_if_auth_enabled(
     address: &Address,
     client: &Client,
     deadline: Deadline,
-) -> Option<Result<Client, Trouble>> {
+) -> Option<Result<Arc<Client>, Trouble>> {
     if !etcd.connection.credentials.has_login() {
         return None;
     }

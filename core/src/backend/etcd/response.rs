@@ -7,6 +7,7 @@ use crate::facts::{
 };
 use crate::transport::address::Address;
 use etcd_client::Client;
+use std::sync::Arc;
 
 /// Status and member list of one address.
 #[derive(Clone)]
@@ -16,7 +17,7 @@ pub(super) struct MemberStatus {
     pub(super) ms: f64,
     pub(super) answer: Result<EtcdStatus, Trouble>,
     pub(super) members: Result<ListedMembers, Trouble>,
-    pub(super) client: Option<Client>,
+    pub(super) client: Option<Arc<Client>>,
     /// Whether the client had to log in.
     pub(super) logged_in: bool,
     /// Why the given login was refused, if the status was served without one.
