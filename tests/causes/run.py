@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 
 import harness
 
@@ -34,10 +35,14 @@ def provoke(args, name):
     harness.shell(f"mkdir {harness.SERVER} && mount --bind -o ro {args.server} {harness.SERVER}")
     steps = function()
     log = next(steps)
-    shown = shutil.copy(log, harness.ROOT / "provoked.txt")
+    # A line of `serves` hides a fault between peers until the server logs it again.
+    for _ in range(20):
+        shown = shutil.copy(log, harness.ROOT / "provoked.txt")
+        if found := name_causes(args.program, shown):
+            break
+        time.sleep(0.5)
     if args.keep:
-        shutil.copy(log, args.keep / f"{name}.log")
-    found = name_causes(args.program, shown)
+        shutil.copy(shown, args.keep / f"{name}.log")
     assert found[:1] == [cause], f"{found} instead of {cause}:\n{read_end(shown)}"
     assert next(steps, None) is None
     if args.keep:

@@ -126,7 +126,7 @@ def retries_used_up():
 @provokes("connection-limit")
 def one_connection_for_each_peer():
     fault = {"limits": {"rpc_max_conns_per_client": 1}}
-    yield from join_with(fault, "(?s)Synced node info.*rpc_max_conns_per_client exceeded", {"limits": None})
+    yield from join_with(fault, "(?s)(rpc_max_conns_per_client exceeded.*){3}", {"limits": None})
 
 
 @provokes("peer-unreachable")
