@@ -4,6 +4,15 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// Each tmpfs counts its inodes from 1, and on a tmpfs quorate finds locks by the inode alone (`host/locks.rs`). The locks of
+/// other tests must not look like locks on this disk.
+fn skip_inodes(disk: &Path) {
+    let slot = crate::cluster::variable("NEXTEST_TEST_GLOBAL_SLOT").and_then(|slot| slot.parse().ok());
+    for _ in 0..20_000 + slot.unwrap_or(0) * 1000 {
+        tempfile::tempfile_in(disk).expect("an inode");
+    }
+}
+
 /// Unmounted when dropped.
 pub(crate) struct SmallDisk {
     pub(crate) path: PathBuf,
@@ -16,6 +25,7 @@ impl SmallDisk {
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", &format!("size={size}"), "tmpfs"]).arg(path);
         assert!(mount.status().expect("mount runs").success(), "cannot mount {}", path.display());
+        skip_inodes(path);
         SmallDisk { path: path.to_owned() }
     }
 
