@@ -30,6 +30,9 @@ const EFFECT_RECHECK_LIMIT: Duration = Duration::from_secs(15);
 /// How long a condition that cannot be checked is checked again before the run stops: a busy machine answers late.
 const CHECK_RETRY_LIMIT: Duration = Duration::from_secs(8);
 
+/// How long a precondition that can lapse is waited for: an election, and a look at all members after it.
+const LAPSE_LIMIT: Duration = Duration::from_secs(15);
+
 /// How long to wait for a command that a killed run left running.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -264,7 +267,15 @@ impl Executor<'_> {
     }
 
     async fn check_preconditions(&self, step: &Step) -> Result<(), ExecutionError> {
-        match self.find_unmet(step, &step.pre).await? {
+        let patience = Deadline::after(LAPSE_LIMIT);
+        let mut unmet = self.find_unmet(step, &step.pre).await?;
+        // After a wait all are checked again: those that held may have ended meanwhile.
+        while unmet.as_ref().is_some_and(|unmet| unmet.can_lapse)
+            && self.driver.wait_for_retry(patience).await
+        {
+            unmet = self.find_unmet(step, &step.pre).await?;
+        }
+        match unmet {
             Some(Unmet { why, outdates_plan: true, .. }) => {
                 Err(ExecutionError::Outdated { step: step.id.clone(), why })
             }
@@ -468,7 +479,8 @@ impl Executor<'_> {
                 CheckResult::Yes => {}
                 CheckResult::No(why) => {
                     let outdates_plan = condition.condition().outdates_plan();
-                    return Ok(Some(Unmet { what: what(), why, outdates_plan }));
+                    let can_lapse = condition.condition().can_lapse();
+                    return Ok(Some(Unmet { what: what(), why, outdates_plan, can_lapse }));
                 }
                 CheckResult::Unknown(why) => {
                     return Err(ExecutionError::CannotSee { step: step.id.clone(), what: what(), why });
@@ -489,4 +501,5 @@ struct Unmet {
     what: String,
     why: String,
     outdates_plan: bool,
+    can_lapse: bool,
 }

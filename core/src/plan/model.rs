@@ -6,7 +6,7 @@ use super::executor::{CheckResult, Driver};
 pub(crate) use super::journal::MemoryStorage;
 use super::part::join_part;
 use super::run_files::{RunFiles, data_names, group_by_run};
-use super::{AnyCondition, AnyOperation, Plan, Resource};
+use super::{AnyCondition, AnyOperation, EtcdCondition, Plan, Resource};
 use crate::consent::{Consent, ConsentRequest};
 use crate::deadline::Deadline;
 use crate::facts::BackendKind;
@@ -222,6 +222,8 @@ pub(crate) struct ModelDriver {
     pub(crate) fault: Option<Fault>,
     /// The number of the look from which on its condition cannot be seen.
     pub(crate) blind_from: Option<usize>,
+    /// The number of the one look at which members that serve do not answer in time.
+    pub(crate) late_at: Option<usize>,
     /// After how many actions another operator does something, before the next look.
     pub(crate) other: Cell<Option<(usize, OtherOperator)>>,
     /// Actions that hurt a cluster that served.
@@ -238,6 +240,7 @@ impl ModelDriver {
             state: RefCell::new(state),
             fault,
             blind_from: None,
+            late_at: None,
             other: Cell::new(None),
             harm: RefCell::default(),
             unseen: RefCell::new(None),
@@ -250,6 +253,10 @@ impl ModelDriver {
     /// Actions since a condition could not be seen; `None` when all could.
     pub(crate) fn actions_since_blind(&self) -> Option<usize> {
         self.unseen.borrow().as_ref().map(|_| self.acted.get() - self.acted_unseen.get())
+    }
+
+    pub(crate) fn look_count(&self) -> usize {
+        self.looked.get()
     }
 
     /// Actions carried out or lost so far.
@@ -273,7 +280,10 @@ impl Driver for ModelDriver {
             *self.unseen.borrow_mut() = Some(condition.clone());
             self.acted_unseen.set(self.acted.get());
         }
+        let is_about_serving =
+            matches!(condition, AnyCondition::Etcd(EtcdCondition::Serves(_)) | AnyCondition::QuorumServes(_));
         match &*self.unseen.borrow() {
+            _ if is_about_serving && self.late_at == Some(number) => CheckResult::No("it is late".into()),
             Some(unseen) if unseen == condition => CheckResult::Unknown("no answer".into()),
             _ if condition.condition().holds_in(&self.state.borrow()) => CheckResult::Yes,
             _ => CheckResult::No("it is not".into()),
@@ -298,7 +308,8 @@ impl Driver for ModelDriver {
         CheckResult::Yes
     }
 
+    /// Waiting changes nothing in a model, except after a late answer.
     async fn wait_for_retry(&self, _: Deadline) -> bool {
-        false
+        self.late_at.is_some_and(|number| self.looked.get() == number + 1)
     }
 }

@@ -91,6 +91,21 @@ fn a_lost_request_or_answer_at_any_call_ends_the_same() {
 }
 
 #[test]
+fn one_late_answer_of_a_member_that_serves_does_not_stop_the_run() {
+    let layout = SampleLayout::Whole;
+    let plan = layout.plan();
+    let undisturbed = ModelDriver::new(layout.stuck_cluster(), None);
+    run_plan(&plan, &undisturbed, &MemoryStorage::default()).expect("recovers");
+    for number in 0..undisturbed.look_count() {
+        let mut model = ModelDriver::new(layout.stuck_cluster(), None);
+        model.late_at = Some(number);
+        let ended = run_plan(&plan, &model, &MemoryStorage::default());
+        assert!(ended.is_ok(), "look {number}: {ended:?}");
+        assert_eq!(model.state, undisturbed.state, "look {number}");
+    }
+}
+
+#[test]
 fn a_journal_cut_at_any_byte_ends_the_same() {
     let layout = SampleLayout::Whole;
     let (wanted, storage, _) = run_undisturbed(layout);

@@ -128,6 +128,11 @@ pub trait Condition {
         false
     }
 
+    /// Whether an election or a late answer makes it false for a moment. As a precondition, it is then waited for.
+    fn can_lapse(&self) -> bool {
+        false
+    }
+
     /// The error says why it cannot be seen.
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String>;
 

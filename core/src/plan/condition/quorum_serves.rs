@@ -24,6 +24,10 @@ impl Condition for QuorumServes {
         Scope::AnyHost
     }
 
+    fn can_lapse(&self) -> bool {
+        true
+    }
+
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
         let facts = driver.observe_starting_members().await;
         let quorum = quorum::assess_quorum(&facts.common);

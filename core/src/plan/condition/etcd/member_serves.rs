@@ -24,6 +24,10 @@ impl Condition for MemberServes {
         Scope::AnyHost
     }
 
+    fn can_lapse(&self) -> bool {
+        true
+    }
+
     fn shell(&self, _: &ScriptContext<'_>) -> String {
         function_call("serves", &[&self.endpoint, &decimal_id(&self.cluster_id)])
     }
