@@ -86,7 +86,7 @@ critical\t''
 never\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l only -d 'Run only these checks or families' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l skip -d 'Do not run these checks or families' -r
-complete -c quorate -n "__fish_quorate_using_subcommand check" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand check" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l window -d 'Query twice, with this interval, to measure rates [default: compare with the previous run]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l before-restart -d 'Check if this member may restart now' -r
 complete -c quorate -n "__fish_quorate_using_subcommand check" -l shard -d 'With --all: check only part I of N, counted from 0' -r
@@ -120,7 +120,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand status" -l kubeconfig -d
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand status" -l timeout -d 'Time limit for each update [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand status" -l timeout -d 'Time limit for each update [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l watch -d 'Repeat at this interval [2s if omitted]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l count -d 'With --watch: stop after N updates' -r
 complete -c quorate -n "__fish_quorate_using_subcommand status" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -1424,7 +1424,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from save" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
@@ -1451,7 +1451,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
 json\t'For scripts'"
-complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit [default: 2s; containers: 5s]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l timeout -d 'Time limit [default: 2s; forwarded: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand baseline; and __fish_seen_subcommand_from diff" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'

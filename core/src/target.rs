@@ -111,13 +111,15 @@ pub struct ContainerInstance {
     pub state: String,
 }
 
-/// Each port-forward takes four round trips to the API server, and a query opens several, one after the other.
-const CONTAINER_ALLOWANCE: Duration = Duration::from_secs(3);
+/// A query opens several connections, one after the other. Each port-forward takes four round trips to the API server, and each
+/// connection through a tunnel starts `ssh`.
+const FORWARDING_ALLOWANCE: Duration = Duration::from_secs(3);
 
 impl Target {
     /// A default time limit for a query of all members.
     pub fn extend_timeout(&self, usual: Duration) -> Duration {
-        if self.containers.is_some() { usual + CONTAINER_ALLOWANCE } else { usual }
+        let is_forwarded = self.containers.is_some() || self.members.values().any(|member| member.has_tunnel);
+        if is_forwarded { usual + FORWARDING_ALLOWANCE } else { usual }
     }
 
     pub fn describe_workload(&self) -> Option<Workload> {
@@ -303,4 +305,32 @@ pub struct KnownPeers {
     pub has_unlisted: bool,
     /// The server lines in the files of a ZooKeeper server; none if it runs standalone.
     pub ensemble: Option<crate::facts::ZookeeperConfig>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tunnel_to_one_member_extends_the_default_time_limit() {
+        let member = |has_tunnel| DeclaredMember { has_tunnel, ..DeclaredMember::default() };
+        let mut target = Target {
+            name: "prod".into(),
+            backend: BackendKind::Zookeeper,
+            endpoints: Vec::new(),
+            tls: TlsFiles::default(),
+            auth: None,
+            proxy_login: None,
+            lock_scope: LockScope::default(),
+            kubernetes_prefix: None,
+            snapshots: None,
+            members: BTreeMap::from([("n1".into(), member(false))]),
+            found_here: false,
+            dialer: Dialer::default(),
+            containers: None,
+        };
+        assert_eq!(target.extend_timeout(Duration::from_secs(2)), Duration::from_secs(2));
+        target.members.insert("n2".into(), member(true));
+        assert_eq!(target.extend_timeout(Duration::from_secs(2)), Duration::from_secs(5));
+    }
 }

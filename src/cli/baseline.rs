@@ -64,7 +64,9 @@ pub(super) struct BaselineArgs {
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
-    /// Time limit [default: 2s; containers: 5s]
+    /// Time limit [default: 2s; forwarded: 5s]
+    ///
+    /// Connections are forwarded to pods, to containers and through tunnels.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     timeout: Option<Duration>,
 }

@@ -79,7 +79,9 @@ pub(super) struct CheckArgs {
     /// skipped.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     skip: Vec<String>,
-    /// Time limit [default: 2s; containers: 5s]
+    /// Time limit [default: 2s; forwarded: 5s]
+    ///
+    /// Connections are forwarded to pods, to containers and through tunnels.
     ///
     /// A look at the machines of members that do not serve can take as long again, and so can the search for pods.
     #[arg(long, value_parser = duration, value_name = "DURATION")]

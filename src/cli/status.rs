@@ -32,7 +32,9 @@ pub(super) struct StatusArgs {
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
-    /// Time limit for each update [default: 2s; containers: 5s]
+    /// Time limit for each update [default: 2s; forwarded: 5s]
+    ///
+    /// Connections are forwarded to pods, to containers and through tunnels.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     timeout: Option<Duration>,
     /// Repeat at this interval [2s if omitted]
