@@ -1,0 +1,113 @@
+//! Going back. Every step is checked before the first is undone, and again at its turn.
+
+use super::{ExecutionError, Executor, StepEvent, Unmet};
+use crate::consent::Consent;
+use crate::plan::journal::{self, Journal, JournalRecord, StepProgress};
+use crate::plan::{Step, Undo};
+use crate::transport::Deadline;
+use std::time::Duration;
+
+impl Executor<'_> {
+    /// Undoes, last first, what was done or may have been.
+    pub async fn rollback(&mut self, consent: &Consent) -> Result<(), ExecutionError> {
+        let plan = self.plan;
+        let touched = |journal: &Journal, step: &Step| {
+            !matches!(journal.step_progress(&step.id), StepProgress::NotStarted | StepProgress::Undone)
+        };
+        let steps: Vec<&Step> = plan.steps.iter().rev().filter(|step| touched(self.journal, step)).collect();
+        if !journal::is_rolled_back(self.journal.lines()) {
+            for step in &steps {
+                self.check_can_undo(step).await?;
+            }
+        }
+        for step in &steps {
+            self.check_not_cancelled(step)?;
+            self.undo_step(step, consent).await?;
+        }
+        for step in steps {
+            self.check_runs_again(step).await?;
+        }
+        if journal::find_end(self.journal.lines()).is_none_or(|end| end.record != JournalRecord::RolledBack) {
+            self.append_record(JournalRecord::RolledBack)?;
+        }
+        Ok(())
+    }
+
+    async fn check_can_undo(&self, step: &Step) -> Result<(), ExecutionError> {
+        let no = |why: String| Err(ExecutionError::NoReturn { step: step.id.clone(), why });
+        if let Undo::Impossible(why) = &step.undo {
+            let has_failed = self.journal.step_progress(&step.id) == StepProgress::Failed;
+            if !has_failed || step.undo_pre.is_empty() {
+                return no(why.clone());
+            }
+        }
+        // A rename that never happened, for this run was killed before it: there is nothing to go back over.
+        if let Undo::By { action, effect, .. } = &step.undo
+            && action.operation().is_atomic()
+            && self.find_unmet(step, effect).await?.is_none()
+        {
+            return Ok(());
+        }
+        match self.find_unmet(step, &step.undo_pre).await? {
+            None => Ok(()),
+            Some(not) => no(not.why),
+        }
+    }
+
+    async fn undo_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let id = || step.id.clone();
+        let in_doubt = self.journal.step_progress(&step.id) != StepProgress::Done;
+        let Undo::By { action, pre, effect } = &step.undo else {
+            // No server is started again while the user's command is at work on it.
+            let may_be_at_work = in_doubt && !self.plan.purpose.is_recovery();
+            return if may_be_at_work { self.wait_until_idle(step, &step.action).await } else { Ok(()) };
+        };
+        if in_doubt {
+            self.wait_until_idle(step, &step.action).await?;
+            self.wait_until_idle(step, action).await?;
+        }
+        // A server that runs may all the same be kept from being started again.
+        let is_held = in_doubt && action.operation().starts_server();
+        if !is_held && self.find_unmet(step, effect).await?.is_none() {
+            return Ok(self.append_record(JournalRecord::Undone { step: id() })?);
+        }
+        if let Some(Unmet { why, .. }) = self.find_unmet(step, &step.undo_pre).await? {
+            self.append_record(JournalRecord::Stays { step: id(), why: why.clone() })?;
+            return Err(ExecutionError::NoReturn { step: id(), why });
+        }
+        if let Some(not) = self.find_unmet(step, pre).await? {
+            let why = format!("it requires that {}, but {}", not.what, not.why);
+            return Err(self.record_undo_failure(step, why)?);
+        }
+        self.append_record(JournalRecord::Undoing { step: id() })?;
+        (self.emit)(StepEvent::Undoing { step: id() });
+        let answer = self.driver.apply(action, consent).await;
+        let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
+        while let Some(not) = self.find_unmet(step, effect).await? {
+            if answer.is_err() || step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
+                return Err(self.record_undo_failure(step, answer.err().unwrap_or(not.why))?);
+            }
+        }
+        self.append_record(JournalRecord::Undone { step: id() })?;
+        (self.emit)(StepEvent::Undone { step: id() });
+        Ok(())
+    }
+
+    /// A server that was started again may have ended meanwhile: then nothing is as it was.
+    async fn check_runs_again(&mut self, step: &Step) -> Result<(), ExecutionError> {
+        if let Undo::By { action, effect, .. } = &step.undo
+            && action.operation().starts_server()
+            && let Some(not) = self.find_unmet(step, effect).await?
+        {
+            let why = format!("it was started again, but does not stay so: {}", not.why);
+            return Err(self.record_undo_failure(step, why)?);
+        }
+        Ok(())
+    }
+
+    fn record_undo_failure(&mut self, step: &Step, why: String) -> Result<ExecutionError, ExecutionError> {
+        self.append_record(JournalRecord::UndoFailed { step: step.id.clone(), why: why.clone() })?;
+        (self.emit)(StepEvent::Failed { step: step.id.clone(), why: why.clone() });
+        Ok(ExecutionError::UndoFailed { step: step.id.clone(), why })
+    }
+}
