@@ -28,11 +28,17 @@ const REMOVE_V2_KEYS: &str = "Stay on 3.5. Move the clients of the v2 API and th
                               receives the keys from the leader.";
 
 fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
-    let before = database.cluster_version.as_deref().is_some_and(|version| version.starts_with("3.5."));
-    if !before || database.storage_version.is_some() {
+    let is_other = database.cluster_version.as_deref().is_some_and(|version| !version.starts_with("3.5."));
+    if is_other || database.storage_version.is_some() {
         return Outcome::NotApplicable("the snapshot is not from a 3.5 cluster".into());
     }
     let mut tally = Tally::new();
+    // A member that ends just after its first start has the version only in its log.
+    if database.cluster_version.is_none() {
+        add_v2_data(files, &mut tally);
+        tally.add_gap("the version of the cluster: the database does not have it", Severity::Critical);
+        return tally.into_outcome();
+    }
     for drift in &files.membership.drifts {
         let message = match drift.kind {
             MembershipDriftKind::Zombies => {
@@ -51,10 +57,7 @@ fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
         let members: Vec<String> = drift.members.iter().map(|id| files.member_label(id)).collect();
         tally.add_problem(Problem::new(Severity::Critical, message).with_value("members", members));
     }
-    for note in files.notes.iter().filter(|note| matches!(note.kind.as_str(), "v2-keys" | "v2-requests")) {
-        let problem = Problem::new(Severity::Critical, "{what}").with_value("what", note.says.as_str());
-        tally.add_problem(problem.with_remedy(REMOVE_V2_KEYS));
-    }
+    add_v2_data(files, &mut tally);
     for part in &files.gaps {
         tally.add_gap(format!("what {} contains: {}", part.what, part.why), Severity::Critical);
     }
@@ -70,6 +73,13 @@ fn judge(database: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
     }
     tally.add_evidence("members", files.membership.members.len());
     tally.into_outcome()
+}
+
+fn add_v2_data(files: &EtcdFiles, tally: &mut Tally) {
+    for note in files.notes.iter().filter(|note| matches!(note.kind.as_str(), "v2-keys" | "v2-requests")) {
+        let problem = Problem::new(Severity::Critical, "{what}").with_value("what", note.says.as_str());
+        tally.add_problem(problem.with_remedy(REMOVE_V2_KEYS));
+    }
 }
 
 #[cfg(test)]
@@ -132,14 +142,28 @@ mod tests {
         assert_eq!(find_gap(unread), Some(Severity::Critical));
     }
 
-    #[test]
-    fn a_new_member_is_no_cure_for_v2_keys() {
-        let note = crate::facts::FileNote {
+    fn v2_note() -> crate::facts::FileNote {
+        crate::facts::FileNote {
             kind: "v2-keys".into(),
             weight: crate::facts::NoteSeverity::Warning,
             says: "1 keys were written through the v2 API".into(),
-        };
-        let Outcome::Judged { problems, .. } = judge_changed(|_, files| files.notes.push(note)) else {
+        }
+    }
+
+    #[test]
+    fn v2_keys_are_reported_where_the_database_has_no_version() {
+        let outcome = judge_changed(|database, files| {
+            database.cluster_version = None;
+            files.notes.push(v2_note());
+        });
+        assert!(
+            matches!(outcome, Outcome::Judged { problems, gaps } if (problems.len(), gaps.len()) == (1, 1))
+        );
+    }
+
+    #[test]
+    fn a_new_member_is_no_cure_for_v2_keys() {
+        let Outcome::Judged { problems, .. } = judge_changed(|_, files| files.notes.push(v2_note())) else {
             unreachable!("found")
         };
         let remedy = problems[0].remedy.expect("a remedy");
