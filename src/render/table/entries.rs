@@ -111,8 +111,13 @@ pub(super) fn list_entries(cluster: &ClusterReport, verbose: bool) -> Vec<Entry<
         .iter()
         .any(|entry| entry.findings[0].check == "start-failure" && entry.standing == Standing::Warning);
     let can_wait = |entry: &Entry<'_>| has_cause && entry.findings[0].check == "even-voters";
+    // The first entry keeps its fix. While the quorum cannot be seen, the way in is the fix that matters.
+    let is_way_in = |entry: &Entry<'_>| {
+        cluster.quorum.state == QuorumState::Unknown && entry.findings[0].check == "token-rights"
+    };
     entries.sort_by_key(|entry| {
-        (entry.concern, if can_wait(entry) { entry.standing.max(Standing::Warning) } else { entry.standing })
+        let standing = if can_wait(entry) { entry.standing.max(Standing::Warning) } else { entry.standing };
+        (entry.concern, standing, !is_way_in(entry))
     });
     if !verbose {
         merge_decisions(&mut entries);
