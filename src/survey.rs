@@ -2,7 +2,7 @@
 
 use crate::backend::{ObserveOptions, open_backend};
 use crate::baseline::parse_baseline;
-use crate::causes::{self, Effect};
+use crate::causes::{self, BuiltInError, Effect};
 use crate::config::Config;
 use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
@@ -235,8 +235,14 @@ async fn ask_known_peers(target: &Target, facts: &mut Facts, options: &ObserveOp
 
 /// Of several logs, the first one with a cause counts, else the first one with errors.
 fn read_logs(look: MachineLook, backend: BackendKind) -> MemberMachine {
-    let readings = look.logs.into_iter().map(|log| (causes::read_log(&log.text, backend), log.command));
-    match readings.min_by_key(|(reading, _)| {
+    let readings = look.logs.into_iter().map(|log| Ok((causes::read_log(&log.text, backend)?, log.command)));
+    let readings = match readings.collect::<Result<Vec<_>, BuiltInError>>() {
+        Ok(readings) => readings,
+        Err(error) => {
+            return MemberMachine { log: Observed::from_result(Err(error.to_string())), ..look.machine };
+        }
+    };
+    match readings.into_iter().min_by_key(|(reading, _)| {
         (
             causes::find_own_cause(backend, reading).is_none(),
             reading.causes.is_empty(),
@@ -294,7 +300,7 @@ mod tests {
     use crate::facts::{ServiceRuns, StartObstacle};
 
     fn with_log(line: &str) -> MemberMachine {
-        let log = Observed::Known(causes::read_log(line.as_bytes(), BackendKind::Etcd));
+        let log = Observed::Known(causes::read_log(line.as_bytes(), BackendKind::Etcd).expect("a log"));
         MemberMachine { log, ..MemberMachine::default() }
     }
 

@@ -1,5 +1,6 @@
 //! The data files of causes. README.md describes their format.
 
+use super::BuiltInError;
 use super::lines::compile;
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::{Deserialize, Serialize};
@@ -26,7 +27,7 @@ pub struct Catalogue {
     #[serde(rename = "cause")]
     pub causes: Vec<Cause>,
     #[serde(skip)]
-    compiled: OnceLock<(RegexSet, Vec<Meaning>)>,
+    compiled: OnceLock<Result<(RegexSet, Vec<Meaning>), BuiltInError>>,
     #[serde(skip)]
     peer_patterns: OnceLock<BTreeMap<String, Regex>>,
 }
@@ -104,13 +105,13 @@ impl Catalogue {
     }
 
     /// In the order of the file.
-    pub(super) fn classify(&self, text: &str) -> Vec<Meaning> {
-        let (set, meanings) = self.compiled.get_or_init(|| self.compile_patterns());
+    pub(super) fn classify(&self, text: &str) -> Result<Vec<Meaning>, BuiltInError> {
+        let (set, meanings) = self.compiled.get_or_init(|| self.compile_patterns()).as_ref()?;
         // Most lines match nothing, and that is found much faster.
         if !set.is_match(text.as_bytes()) {
-            return Vec::new();
+            return Ok(Vec::new());
         }
-        set.matches(text.as_bytes()).into_iter().map(|index| meanings[index]).collect()
+        Ok(set.matches(text.as_bytes()).into_iter().map(|index| meanings[index]).collect())
     }
 
     /// The peer that a line is about, if its pattern has that group.
@@ -133,8 +134,7 @@ impl Catalogue {
         Some(String::from_utf8_lossy(peer.as_bytes()).into_owned())
     }
 
-    #[expect(clippy::unwrap_used, reason = "the files are built in, and a test compiles them")]
-    fn compile_patterns(&self) -> (RegexSet, Vec<Meaning>) {
+    fn compile_patterns(&self) -> Result<(RegexSet, Vec<Meaning>), BuiltInError> {
         let mut all: Vec<(&String, Meaning)> = Vec::new();
         for (patterns, meaning) in [
             (&self.marks, Meaning::Mark),
@@ -161,7 +161,7 @@ impl Catalogue {
             all.extend(cause.enough.iter().map(|pattern| (pattern, Meaning::Enough(at))));
         }
         let (patterns, meanings): (Vec<_>, Vec<_>) = all.into_iter().unzip();
-        (RegexSetBuilder::new(patterns).unicode(false).build().unwrap(), meanings)
+        Ok((RegexSetBuilder::new(patterns).unicode(false).build()?, meanings))
     }
 }
 

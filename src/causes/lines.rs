@@ -1,5 +1,6 @@
 //! One line of a log as patterns see it, whatever collected and printed it.
 
+use super::BuiltInError;
 use regex::bytes::{Regex, RegexBuilder};
 use serde_json::{Map, Value};
 use std::fmt::Write as _;
@@ -21,46 +22,40 @@ pub(super) fn compile(pattern: &str) -> Result<Regex, regex::Error> {
     RegexBuilder::new(pattern).unicode(false).build()
 }
 
-#[expect(clippy::unwrap_used, reason = "for patterns that are constants, and that tests compile")]
-pub(super) fn compile_constant(pattern: &str) -> Regex {
-    compile(pattern).unwrap()
+struct LinePatterns {
+    colour: Regex,
+    /// `docker compose logs`, and `kubectl logs --prefix`.
+    container: Regex,
+    /// `--timestamps` of docker and kubectl, and the files of the kubelet. The servers' own times have fewer digits.
+    container_time: Regex,
+    /// The short formats of journalctl, and syslog: a time, the host, the program and its process.
+    journal: Regex,
+    /// How text marks an error: zap's console, capnslog, hclog and Java's levels, Go's panics, and Java's exceptions.
+    error: Regex,
+    /// What systemd says of a server that has ended badly.
+    service_error: Regex,
 }
 
-static COLOUR: LazyLock<Regex> = LazyLock::new(|| compile_constant(r"\x1b\[[0-9;]*[mK]"));
-
-/// `docker compose logs`, and `kubectl logs --prefix`.
-static CONTAINER: LazyLock<Regex> =
-    LazyLock::new(|| compile_constant(r"^(?:([A-Za-z][\w.-]{0,80}) +\| ?|\[pod/([^/\]]{1,80})/[^\]]*\] )"));
-
-/// `--timestamps` of docker and kubectl, and the files of the kubelet. The servers' own times have fewer digits.
-static CONTAINER_TIME: LazyLock<Regex> = LazyLock::new(|| {
-    compile_constant(
-        r"^\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}\S* (?:std(?:out|err) [FP] )?|\S* std(?:out|err) [FP] )",
-    )
-});
-
-/// The short formats of journalctl, and syslog: a time, the host, the program and its process.
-static JOURNAL: LazyLock<Regex> = LazyLock::new(|| {
-    compile_constant(concat!(
-        r"^(?:\S{2,12} +\d{1,2} [\d:.]{8,15}|(?:\w{3} )?\d{4}-\d\d-\d\d[T ][\d:.]{8,15}(?:Z|[+-][\d:]+| [A-Z]{2,5})?|\[ *[\d.]+\]|\d{10}\.\d+)",
-        r" [\w.-]+ ([\w.@()-]+)\[(\d+)\]: ?"
-    ))
-});
-
-/// How text marks an error: zap's console, capnslog, hclog and Java's levels, Go's panics, and Java's exceptions.
-static ERROR: LazyLock<Regex> = LazyLock::new(|| {
-    compile_constant(concat!(
-        r"^.{0,80}(?:\t(?:error|fatal|d?panic)\t| [CE] \| |\b(?:ERROR|ERR|FATAL|SEVERE)\b)",
-        r"|^(?:==> )?(?:panic: |fatal error: |Error\b|Failed\b|Exception in |Caused by: |flag provided |invalid value )",
-        r"|^[\w.$]+(?:Exception|Error)(?::|$)"
-    ))
-});
-
-/// What systemd says of a server that has ended badly.
-static SERVICE_ERROR: LazyLock<Regex> = LazyLock::new(|| {
-    compile_constant(
-        r"Main process exited|Failed (?:at step|to (?:locate|load|execute))|OOM killer|timed out",
-    )
+static PATTERNS: LazyLock<Result<LinePatterns, BuiltInError>> = LazyLock::new(|| {
+    Ok(LinePatterns {
+        colour: compile(r"\x1b\[[0-9;]*[mK]")?,
+        container: compile(r"^(?:([A-Za-z][\w.-]{0,80}) +\| ?|\[pod/([^/\]]{1,80})/[^\]]*\] )")?,
+        container_time: compile(
+            r"^\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}\S* (?:std(?:out|err) [FP] )?|\S* std(?:out|err) [FP] )",
+        )?,
+        journal: compile(concat!(
+            r"^(?:\S{2,12} +\d{1,2} [\d:.]{8,15}|(?:\w{3} )?\d{4}-\d\d-\d\d[T ][\d:.]{8,15}(?:Z|[+-][\d:]+| [A-Z]{2,5})?|\[ *[\d.]+\]|\d{10}\.\d+)",
+            r" [\w.-]+ ([\w.@()-]+)\[(\d+)\]: ?"
+        ))?,
+        error: compile(concat!(
+            r"^.{0,80}(?:\t(?:error|fatal|d?panic)\t| [CE] \| |\b(?:ERROR|ERR|FATAL|SEVERE)\b)",
+            r"|^(?:==> )?(?:panic: |fatal error: |Error\b|Failed\b|Exception in |Caused by: |flag provided |invalid value )",
+            r"|^[\w.$]+(?:Exception|Error)(?::|$)"
+        ))?,
+        service_error: compile(
+            r"Main process exited|Failed (?:at step|to (?:locate|load|execute))|OOM killer|timed out",
+        )?,
+    })
 });
 
 #[derive(Debug, Default, PartialEq)]
@@ -74,26 +69,27 @@ pub(super) struct Line {
 }
 
 impl Line {
-    pub(super) fn parse(raw: &[u8]) -> Line {
-        let plain = COLOUR.replace_all(raw, &b""[..]);
+    pub(super) fn parse(raw: &[u8]) -> Result<Line, BuiltInError> {
+        let patterns = PATTERNS.as_ref()?;
+        let plain = patterns.colour.replace_all(raw, &b""[..]);
         let mut rest = plain.trim_ascii_end();
         let mut line = Line::default();
-        if let Some(prefix) = CONTAINER.captures(rest) {
+        if let Some(prefix) = patterns.container.captures(rest) {
             line.source = prefix.get(1).or(prefix.get(2)).map(|name| to_text(name.as_bytes()));
             rest = &rest[prefix[0].len()..];
         }
-        if let Some(prefix) = CONTAINER_TIME.find(rest) {
+        if let Some(prefix) = patterns.container_time.find(rest) {
             rest = &rest[prefix.end()..];
-        } else if let Some(prefix) = JOURNAL.captures(rest) {
+        } else if let Some(prefix) = patterns.journal.captures(rest) {
             line.process = Some((to_text(&prefix[1]), to_text(&prefix[2])));
             rest = &rest[prefix[0].len()..];
         }
-        line.read_message(rest, true);
+        line.read_message(rest, true, patterns);
         line.text.truncate(line.text.floor_char_boundary(TEXT_BYTES));
         if line.is_from_systemd() {
-            line.is_error = SERVICE_ERROR.is_match(line.text.as_bytes());
+            line.is_error = patterns.service_error.is_match(line.text.as_bytes());
         }
-        line
+        Ok(line)
     }
 
     pub(super) fn is_from_systemd(&self) -> bool {
@@ -101,16 +97,16 @@ impl Line {
     }
 
     /// `may_be_wrapped`: by docker's `json-file`, or by `journalctl -o json`.
-    fn read_message(&mut self, message: &[u8], may_be_wrapped: bool) {
+    fn read_message(&mut self, message: &[u8], may_be_wrapped: bool, patterns: &LinePatterns) {
         let Some(mut fields) = parse_object(message) else {
-            self.is_error = ERROR.is_match(&message[..message.len().min(TEXT_BYTES)]);
+            self.is_error = patterns.error.is_match(&message[..message.len().min(TEXT_BYTES)]);
             self.text = flatten_trailing_object(message);
             return;
         };
         if may_be_wrapped && let Some(inner) = take_text(&mut fields, &["log", "MESSAGE"]) {
             self.process =
                 take_text(&mut fields, &["SYSLOG_IDENTIFIER"]).zip(take_text(&mut fields, &["_PID"]));
-            return self.read_message(inner.as_bytes().trim_ascii_end(), false);
+            return self.read_message(inner.as_bytes().trim_ascii_end(), false, patterns);
         }
         let level = take_text(&mut fields, &LEVEL_KEYS).unwrap_or_default().to_ascii_lowercase();
         self.is_error = matches!(level.as_str(), "error" | "fatal" | "panic" | "dpanic");
@@ -180,7 +176,7 @@ mod tests {
             format!(r#"{{"log":{wrapped},"stream":"stderr"}}"#),
             format!(r#"{{"MESSAGE":{wrapped},"_PID":"77","SYSLOG_IDENTIFIER":"etcd"}}"#),
         ] {
-            let line = Line::parse(raw.as_bytes());
+            let line = Line::parse(raw.as_bytes()).expect("a line");
             assert_eq!(
                 (line.text.as_str(), line.is_error),
                 (r#"it failed: code=3 error=no "x""#, true),
@@ -206,13 +202,14 @@ mod tests {
             ),
             ("Jan 02 03:04:05 a systemd[1]: Failed to start etcd.", false),
         ] {
-            let line = Line::parse(raw.as_bytes());
+            let line = Line::parse(raw.as_bytes()).expect("a line");
             assert_eq!((line.is_error, line.source), (is_error, None), "{raw}");
         }
     }
 
     #[test]
     fn a_long_line_is_cut_between_characters() {
-        assert!(Line::parse(format!("x{}", "é".repeat(1 << 20)).as_bytes()).text.len() <= TEXT_BYTES);
+        let line = Line::parse(format!("x{}", "é".repeat(1 << 20)).as_bytes()).expect("a line");
+        assert!(line.text.len() <= TEXT_BYTES);
     }
 }

@@ -20,21 +20,40 @@ use std::sync::LazyLock;
 /// Containers that are told apart in one log. The lines of further ones are left out.
 const MAX_SOURCES: usize = 32;
 
-static ETCD: LazyLock<Catalogue> = LazyLock::new(|| parse_catalogue(include_str!("etcd.toml")));
-static ZOOKEEPER: LazyLock<Catalogue> = LazyLock::new(|| parse_catalogue(include_str!("zookeeper.toml")));
-static CONSUL: LazyLock<Catalogue> = LazyLock::new(|| parse_catalogue(include_str!("consul.toml")));
+static ETCD: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("etcd.toml")));
+static ZOOKEEPER: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("zookeeper.toml")));
+static CONSUL: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("consul.toml")));
 
-#[expect(clippy::unwrap_used, reason = "the files are built in, and a test reads them")]
-fn parse_catalogue(text: &str) -> Catalogue {
-    toml::from_str(text).unwrap()
+type BuiltIn = LazyLock<Result<Catalogue, BuiltInError>>;
+
+/// A catalogue or a pattern is invalid. Then no log is read, and the rest of a check goes on.
+#[derive(Debug, Clone, PartialEq, thiserror::Error)]
+#[error("the rules for logs in this build of quorate are invalid: {0}")]
+pub struct BuiltInError(String);
+
+impl From<regex::Error> for BuiltInError {
+    fn from(error: regex::Error) -> BuiltInError {
+        BuiltInError(error.to_string())
+    }
 }
 
-pub fn catalogue(backend: BackendKind) -> &'static Catalogue {
-    match backend {
+impl From<&BuiltInError> for BuiltInError {
+    fn from(error: &BuiltInError) -> BuiltInError {
+        error.clone()
+    }
+}
+
+fn parse_catalogue(text: &str) -> Result<Catalogue, BuiltInError> {
+    toml::from_str(text).map_err(|error| BuiltInError(error.to_string()))
+}
+
+pub fn catalogue(backend: BackendKind) -> Result<&'static Catalogue, BuiltInError> {
+    let parsed = match backend {
         BackendKind::Etcd => &ETCD,
         BackendKind::Zookeeper => &ZOOKEEPER,
         BackendKind::Consul => &CONSUL,
-    }
+    };
+    Ok(parsed.as_ref()?)
 }
 
 /// The first cause, unless that is only a peer that does not answer.
@@ -44,7 +63,7 @@ pub fn find_own_cause(backend: BackendKind, log: &LogReading) -> Option<(&'stati
 
 pub fn find_first_cause(backend: BackendKind, log: &LogReading) -> Option<(&'static Cause, &LoggedCause)> {
     let logged = log.causes.first()?;
-    Some((catalogue(backend).find(&logged.id)?, logged))
+    Some((catalogue(backend).ok()?.find(&logged.id)?, logged))
 }
 
 /// One server in a log.
@@ -57,43 +76,49 @@ pub struct LoggedServer {
     pub reading: LogReading,
 }
 
-fn parse_lines(text: &[u8]) -> impl Iterator<Item = Line> {
+fn parse_lines(text: &[u8]) -> impl Iterator<Item = Result<Line, BuiltInError>> {
     let line_end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
     text.split(move |byte| *byte == line_end).filter(|raw| !raw.trim_ascii().is_empty()).map(Line::parse)
 }
 
 /// Reads the log of one server of a known system.
-pub fn read_log(text: &[u8], backend: BackendKind) -> LogReading {
-    let mut scanner = Scanner::new(catalogue(backend));
-    parse_lines(text).for_each(|line| scanner.read_line(&line));
+pub fn read_log(text: &[u8], backend: BackendKind) -> Result<LogReading, BuiltInError> {
+    let mut scanner = Scanner::new(catalogue(backend)?);
+    parse_lines(text).try_for_each(|line| scanner.read_line(&line?))?;
     scanner.finish()
 }
 
 /// Reads a log of any system, which may have the lines of several containers. Those of other programs are left out.
-pub fn read_any_log(text: &[u8]) -> Vec<LoggedServer> {
+pub fn read_any_log(text: &[u8]) -> Result<Vec<LoggedServer>, BuiltInError> {
     let mut sources = BTreeMap::new();
     for line in parse_lines(text) {
+        let line = line?;
         if sources.len() < MAX_SOURCES && !sources.contains_key(&line.source) {
-            sources.insert(
-                line.source.clone(),
-                BackendKind::ALL.map(|backend| (backend, Scanner::new(catalogue(backend)))),
-            );
+            let scanners = BackendKind::ALL.map(|backend| Ok((backend, Scanner::new(catalogue(backend)?))));
+            sources
+                .insert(line.source.clone(), scanners.into_iter().collect::<Result<Vec<_>, BuiltInError>>()?);
         }
         for (_, scanner) in sources.get_mut(&line.source).into_iter().flatten() {
-            scanner.read_line(&line);
+            scanner.read_line(&line)?;
         }
     }
-    let mut servers: Vec<LoggedServer> =
-        sources.into_iter().filter_map(|(source, scanners)| choose_system(source, scanners)).collect();
+    let mut servers = Vec::new();
+    for (source, scanners) in sources {
+        let read =
+            scanners.into_iter().map(|(backend, scanner)| Ok((scanner.marks, scanner.finish()?, backend)));
+        servers.extend(choose_system(source, read.collect::<Result<_, BuiltInError>>()?));
+    }
     if servers.iter().any(|server| server.backend.is_some()) {
         servers.retain(|server| server.backend.is_some());
     }
-    servers
+    Ok(servers)
 }
 
 /// An excerpt may have no mark. Then a cause tells the system, unless several systems write that line.
-fn choose_system(source: Option<String>, scanners: [(BackendKind, Scanner<'_>); 3]) -> Option<LoggedServer> {
-    let mut read = Vec::from(scanners.map(|(backend, scanner)| (scanner.marks, scanner.finish(), backend)));
+fn choose_system(
+    source: Option<String>,
+    mut read: Vec<(usize, LogReading, BackendKind)>,
+) -> Option<LoggedServer> {
     let rank = |(marks, reading, _): &(usize, LogReading, BackendKind)| (*marks, !reading.causes.is_empty());
     read.sort_by_key(rank);
     let best = read.pop()?;

@@ -1,13 +1,14 @@
 //! Takes secrets out of a line of a log before it is kept or shown.
 
-use super::lines::compile_constant;
+use super::BuiltInError;
+use super::lines::compile;
 use regex::bytes::Regex;
 use std::sync::LazyLock;
 
 pub(super) const REDACTED: &str = "REDACTED";
 
 /// In each, the first group stays and the rest is a secret.
-static SECRETS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
+static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
     [
         // A setting, a flag, a header or a parameter, also within escaped JSON.
         r#"(?i)((?:token|passw(?:or)?d|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,&"]+)"#,
@@ -17,19 +18,21 @@ static SECRETS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
         // Gossip keys and ZooKeeper's digests: 16 to 32 bytes in base64.
         r#"((?:^|[\s"'=:\[]))[A-Za-z0-9+/]{22,43}={1,2}(?:\B|$)"#,
     ]
-    .map(compile_constant)
+    .into_iter()
+    .map(|pattern| Ok(compile(pattern)?))
+    .collect()
 });
 
-pub(super) fn redact(text: &str) -> String {
+pub(super) fn redact(text: &str) -> Result<String, BuiltInError> {
     let mut bytes = text.as_bytes().to_vec();
-    for secret in SECRETS.iter() {
+    for secret in SECRETS.as_ref()? {
         let hide = |found: &regex::bytes::Captures<'_>| {
             let end: &[u8] = if found[0].ends_with(b"@") { b"@" } else { b"" };
             [&found[1], REDACTED.as_bytes(), end].concat()
         };
         bytes = secret.replace_all(&bytes, hide).into_owned();
     }
-    String::from_utf8_lossy(&bytes).into_owned()
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -51,7 +54,7 @@ mod tests {
             "auth eyJhunter2hunter2.a.b failed",
             "-----BEGIN EC PRIVATE KEY-----\nhunter2",
         ] {
-            let hidden = redact(line);
+            let hidden = redact(line).expect("a line");
             assert!(!hidden.contains("hunter2") && hidden.contains(REDACTED), "{hidden}");
         }
     }
@@ -63,7 +66,7 @@ mod tests {
             "key-file=/etc/etcd/key.pem auth-token-ttl=300 error=invalid token: expired",
             "path=/var/lib/zookeeper/version2/x=1 url=http://10.0.0.1:2380",
         ] {
-            assert_eq!(redact(line), line);
+            assert_eq!(redact(line).expect("a line"), line);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Finds the last run of a server in its log, and the causes in that run.
 
+use super::BuiltInError;
 use super::catalogue::{Catalogue, Effect, Meaning, capture_values};
 use super::lines::Line;
 use super::redact::{REDACTED, redact};
@@ -126,11 +127,16 @@ impl<'a> Scanner<'a> {
         Scanner { catalogue, run: Run::default(), earlier: None, process: None, is_in_probe: false, marks: 0 }
     }
 
-    pub(super) fn read_line(&mut self, line: &Line) {
+    pub(super) fn read_line(&mut self, line: &Line) -> Result<(), BuiltInError> {
         if line.is_from_systemd() {
-            return self.note_error(line);
+            self.note_error(line);
+        } else {
+            self.read_server_line(line, self.catalogue.classify(&line.text)?);
         }
-        let meanings = self.catalogue.classify(&line.text);
+        Ok(())
+    }
+
+    fn read_server_line(&mut self, line: &Line, meanings: Vec<Meaning>) {
         if self.has_new_process(line) || meanings.contains(&Meaning::Begins) {
             let ended = std::mem::take(&mut self.run);
             if !ended.is_blank(self.catalogue) {
@@ -205,36 +211,33 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    pub(super) fn finish(self) -> LogReading {
+    pub(super) fn finish(self) -> Result<LogReading, BuiltInError> {
         // In a restart loop, the last run may not have come as far as the one that failed before it.
         let may_fail_again = |earlier: &Run| {
             self.run.is_blank(self.catalogue) && self.run.lines < earlier.lines && !earlier.has_served
         };
         let run = self.earlier.filter(may_fail_again).unwrap_or(self.run);
-        let describe = |at: usize| {
+        let show = |line: &str| redact(line).map(|line| shorten(line, LINE_BYTES));
+        let describe = |at: usize| -> Result<LoggedCause, BuiltInError> {
             let cause = &self.catalogue.causes[at];
             let read = |patterns: &[String], hit: &Hit| {
-                capture_values(&patterns[hit.pattern], &redact(&hit.text), REDACTED)
+                redact(&hit.text).map(|text| capture_values(&patterns[hit.pattern], &text, REDACTED))
             };
-            let mut values = run.with.get(&at).map(|hit| read(&cause.with, hit)).unwrap_or_default();
-            values.extend(read(&cause.patterns, &run.hits[&at]));
+            let mut values =
+                run.with.get(&at).map(|hit| read(&cause.with, hit)).transpose()?.unwrap_or_default();
+            values.extend(read(&cause.patterns, &run.hits[&at])?);
             let values =
                 values.into_iter().map(|(name, value)| (name, shorten(value, VALUE_BYTES))).collect();
-            LoggedCause {
-                id: cause.id.clone(),
-                values,
-                line: shorten(redact(run.hits[&at].text.trim_start()), LINE_BYTES),
-            }
+            Ok(LoggedCause { id: cause.id.clone(), values, line: show(run.hits[&at].text.trim_start())? })
         };
-        LogReading {
-            causes: run.rank_causes(self.catalogue).into_iter().map(describe).collect(),
-            errors: run.errors.iter().map(|line| shorten(redact(line), LINE_BYTES)).collect(),
+        Ok(LogReading {
+            causes: run.rank_causes(self.catalogue).into_iter().map(describe).collect::<Result<_, _>>()?,
+            errors: run.errors.iter().map(|line| show(line)).collect::<Result<_, _>>()?,
             has_served: run.has_served && !run.is_leaderless,
-        }
+        })
     }
 }
 
-/// Keeps both ends: the message comes first, and the error often last.
 fn shorten(text: String, bytes: usize) -> String {
     if text.len() <= bytes {
         return text;

@@ -9,6 +9,26 @@ const PORT: &str = r#"{"level":"fatal","msg":"discovery failed","error":"listen 
 const MISMATCH: &str = r#"{"level":"warn","msg":"request cluster ID mismatch"}"#;
 const STRANGE: &str = r#"{"level":"fatal","msg":"something new","password":"hunter2"}"#;
 
+fn read_log(text: &[u8], backend: BackendKind) -> LogReading {
+    super::read_log(text, backend).expect("valid rules")
+}
+
+fn read_any_log(text: &[u8]) -> Vec<LoggedServer> {
+    super::read_any_log(text).expect("valid rules")
+}
+
+fn catalogue(backend: BackendKind) -> &'static Catalogue {
+    super::catalogue(backend).expect("a valid catalogue")
+}
+
+#[test]
+fn invalid_rules_are_an_error() {
+    assert!(parse_catalogue("marks = 1").is_err());
+    let unclosed = include_str!("etcd.toml").replacen("\nmarks = [", "\nmarks = ['(',", 1);
+    let error = parse_catalogue(&unclosed).expect("TOML").classify("a line").expect_err("an invalid pattern");
+    assert!(error.to_string().contains("unclosed group"), "{error}");
+}
+
 fn name_causes(lines: &[&str]) -> Vec<String> {
     read_log(lines.join("\n").as_bytes(), BackendKind::Etcd)
         .causes

@@ -90,7 +90,7 @@ impl ServerLogReport {
 }
 
 fn describe_cause(server: &LoggedServer, logged: &LoggedCause) -> Option<CauseReport> {
-    let cause = causes::catalogue(server.backend?).find(&logged.id)?;
+    let cause = causes::catalogue(server.backend?).ok()?.find(&logged.id)?;
     let advice = causes::advise(cause, logged, &Placeholders::default());
     let last_step = match advice.then {
         LastStep::Start => "Then start the server again.",

@@ -27,7 +27,8 @@ pub(crate) fn find_installation(system: &str, version: &str) -> PathBuf {
 #[test]
 fn every_cause_has_a_provocation() {
     for backend in BackendKind::ALL {
-        let mut ids: Vec<&str> = catalogue(backend).causes.iter().map(|cause| cause.id.as_str()).collect();
+        let mut ids: Vec<&str> =
+            catalogue(backend).expect("a catalogue").causes.iter().map(|cause| cause.id.as_str()).collect();
         ids.sort_unstable();
         assert_eq!(run_python("causes/run.py", &["--list", backend.name()]).lines().collect::<Vec<_>>(), ids);
     }

@@ -3,7 +3,7 @@
 
 use crate::cluster::{Home, variable};
 use quorate::checks::{self, Selection};
-use quorate::facts::Facts;
+use quorate::facts::{Facts, MemberMachine, Observed, ServerActivity};
 use quorate::policy::Policy;
 use quorate::render::{self, Page, Style};
 use quorate::report::{CheckReport, ClusterReport, JudgedCluster};
@@ -15,9 +15,16 @@ fn find_recording(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/facts/first-screen/{name}.json"))
 }
 
-fn draw(name: &str, verbose: bool) -> String {
+fn read_recording(name: &str) -> Facts {
     let bytes = std::fs::read(find_recording(name)).expect("a recording");
-    let facts = serde_json::from_slice::<Vec<Facts>>(&bytes).expect("facts").remove(0);
+    serde_json::from_slice::<Vec<Facts>>(&bytes).expect("facts").remove(0)
+}
+
+fn draw(name: &str, verbose: bool) -> String {
+    draw_facts(read_recording(name), verbose)
+}
+
+fn draw_facts(facts: Facts, verbose: bool) -> String {
     let taken_at = facts.taken_at;
     let findings = checks::evaluate_checks(&facts, &Policy::default(), &[], &Selection::default());
     let cluster = ClusterReport::new(
@@ -150,4 +157,18 @@ fn a_family_or_group_runs_only_the_checks_that_apply() {
     check("--only=security").exits(2);
     check("--only=securty").exits(64).says(&["did you mean `security`"]);
     check("--skip=availability,security").exits(64).says(&["no check is left"]);
+}
+
+#[test]
+fn the_way_in_comes_before_what_a_log_says() {
+    let mut facts = read_recording("consul-without-token");
+    let line =
+        b"2026-01-02T03:04:05.123Z [WARN]  agent: Node info update blocked by ACLs: node=1 accessorID=2\n";
+    let log = quorate::causes::read_log(&line.repeat(5), facts.common.backend).expect("a log");
+    let activity = Observed::Known(ServerActivity::Running);
+    let machine = MemberMachine { activity, log: Observed::Known(log), ..MemberMachine::default() };
+    facts.common.machines.insert("n1".to_owned(), Observed::Known(machine));
+    let text = draw_facts(facts, false);
+    assert!(text.contains("start-failure") && text.contains("--token-file"), "{text}");
+    assert!(list_entries(&text)[0].1.starts_with("token-rights"), "{text}");
 }

@@ -70,6 +70,8 @@ FAULTS = {
         {RPC + "cert_file": "{root}/peer.pem", RPC + "key_file": "{root}/key.pem", RPC + "ca_file": "{root}/ca.pem"}
         | {RPC + "verify_incoming": True, RPC + "verify_outgoing": True},
         never=PEER_TLS,
+        # The peers may answer its TLS with a certificate that is not from that CA.
+        also=("certificate-untrusted",),
     ),
     # It finds its peers again from its own data.
     "join-wrong-port": runs(JOIN_ENDS, {"retry_join": ["{peer.peer_ip}:8300"]}, serves=True),

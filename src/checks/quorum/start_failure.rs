@@ -64,7 +64,7 @@ fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
             }
             Observed::Known(machine) => {
                 let severity = if machine.is_called_by_other_cluster { Severity::Critical } else { severity };
-                let found = diagnose(facts, name, machine)
+                let found = diagnose(facts, consul, name, machine)
                     .or_else(|| diagnose_datacenter(consul?, facts, name, machine));
                 problems.extend(found.map(|found| describe(found, name, machine, facts, severity)));
             }

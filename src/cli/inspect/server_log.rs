@@ -36,7 +36,7 @@ pub(super) fn inspect_server_log(
     let Some(text) = (if is_stdin { Some(read_stdin(context)?) } else { read_text_file(path)? }) else {
         return Ok(None);
     };
-    let servers = read_any_log(&text.bytes);
+    let servers = read_any_log(&text.bytes).map_err(|error| Failure::failed(error.to_string()))?;
     if servers.iter().all(|server| server.backend.is_none() && server.reading.errors.is_empty()) {
         return match is_stdin {
             true => Err(Failure::usage("standard input is not a log of etcd, ZooKeeper or Consul")

@@ -4,8 +4,8 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    BackendKind, CommonFacts, ConsulFacts, Endpoint, Member, MemberMachine, Role, RunEnding, ServerActivity,
-    StartObstacle, TroubleKind, is_among_hosts,
+    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, Member, MemberMachine, Role, RunEnding,
+    ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quote::command_line;
@@ -34,8 +34,13 @@ impl Diagnosis {
 }
 
 /// `None` for a server that runs, unless its log has a cause.
-pub(super) fn diagnose(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
-    let logged = diagnose_log(facts, name, machine).map(|logged| refine(logged, machine));
+pub(super) fn diagnose(
+    facts: &CommonFacts,
+    consul: Option<&ConsulFacts>,
+    name: &str,
+    machine: &MemberMachine,
+) -> Option<Diagnosis> {
+    let logged = diagnose_log(facts, consul, name, machine).map(|logged| refine(logged, machine));
     let outside = super::obstacles::diagnose_obstacle(machine);
     // A probe kills a server that does not serve for a reason of its own, too.
     if outside
@@ -144,7 +149,7 @@ fn diagnose_service(machine: &MemberMachine) -> Option<Diagnosis> {
 }
 
 /// Whether the member with this peer address is known to run. If it is not, other findings say what to do.
-fn is_peer_running(facts: &CommonFacts, address: &str) -> bool {
+fn is_peer_running(facts: &CommonFacts, consul: Option<&ConsulFacts>, address: &str) -> bool {
     let has_address =
         |member: &&Member| member.peer_urls.iter().any(|url| url.rsplit('/').next() == Some(address));
     let mut peers = facts.members.iter().filter(has_address);
@@ -154,7 +159,11 @@ fn is_peer_running(facts: &CommonFacts, address: &str) -> bool {
         endpoint.reach.trouble().is_some_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
             && host(&endpoint.url) == host(address)
     };
+    // Gossip has its own port.
+    let servers = consul.into_iter().flat_map(|consul| &consul.members);
+    let mut gossiping = servers.filter_map(|server| server.gossip.known()).flatten();
     peers.any(|peer| peer.reachable || peer.is_vouched_for || peer.leader.known().is_some())
+        || gossiping.any(|peer| peer.address == address && peer.status == GossipServer::ALIVE)
         || facts.backend == BackendKind::Etcd && facts.endpoints.iter().any(is_waiting)
 }
 
@@ -167,7 +176,12 @@ fn is_container_down(facts: &CommonFacts, host: &str) -> bool {
         .any(|activity| *activity != ServerActivity::Running)
 }
 
-fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Option<Diagnosis> {
+fn diagnose_log(
+    facts: &CommonFacts,
+    consul: Option<&ConsulFacts>,
+    name: &str,
+    machine: &MemberMachine,
+) -> Option<Diagnosis> {
     let log = machine.log.known()?;
     let (cause, logged) = causes::find_first_cause(facts.backend, log)?;
     let is_running = machine.activity.known() == Some(&ServerActivity::Running);
@@ -187,7 +201,7 @@ fn diagnose_log(facts: &CommonFacts, name: &str, machine: &MemberMachine) -> Opt
         Effect::Waits => {
             is_running
                 && !is_refused
-                && logged.values.get("address").is_some_and(|peer| is_peer_running(facts, peer))
+                && logged.values.get("address").is_some_and(|peer| is_peer_running(facts, consul, peer))
         }
     };
     if !is_relevant {

@@ -17,7 +17,7 @@ fn stopped_machine(log: &str) -> MemberMachine {
             user: Some("etcd".into()),
             ..Default::default()
         }),
-        log: Observed::Known(crate::causes::read_log(log.as_bytes(), BackendKind::Etcd)),
+        log: Observed::Known(crate::causes::read_log(log.as_bytes(), BackendKind::Etcd).expect("a log")),
         data_dir: Some("/var/lib/my etcd".into()),
         disk: Observed::Known(DiskState { has_data: true, ..DiskState::default() }),
         ..MemberMachine::default()
@@ -161,7 +161,8 @@ fn a_jvm_that_was_told_to_stop_has_not_failed() {
 #[test]
 fn the_disk_tells_apart_what_the_log_of_zookeeper_does_not() {
     let with = |line: &str, disk| {
-        let log = Observed::Known(crate::causes::read_log(line.as_bytes(), BackendKind::Zookeeper));
+        let log =
+            Observed::Known(crate::causes::read_log(line.as_bytes(), BackendKind::Zookeeper).expect("a log"));
         stop(zookeeper_ensemble(3), vec![("n2", MemberMachine { log, ..with_disk(disk) })])
     };
     let whole = DiskState { has_data: true, ..DiskState::default() };
@@ -202,4 +203,28 @@ fn a_consul_server_in_another_datacenter_is_named_without_a_line_of_its_log() {
     let machine = MemberMachine { activity: Observed::Known(ServerActivity::Running), ..stopped_machine("") };
     sample.0.common.machines.insert("n3".into(), Observed::Known(machine));
     assert_says(&sample, "start-failure", &["datacenter dc2, and its leader is in dc1"]);
+}
+
+#[test]
+fn gossip_shows_that_a_peer_behind_a_closed_port_runs() {
+    let line = "[ERROR] agent.server.raft: failed to make requestVote RPC: error=\"dial tcp 10.0.0.3:0->10.0.0.1:8300: i/o timeout\"";
+    let log = crate::causes::read_log(line.as_bytes(), BackendKind::Consul).expect("a log");
+    let running = MemberMachine {
+        activity: Observed::Known(ServerActivity::Running),
+        log: Observed::Known(log),
+        ..MemberMachine::default()
+    };
+    let cut_off = |sample: TestFacts| {
+        let mut sample = sample.stop_member("n1").stop_member("n2");
+        sample.0.common.machines.insert("n3".to_owned(), Observed::Known(running.clone()));
+        sample
+    };
+    assert_says(
+        &cut_off(consul_cluster(3)),
+        "start-failure",
+        &["cannot connect to its peer at 10.0.0.1:8300"],
+    );
+    let failed = consul_cluster(3).with_gossip(|servers| servers[0].status = "failed".into());
+    let failed = cut_off(failed);
+    assert!(matches!(judge(&failed.0.common, failed.0.native.consul()), Outcome::NothingToCheck(_)));
 }
