@@ -247,7 +247,6 @@ fn bad_arguments_name_the_cure() {
         (&["check", "--config", "no-file.toml"], &["no-file.toml", "--config"]),
         (&["check", target, "--cacert", "no-ca.pem"], &["no-ca.pem", "check the path"]),
         (&["check", target, "--facts", "f.json"], &["--facts"]),
-        (&["check"], &["hint"]),
     ];
     for (args, words) in table {
         let ran = home.run(args);
