@@ -157,6 +157,13 @@ impl<'a> Scanner<'a> {
             self.run.errors.clear();
             self.run.hits.retain(|at, _| self.catalogue.causes[*at].effect == Effect::Impaired);
         }
+        let report = meanings.iter().find(|meaning| matches!(meaning, Meaning::Late(_)));
+        let reported = report.and_then(|report| self.catalogue.name_peer(*report, &line.text));
+        // A peer that cannot be dialled no longer fails in the way that it was reported before.
+        let waits = |meaning: &Meaning| matches!(meaning, Meaning::Cause(at, _) if self.catalogue.causes[*at].effect == Effect::Waits);
+        if reported.is_some() && meanings.iter().any(waits) {
+            self.run.hits.retain(|_, hit| hit.peer != reported);
+        }
         // In reverse: of two patterns of a cause, the first counts.
         for meaning in meanings.iter().copied().rev() {
             let hit = |pattern| Hit {
@@ -172,10 +179,8 @@ impl<'a> Scanner<'a> {
                     let is_enough = meanings.contains(&Meaning::Enough(cause));
                     let count =
                         if is_enough { count.max(self.catalogue.causes[cause].min_lines) } else { count };
-                    self.run.hits.insert(
-                        cause,
-                        Hit { count, peer: self.catalogue.name_peer(meaning, &line.text), ..hit(pattern) },
-                    );
+                    let peer = self.catalogue.name_peer(meaning, &line.text).or_else(|| reported.clone());
+                    self.run.hits.insert(cause, Hit { count, peer, ..hit(pattern) });
                 }
                 Meaning::Leaderless => self.run.is_leaderless = true,
                 Meaning::Led => self.run.is_leaderless = false,

@@ -75,6 +75,17 @@ fn a_report_of_the_prober_that_lags_behind_a_repair_is_no_cause() {
 }
 
 #[test]
+fn a_peer_that_cannot_be_dialled_ends_what_was_reported_of_it() {
+    let report = |peer: &str, error: &str| {
+        format!("prober detected unhealthy status: error={error} remote-peer-id={peer}")
+    };
+    let expired = report("a1", "x509: certificate has expired or is not yet valid");
+    let silent = |peer| report(peer, "dial tcp 10.0.0.1:2380: i/o timeout");
+    assert_eq!(name_causes(&[BEGINS, &expired, &silent("a1")]), ["peer-unreachable"]);
+    assert_eq!(name_causes(&[BEGINS, &expired, &silent("b2")]), ["certificate-expired"]);
+}
+
+#[test]
 fn a_cause_that_names_a_peer_is_over_when_that_peer_joins() {
     let count_causes = |joined: &str| {
         let log = format!(

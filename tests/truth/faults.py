@@ -3,6 +3,7 @@
 import dataclasses
 import shutil
 import socket
+import time
 from collections.abc import Callable
 
 from world import wait
@@ -77,6 +78,9 @@ def cut_off(victim, system):
             for address, device in ((there.front, "front"), (there.back, "back")):
                 here.shell(f"ip neigh {verb} {address} lladdr 02:00:00:00:00:01 dev {device}")
 
+    # etcd probes a peer every 4 s. If it is cut off before that, it logs the error of the last fault for 15 s more.
+    if system.has_peer_tls:
+        time.sleep(5)
     route("replace")
     return lambda: route("del")
 
