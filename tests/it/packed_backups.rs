@@ -172,8 +172,8 @@ fn unpacked_files_are_removed_after_a_signal() {
         wait("it unpacks", is_unpacking);
         kill_process(Pid::from_child(&child), signal).expect("sent");
         assert_eq!(child.wait().expect("it ends").signal(), Some(signal.as_raw()));
-        assert_eq!(is_empty(), signal != Signal::KILL);
+        // After kill -9 another process removes them.
+        assert!(signal == Signal::KILL || is_empty(), "{signal:?}");
+        wait("the files are removed", is_empty);
     }
-    // The next command removes what kill -9 has left.
-    verify(&home, "a.tgz");
 }
