@@ -1,12 +1,15 @@
 //! Commands that quorate suggests: whole, so that they can be typed as they stand. Checks and guards are pure and know
 //! neither how the user names the cluster nor the config file: both are added here, by what the command line takes.
 
+use super::check::CheckArgs;
 use super::command_tree;
+use super::member::MemberCommand;
 use crate::quote;
 use crate::suggest::name_target;
 use crate::target::Target;
+use clap::{Args, Command, Subcommand};
 use std::path::Path;
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 
 /// The text with every command between backticks completed: the cluster where a command takes one and names none, and the
 /// config file that was given.
@@ -75,12 +78,7 @@ impl Operands<'_> {
 
 /// Splits a command line behind its verb; `None` if the verb does not take a cluster.
 fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
-    // Most fixes name only these, and building the tree takes a tenth of the CPU time of a check.
-    if ["quorate runbook show ", "quorate explain "].iter().any(|verb| line.starts_with(verb)) {
-        return None;
-    }
-    static TREE: OnceLock<clap::Command> = OnceLock::new();
-    let mut command = TREE.get_or_init(command_tree);
+    let mut command = choose_tree(line.split_whitespace().nth(1)?)?;
     let mut end = "quorate".len();
     while let Some(word) = line[end..].split_whitespace().next()
         && let Some(verb) = command.find_subcommand(word)
@@ -94,7 +92,24 @@ fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
     Some((verb, rest, Operands { shape, given: count_operands(command, rest) }))
 }
 
-fn count_operands(command: &clap::Command, rest: &str) -> usize {
+/// A tree that has this verb; `None` for some that take no cluster. Building all commands takes a seventh of the CPU time of a
+/// check, and the fixes for a cluster that serves name few of them.
+fn choose_tree(verb: &str) -> Option<&'static Command> {
+    static CHECK: LazyLock<Command> =
+        LazyLock::new(|| Command::default().subcommand(CheckArgs::augment_args(Command::new("check"))));
+    static MEMBER: LazyLock<Command> = LazyLock::new(|| {
+        Command::default().subcommand(MemberCommand::augment_subcommands(Command::new("member")))
+    });
+    static ALL: LazyLock<Command> = LazyLock::new(command_tree);
+    match verb {
+        "runbook" | "explain" => None,
+        "check" => Some(&CHECK),
+        "member" => Some(&MEMBER),
+        _ => Some(&ALL),
+    }
+}
+
+fn count_operands(command: &Command, rest: &str) -> usize {
     let mut words = rest.split_whitespace().take_while(|word| *word != "&&" && *word != "|");
     let mut count = 0;
     while let Some(word) = words.next() {
@@ -108,7 +123,7 @@ fn count_operands(command: &clap::Command, rest: &str) -> usize {
 }
 
 /// Whether the next word belongs to this option; `--option=value` is complete.
-fn takes_value(command: &clap::Command, option: &str) -> bool {
+fn takes_value(command: &Command, option: &str) -> bool {
     let definition = command.get_arguments().find(|argument| argument.get_long() == Some(option));
     definition.is_some_and(|argument| argument.get_action().takes_values())
 }
@@ -165,6 +180,7 @@ mod tests {
                 "`quorate check prod --before-restart n2 --config 'my conf.toml' && systemctl restart etcd`",
             ),
             ("`quorate check … --save-facts FILE`", "`quorate check … --save-facts FILE`"),
+            ("`quorate snapshot save`", "`quorate snapshot save prod --config 'my conf.toml'`"),
             ("`quorate probe disk DIR`", "`quorate probe disk DIR`"),
             ("`quorate explain --list` or quorate check", "`quorate explain --list` or quorate check"),
             ("`quorate check etcd://10.0.0.1:2379`", "`quorate check etcd://10.0.0.1:2379`"),
