@@ -147,22 +147,23 @@ impl SystemAccounts {
     /// Whether no user but these is in the group.
     pub fn has_only_trusted_members(&self, gid: u32, users: &TrustedUsers) -> bool {
         let gid = gid.to_string();
-        let fields = |line: &'_ str| line.split(':').map(str::to_owned).collect::<Vec<String>>();
-        let Some(group) = self.group.lines().map(fields).find(|group| group.get(2) == Some(&gid)) else {
+        let Some(group) = self.group.lines().find(|group| find_field(group, 2) == Some(&gid)) else {
             return false;
         };
-        let named = group.get(3).map(String::as_str).unwrap_or_default();
-        let named: Vec<&str> = named.split(',').filter(|name| !name.is_empty()).collect();
-        let trusted = |user: &[String]| {
-            user.get(2).and_then(|uid| uid.parse().ok()).is_some_and(|uid| users.contains(uid))
+        let mut named = find_field(group, 3).unwrap_or_default().split(',').filter(|name| !name.is_empty());
+        let trusted = |user: &str| {
+            find_field(user, 2).and_then(|uid| uid.parse().ok()).is_some_and(|uid| users.contains(uid))
         };
-        let accounts: Vec<Vec<String>> = self.passwd.lines().map(fields).collect();
-        let is_trusted = |name: &str| {
-            accounts.iter().any(|user| user.first().is_some_and(|own| own == name) && trusted(user))
-        };
-        let mut primary = accounts.iter().filter(|user| user.get(3) == Some(&gid));
-        named.into_iter().all(is_trusted) && primary.all(|user| trusted(user))
+        let is_trusted =
+            |name: &str| self.passwd.lines().any(|user| find_field(user, 0) == Some(name) && trusted(user));
+        let mut primary = self.passwd.lines().filter(|user| find_field(user, 3) == Some(&gid));
+        named.all(is_trusted) && primary.all(trusted)
     }
+}
+
+/// Of a line of `/etc/passwd` or `/etc/group`.
+fn find_field(line: &str, index: usize) -> Option<&str> {
+    line.split(':').nth(index)
 }
 
 #[cfg(test)]
