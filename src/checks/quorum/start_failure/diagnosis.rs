@@ -4,8 +4,8 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, Member, MemberMachine, Role, RunEnding,
-    ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
+    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, LoggedCause, Member, MemberMachine, Role,
+    RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quote::command_line;
@@ -79,18 +79,26 @@ pub(super) fn diagnose_datacenter(
     name: &str,
     machine: &MemberMachine,
 ) -> Option<Diagnosis> {
-    let find_datacenter = |member: &Member| {
-        let native = consul.members.iter().find(|native| native.id == member.id)?;
-        Some(&native.settings.known()?.datacenter).filter(|datacenter| !datacenter.is_empty())
-    };
-    let own = find_datacenter(facts.members.iter().find(|member| member.name == name)?)?;
-    let leaders = find_datacenter(facts.members.iter().find(|member| member.role == Role::Leader)?)?;
+    let own = find_datacenter(consul, facts.members.iter().find(|member| member.name == name)?)?;
+    let leaders = find_datacenter(consul, facts.members.iter().find(|member| member.role == Role::Leader)?)?;
     (own != leaders).then(|| {
         let summary = format!("It is in the datacenter {own}, and its leader is in {leaders}.");
         let fix =
             format!("Correct `datacenter` in {}.", machine.settings.as_deref().unwrap_or("its settings"));
         Diagnosis::new("datacenter-mismatch", summary, fix, LastStep::Start)
     })
+}
+
+fn find_datacenter<'c>(consul: &'c ConsulFacts, member: &Member) -> Option<&'c String> {
+    let native = consul.members.iter().find(|native| native.id == member.id)?;
+    Some(&native.settings.known()?.datacenter).filter(|datacenter| !datacenter.is_empty())
+}
+
+/// Whether the peer now reports another datacenter than the log does. A server that hangs does not log the repair.
+fn has_peer_moved(facts: &CommonFacts, consul: Option<&ConsulFacts>, logged: &LoggedCause) -> bool {
+    let peer = facts.members.iter().find(|member| logged.values.get("peer") == Some(&member.name));
+    let present = consul.zip(peer).and_then(|(consul, peer)| find_datacenter(consul, peer));
+    present.zip(logged.values.get("datacenter")).is_some_and(|(present, earlier)| present != earlier)
 }
 
 pub(super) fn has_lost_data(machine: &MemberMachine) -> bool {
@@ -195,6 +203,7 @@ fn diagnose_log(
         {
             false
         }
+        Effect::Isolated if has_peer_moved(facts, consul, logged) => false,
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
         Effect::Impaired => is_running,

@@ -206,6 +206,20 @@ fn a_consul_server_in_another_datacenter_is_named_without_a_line_of_its_log() {
 }
 
 #[test]
+fn the_datacenter_of_a_peer_is_no_cause_once_it_is_corrected() {
+    let line = "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n3': Member 'n3' part of wrong datacenter 'dc2'";
+    let hanging = MemberMachine {
+        activity: Observed::Known(ServerActivity::Running),
+        log: Observed::Known(crate::causes::read_log(line.as_bytes(), BackendKind::Consul).expect("a log")),
+        ..MemberMachine::default()
+    };
+    let mut sample = stop(consul_cluster(3), vec![("n2", hanging)]);
+    assert!(matches!(judge(&sample.0.common, sample.0.native.consul()), Outcome::NothingToCheck(_)));
+    sample.consul_settings_mut("n3").datacenter = "dc2".into();
+    assert_says(&sample, "start-failure", &["n3 is in the datacenter dc2"]);
+}
+
+#[test]
 fn gossip_shows_that_a_peer_behind_a_closed_port_runs() {
     let line = "[ERROR] agent.server.raft: failed to make requestVote RPC: error=\"dial tcp 10.0.0.3:0->10.0.0.1:8300: i/o timeout\"";
     let log = crate::causes::read_log(line.as_bytes(), BackendKind::Consul).expect("a log");
