@@ -2,7 +2,7 @@
 
 import base64
 
-from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, rejoin, runs, write_through
+from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, exits_or_hangs, fill_disk, rejoin, runs, write_through
 from systems import OPTIONS, WRAPPER
 from world import wait
 
@@ -115,7 +115,8 @@ FAULTS = {
     "peers-json-invalid": exits(files="echo n1 >raft/peers.json"),
     "peers-json-without-data": exits(files="rm -r raft/raft.db raft/snapshots && " + write_peers("$(cat node-id)")),
     "peers-json-not-deleted": exits(AS_NOBODY, f"{write_peers('$(cat node-id)')} && {GIVE_TO_NOBODY} && chown 0 raft", never=WITH_KEY),
-    "join-gave-up": exits({"start_join": [ELSEWHERE]}),
+    # Consul 1.14 sometimes hangs when it shuts down right after its start.
+    "join-gave-up": exits_or_hangs("Shutdown without a Leave", {"start_join": [ELSEWHERE]}),
 }
 
 AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "database-damaged": "data-damaged", "disk-read-only": "read-only"}

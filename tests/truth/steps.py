@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import time
 import uuid
 
 from faults import Fault, start_in_vain
@@ -79,6 +80,21 @@ def runs(line, changes=None, files=None, *, prepare=None, machine=None, also=(),
 def exits(changes=None, files=None, **options):
     """Like `runs`, for a fault with which the member ends."""
     return runs(None, changes, files, **options)
+
+
+def exits_or_hangs(line, changes):
+    """Like `exits`, for a member that may hang in its shutdown, which begins with `line`. It is then killed."""
+    fault = runs(line, changes)
+    begin_shutdown = fault.cause
+
+    def cause(victim, system):
+        undo = begin_shutdown(victim, system)
+        time.sleep(2)
+        victim.stop()
+        return undo
+
+    fault.cause = cause
+    return fault
 
 
 def shares_writes(machine, system):
