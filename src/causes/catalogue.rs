@@ -46,6 +46,8 @@ pub struct Cause {
     #[serde(default)]
     pub(super) general: bool,
     #[serde(default)]
+    pub silences: bool,
+    #[serde(default)]
     pub(super) min_lines: usize,
     #[serde(default)]
     enough: Vec<String>,

@@ -1,6 +1,7 @@
 """The generic faults, which every system has. Each function returns what undoes it, if a start with the right settings does not."""
 
 import dataclasses
+import os
 import shutil
 import socket
 import time
@@ -63,9 +64,18 @@ def make_read_only(victim, _):
     return lambda: victim.shell(f"umount {victim.data}")
 
 
-def freeze(victim, _):
+def freeze(victim, system):
+    """Its last lines are about a peer that has been repaired since."""
     victim.shell(f"kill -STOP $(cat {victim.home}/pid)")
-    return lambda: victim.shell(f"kill -CONT $(cat {victim.home}/pid)")
+    size = victim.log.stat().st_size
+    with victim.log.open("a") as log:
+        log.write(f"{system.refusal}\n" * 10)
+
+    def undo():
+        os.truncate(victim.log, size)
+        victim.shell(f"kill -CONT $(cat {victim.home}/pid)")
+
+    return undo
 
 
 def cut_off(victim, system):

@@ -92,6 +92,7 @@ class Etcd(System):
     backend, port = "etcd", 2379
     vital_files = "member/snap/db"
     wrong_setting = {"election-timeout": "soon"}
+    refusal = '{"level":"warn","msg":"prober detected unhealthy status","error":"x509: certificate is valid for a, not b"}'
     is_locked = False
 
     @property
@@ -152,6 +153,7 @@ class Etcd(System):
 class Consul(System):
     backend, port = "consul", 8500
     wrong_setting = {"bootstrap_expect": "many"}
+    refusal = "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n9': Member 'n9' part of wrong datacenter 'dc2'"
     vital_files = "raft/raft.db"
     login_options = [f"--token-file={ROOT}/secret"]
     login_setting = f'auth = {{ token_file = "{ROOT}/secret" }}'
@@ -218,6 +220,7 @@ class Zookeeper(System):
     backend, port = "zookeeper", 2181
     layouts = list(LAYOUTS)
     wrong_setting = {"tickTime": "soon"}
+    refusal = "ERROR [QuorumPeer] - Failed to verify host: SSLPeerUnverifiedException: Certificate for <b> doesn't match"
     vital_files = "version-2/snapshot.*"
 
     def name(self, machine):

@@ -125,6 +125,8 @@ pub struct Trouble {
 
 const DEFRAGMENTING: &str = "it answers again when its database is written (etcd_disk_defrag_inflight is 1)";
 
+const PEER_PORT_IS_SILENT: &str = "; its peer port is silent too";
+
 impl Trouble {
     /// Makes one.
     pub fn new(kind: TroubleKind, detail: impl Into<String>) -> Self {
@@ -138,6 +140,15 @@ impl Trouble {
 
     pub fn is_defragmenting(&self) -> bool {
         self.kind == TroubleKind::NoAnswer && self.detail == DEFRAGMENTING
+    }
+
+    /// Notes that the peer port of an etcd member accepts connections and answers none, like its client port.
+    pub fn add_silent_peer_port(&mut self) {
+        self.detail.push_str(PEER_PORT_IS_SILENT);
+    }
+
+    pub fn includes_peer_port(&self) -> bool {
+        self.kind == TroubleKind::NoAnswer && self.detail.contains(PEER_PORT_IS_SILENT)
     }
 
     /// The diagnosis as users read it and scripts match it.

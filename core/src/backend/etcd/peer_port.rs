@@ -184,6 +184,9 @@ impl PeerResponses {
             let Some(trouble) = member.trouble.as_mut().filter(|trouble| !trouble.is_defragmenting()) else {
                 continue;
             };
+            if trouble.kind == TroubleKind::NoAnswer && self.are_silent(&member.peer_urls) {
+                trouble.add_silent_peer_port();
+            }
             let Some(response) = self.find_running(&member.peer_urls, trouble.kind) else { continue };
             let answers = if response.has_answered() { "answers" } else { "accepts connections" };
             let note = format!("; its peer port {} {answers}, so the process runs", response.url);
@@ -207,6 +210,13 @@ impl PeerResponses {
             let mut responses = urls.iter().filter_map(|url| self.0.get(url));
             responses.find(|response| response.refuses_certificate()).filter(|_| trouble.proves_down())
         })
+    }
+
+    fn are_silent(&self, urls: &[String]) -> bool {
+        let is_silent = |response: &PeerResponse| {
+            response.answer.as_ref().is_err_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
+        };
+        !urls.is_empty() && urls.iter().all(|url| self.0.get(url).is_some_and(is_silent))
     }
 
     fn first_answer(&self, urls: &[String]) -> Option<(&str, &PeerMembers)> {

@@ -4,10 +4,11 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, LoggedCause, Member, MemberMachine, Role,
+    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, Role,
     RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
+use crate::quorum::{self, QuorumState};
 use crate::quote::command_line;
 
 /// etcd and ZooKeeper allocate their log in steps of 64 MB.
@@ -15,6 +16,8 @@ const FULL_BELOW_BYTES: u64 = 64 << 20;
 
 /// A JVM exits with 128 + SIGTERM, which systemd calls a failure.
 const JVM_STOPPED: RunEnding = RunEnding::ExitCode(143);
+
+const PEERS_ARE_NEEDED: &str = "While this member is missing, a restart of another voter pauses the cluster.";
 
 pub(super) struct Diagnosis {
     pub(super) id: String,
@@ -94,11 +97,27 @@ fn find_datacenter<'c>(consul: &'c ConsulFacts, member: &Member) -> Option<&'c S
     Some(&native.settings.known()?.datacenter).filter(|datacenter| !datacenter.is_empty())
 }
 
-/// Whether the peer now reports another datacenter than the log does. A server that hangs does not log the repair.
-fn has_peer_moved(facts: &CommonFacts, consul: Option<&ConsulFacts>, logged: &LoggedCause) -> bool {
-    let peer = facts.members.iter().find(|member| logged.values.get("peer") == Some(&member.name));
-    let present = consul.zip(peer).and_then(|(consul, peer)| find_datacenter(consul, peer));
-    present.zip(logged.values.get("datacenter")).is_some_and(|(present, earlier)| present != earlier)
+/// Whether the server accepts connections and answers none. It does not log the repair of a peer.
+fn is_hanging(facts: &CommonFacts, name: &str, machine: &MemberMachine, log: &LogReading) -> bool {
+    let member = facts.members.iter().find(|member| member.name == name);
+    if facts.backend == BackendKind::Etcd {
+        return member.is_some_and(|member| is_etcd_hanging(facts, member, log));
+    }
+    let own = facts.endpoints.iter().find(|endpoint| Some(&endpoint.url) == machine.endpoint.as_ref());
+    let trouble = member.map_or_else(|| own?.reach.trouble(), |member| member.trouble.as_ref());
+    trouble.is_some_and(|trouble| trouble.kind == TroubleKind::NoAnswer)
+}
+
+/// Before its first leader, etcd answers only its peers, and nobody while a new cluster resolves its names.
+fn is_etcd_hanging(facts: &CommonFacts, member: &Member, log: &LogReading) -> bool {
+    let Some(trouble) = &member.trouble else { return false };
+    let has_answered = member.is_vouched_for || facts.views.iter().any(|view| view.source == member.id);
+    // A voter that is alive logs an election once it is cut off.
+    let has_stopped_logging = log.has_served
+        && member.voter
+        && !has_answered
+        && matches!(trouble.kind, TroubleKind::NoAnswer | TroubleKind::AddressUnknown);
+    has_stopped_logging || trouble.includes_peer_port() && facts.reachable_members().next().is_some()
 }
 
 pub(super) fn has_lost_data(machine: &MemberMachine) -> bool {
@@ -197,13 +216,13 @@ fn diagnose_log(
     let is_refused = logged.values.get("reason").is_some_and(|reason| reason.ends_with("refused"));
     let is_relevant = match cause.effect {
         Effect::Exits => true,
+        _ if !cause.silences && is_hanging(facts, name, machine, log) => false,
         Effect::Isolated
             if cause.id == "peer-name-unresolved"
                 && logged.values.get("host").is_some_and(|host| is_container_down(facts, host)) =>
         {
             false
         }
-        Effect::Isolated if has_peer_moved(facts, consul, logged) => false,
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
         Effect::Impaired => is_running,
@@ -229,9 +248,16 @@ fn diagnose_log(
         }
         _ => advice.summary,
     };
+    // The fix of such a cause may be on either side.
+    let may_stop_peer = cause.effect == Effect::Isolated && advice.then == LastStep::Nothing;
+    let fix = if may_stop_peer && quorum::assess_quorum(facts).state == QuorumState::AtRisk {
+        format!("{} {PEERS_ARE_NEEDED}", advice.fix)
+    } else {
+        advice.fix
+    };
     Some(Diagnosis {
         line: Some(logged.line.clone()),
-        ..Diagnosis::new(&cause.id, summary, advice.fix, advice.then)
+        ..Diagnosis::new(&cause.id, summary, fix, advice.then)
     })
 }
 

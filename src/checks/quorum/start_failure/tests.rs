@@ -205,18 +205,69 @@ fn a_consul_server_in_another_datacenter_is_named_without_a_line_of_its_log() {
     assert_says(&sample, "start-failure", &["datacenter dc2, and its leader is in dc1"]);
 }
 
-#[test]
-fn the_datacenter_of_a_peer_is_no_cause_once_it_is_corrected() {
-    let line = "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n3': Member 'n3' part of wrong datacenter 'dc2'";
-    let hanging = MemberMachine {
+const ETCD_REFUSAL: &str = r#"{"level":"warn","msg":"prober detected unhealthy status","error":"x509: certificate is valid for a, not 10.0.0.3"}"#;
+
+fn with_running(sample: TestFacts, kind: TroubleKind, log: &str) -> TestFacts {
+    let mut sample = sample.make_unreachable("n2", kind);
+    let log = crate::causes::read_log(log.as_bytes(), sample.0.common.backend).expect("a log");
+    let machine = MemberMachine {
         activity: Observed::Known(ServerActivity::Running),
-        log: Observed::Known(crate::causes::read_log(line.as_bytes(), BackendKind::Consul).expect("a log")),
+        log: Observed::Known(log),
         ..MemberMachine::default()
     };
-    let mut sample = stop(consul_cluster(3), vec![("n2", hanging)]);
-    assert!(matches!(judge(&sample.0.common, sample.0.native.consul()), Outcome::NothingToCheck(_)));
-    sample.consul_settings_mut("n3").datacenter = "dc2".into();
-    assert_says(&sample, "start-failure", &["n3 is in the datacenter dc2"]);
+    sample.0.common.machines.insert("n2".to_owned(), Observed::Known(machine));
+    sample
+}
+
+#[test]
+fn the_log_of_a_server_that_hangs_names_no_cause() {
+    let logs = [
+        (etcd_cluster as fn(_) -> _, ETCD_REFUSAL),
+        (
+            zookeeper_ensemble,
+            "ERROR [QuorumPeer] - Failed to verify host: SSLPeerUnverifiedException: Certificate for <10.0.0.3> doesn't match",
+        ),
+        (
+            consul_cluster,
+            "[WARN]  agent.server.memberlist.lan: memberlist: ignoring alive message for 'n3': Member 'n3' part of wrong datacenter 'dc2'",
+        ),
+        (
+            consul_cluster,
+            "[ERROR] agent.server.raft: failed to make requestVote RPC: error=\"dial tcp 10.0.0.2:0->10.0.0.1:8300: i/o timeout\"",
+        ),
+    ];
+    for (cluster, log) in logs {
+        assert_says(&with_running(cluster(3), TroubleKind::ServerError, log), "start-failure", &["Log: "]);
+        let mut hanging = with_running(cluster(3), TroubleKind::NoAnswer, log);
+        hanging.member_mut("n2").trouble.as_mut().expect("a trouble").add_silent_peer_port();
+        assert!(
+            matches!(judge(&hanging.0.common, hanging.0.native.consul()), Outcome::NothingToCheck(_)),
+            "{log}"
+        );
+        assert_says(&hanging, "quorum-margin", &["restart it on its own disk"]);
+    }
+}
+
+#[test]
+fn a_cause_that_silences_a_server_is_named() {
+    let log = "WARN [NIOServerCxnFactory.AcceptThread] - java.io.IOException: Too many open files";
+    let sample = with_running(zookeeper_ensemble(3), TroubleKind::NoAnswer, log);
+    assert_says(&sample, "start-failure", &["limit of open files"]);
+}
+
+#[test]
+fn etcd_that_waits_for_a_leader_does_not_hang() {
+    let sample = with_running(etcd_cluster(3), TroubleKind::NoAnswer, ETCD_REFUSAL);
+    assert_says(&sample, "start-failure", &["not valid for that address"]);
+}
+
+#[test]
+fn a_fix_for_a_peer_says_when_the_quorum_needs_that_peer() {
+    let fix = |size| {
+        read(&with_running(etcd_cluster(size), TroubleKind::ServerError, ETCD_REFUSAL), "start-failure")
+    };
+    assert!(fix(3).contains("pauses the cluster"), "{}", fix(3));
+    assert!(!fix(5).contains("pauses the cluster"), "{}", fix(5));
 }
 
 #[test]
