@@ -15,7 +15,9 @@ use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
 use crate::repository::{Access, observe_backups};
-use crate::site::machine::{Doubt, MachineLook, add_members_here, find_damage, look_at_machines};
+use crate::site::machine::{
+    Doubt, MachineLook, add_members_here, find_damage, list_silent_machines, look_at_machines,
+};
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::trust;
@@ -160,6 +162,12 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     set_machines(facts, machines);
 }
 
+/// In place of `add_machines`, when that has not ended. Without an entry, a machine would count as not declared.
+pub fn mark_machines_unread(target: &Target, facts: &mut Facts, why: &str) {
+    let names = list_silent_machines(target, &facts.common);
+    facts.common.machines = names.into_iter().map(|name| (name, Observed::unknown(why))).collect();
+}
+
 /// With what follows from them: which members are stopped.
 pub fn set_machines(facts: &mut Facts, machines: BTreeMap<String, Observed<MemberMachine>>) {
     for (name, machine) in &machines {
@@ -297,7 +305,13 @@ fn observe_drills(backend: BackendKind, dir: &Path) -> Option<Observed<DrillFact
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checks::testing::etcd_cluster;
+    use crate::checks::{Selection, evaluate_checks};
     use crate::facts::{ServiceRuns, StartObstacle};
+    use crate::finding::Status;
+    use crate::host::HostSpec;
+    use crate::policy::Policy;
+    use crate::target::DeclaredMember;
 
     fn with_log(line: &str) -> MemberMachine {
         let log = Observed::Known(causes::read_log(line.as_bytes(), BackendKind::Etcd).expect("a log"));
@@ -319,6 +333,36 @@ mod tests {
         let obstacle = Some(StartObstacle::Other { what: "is masked".into(), cure: None });
         let service = Some(ServiceRuns { obstacle, ..ServiceRuns::default() });
         assert_eq!(confirm(MemberMachine { service, ..removed }), [false; 4]);
+    }
+
+    #[test]
+    fn a_machine_that_was_not_read_is_unknown() {
+        let declare = |name: &str| {
+            (name.to_owned(), DeclaredMember { host: Some(HostSpec::Local), ..DeclaredMember::default() })
+        };
+        let target = Target {
+            name: "sample".into(),
+            backend: BackendKind::Etcd,
+            endpoints: Vec::new(),
+            tls: Default::default(),
+            auth: None,
+            kubernetes_prefix: None,
+            snapshots: None,
+            members: ["n1", "n3"].map(declare).into(),
+            found_here: false,
+            containers: None,
+            lock_scope: Default::default(),
+            proxy_login: None,
+            dialer: Default::default(),
+        };
+        let mut facts = etcd_cluster(3).stop_member("n3").0;
+        mark_machines_unread(&target, &mut facts, "it took too long");
+        assert_eq!(facts.common.machines.keys().collect::<Vec<_>>(), ["n3"]);
+        let findings = evaluate_checks(&facts, &Policy::default(), &[], &Selection::default());
+        let finding =
+            findings.iter().find(|finding| finding.check.slug == "start-failure").expect("a finding");
+        assert_eq!(finding.status, Status::Unknown);
+        assert!(finding.summary.contains("it took too long"), "{}", finding.summary);
     }
 
     #[test]

@@ -53,7 +53,10 @@ pub(super) fn observe_each_cluster(
                 mark_vouched_members(&mut facts);
                 if let Some(Some(target)) = machines_of.get(index) {
                     if assess_quorum(&facts.common).state != QuorumState::Healthy {
-                        let _ = sender.send(Ok((index, Observation::Servers(facts.clone()))));
+                        let mut early = facts.clone();
+                        let why = "it was not read in time: pass a longer --timeout";
+                        survey::mark_machines_unread(target, &mut early, why);
+                        let _ = sender.send(Ok((index, Observation::Servers(early))));
                     }
                     survey::add_machines(target, &mut facts, options).await;
                 }

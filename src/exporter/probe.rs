@@ -28,6 +28,8 @@ const OVERRUN: Duration = Duration::from_millis(1100);
 
 const MARK_TIMEOUT: Duration = Duration::from_secs(1);
 
+const NOT_READ_IN_TIME: &str = "it was not read within the scrape timeout";
+
 type Machines = BTreeMap<String, Observed<MemberMachine>>;
 type Files = (BTreeMap<String, Observed<DataDir>>, Option<Observed<Backups>>);
 
@@ -197,15 +199,14 @@ impl ProbeState {
             }
         };
         let key = (facts.common.cluster_ids.clone(), target.snapshots.clone());
-        let late = "it was not read within the scrape timeout";
         (facts.common.data_dirs, facts.common.backups) = match self.files.get(key, deadline, prepare).await {
             Some(files) => files.clone(),
             None => (
-                local.map(|(name, _)| (name.clone(), Observed::unknown(late))).collect(),
+                local.map(|(name, _)| (name.clone(), Observed::unknown(NOT_READ_IN_TIME))).collect(),
                 target
                     .snapshots
                     .as_ref()
-                    .map(|place| Observed::unknown(format!("{}: {late}", place.display()))),
+                    .map(|place| Observed::unknown(format!("{}: {NOT_READ_IN_TIME}", place.display()))),
             ),
         };
     }
@@ -237,8 +238,9 @@ impl ProbeState {
                 facts.common.machines
             }
         };
-        if let Some(machines) = self.machines.get(silent.collect(), deadline, prepare).await {
-            survey::set_machines(facts, machines.clone());
+        match self.machines.get(silent.collect(), deadline, prepare).await {
+            Some(machines) => survey::set_machines(facts, machines.clone()),
+            None => survey::mark_machines_unread(&open.target, facts, NOT_READ_IN_TIME),
         }
     }
 }

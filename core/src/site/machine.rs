@@ -75,6 +75,18 @@ pub async fn look_at_machines(
     join_all(looks).await.into_iter().flatten().collect()
 }
 
+/// The names that `look_at_machines` has a result for, whatever it finds.
+pub fn list_silent_machines(target: &Target, facts: &CommonFacts) -> Vec<String> {
+    if let Some(workload) = facts.workload.as_ref().filter(|_| target.containers.is_some()) {
+        return containers::list_silent_containers(workload, facts).map(|(name, _)| name.clone()).collect();
+    }
+    let known = target.members.iter().filter(|(_, member)| member.host.is_some());
+    known
+        .filter(|(name, member)| needs_look(name, member, target, facts))
+        .map(|(name, _)| name.clone())
+        .collect()
+}
+
 /// The members with its name or its address. They are two if a server has taken the name of another.
 fn find_declared<'a>(
     name: &'a str,
