@@ -1,5 +1,6 @@
 //! The manifest next to a snapshot: its source, and its content when it was saved.
 
+use super::lineage::Lineage;
 use super::origin::ClusterTraits;
 use crate::facts::{BackendKind, EtcdDatabase};
 use crate::stored::{NewerFormat, StoredFormat};
@@ -31,6 +32,9 @@ pub struct SnapshotManifest {
     /// What distinguishes the cluster from others with this name or id; `null` in older manifests.
     #[serde(default)]
     pub origin: Option<ClusterTraits>,
+    /// The life of the cluster that it is from; absent in older manifests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineage: Option<Lineage>,
     /// Name of the member that sent it.
     pub member: String,
     /// Id of the member.

@@ -4,6 +4,7 @@
 mod as_saved;
 mod etcd;
 mod lock_holder;
+mod lineage;
 mod manifest;
 mod origin;
 mod recognise;
@@ -18,6 +19,7 @@ pub use etcd::{
     Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,
     verify_open_snapshot, writes_prefix,
 };
+pub use lineage::Lineage;
 pub use manifest::{
     MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
     StoredFile, find_newer_manifest, format_file_timestamp, hash_listing, manifest_path, read_manifest,

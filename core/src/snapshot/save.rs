@@ -336,6 +336,7 @@ impl SaveRun<'_> {
             stored: None,
             history: None,
             fingerprint: None,
+            lineage: None,
         }
     }
 }
