@@ -1,6 +1,8 @@
 //! A prefix in a bucket of S3, Google Cloud Storage or Azure. Requests run on a thread of their own.
 
-use super::{Access, ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind};
+use super::{
+    Access, FileVisitor, ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind,
+};
 use crate::failure::Failure;
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use object_store::aws::AmazonS3Builder;
@@ -24,6 +26,9 @@ pub(super) const SCHEMES: [&str; 3] = ["s3", "gs", "az"];
 /// With 10,000 parts, an object can have 78 GiB.
 const PART_BYTES: usize = 8 << 20;
 const PARTS_AT_A_TIME: usize = 3;
+
+/// Of one answer to a listing.
+const PAGE_NAMES: usize = 1000;
 
 /// One part at 15 kB/s, or a pause of a download.
 const READ_TIMEOUT: Duration = Duration::from_secs(600);
@@ -335,6 +340,32 @@ impl Objects for Bucket {
         });
         let dirs = list.common_prefixes.iter().filter_map(|dir| Some(dir.filename()?.to_owned()));
         Ok(ObjectList { files: files.collect(), dirs: dirs.collect() })
+    }
+
+    fn visit_files(&self, dir: &str, after: &str, visit: FileVisitor<'_>) -> Result<(), StoreError> {
+        let key = self.to_key(dir);
+        let objects = match after {
+            "" => self.store.list(Some(&key)),
+            _ => self.store.list_with_offset(Some(&key), &self.to_key(&format!("{dir}/{after}"))),
+        };
+        let mut pages = objects.ready_chunks(PAGE_NAMES);
+        loop {
+            let (page, rest) = self
+                .ask(async move { Ok((pages.next().await, pages)) })
+                .map_err(|error| self.explain("list", &key, &error))?;
+            let Some(page) = page else { return Ok(()) };
+            for object in page {
+                let object = object.map_err(|error| self.explain("list", &key, &error))?;
+                let name = object.location.as_ref().strip_prefix(key.as_ref());
+                let Some(name) = name.and_then(|name| name.strip_prefix('/')) else { continue };
+                let written_at = jiff::Timestamp::from_second(object.last_modified.timestamp()).ok();
+                let entry = ObjectEntry { name: name.to_owned(), bytes: object.size, written_at };
+                if !name.contains('/') && visit(entry).is_break() {
+                    return Ok(());
+                }
+            }
+            pages = rest;
+        }
     }
 
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError> {

@@ -1,6 +1,6 @@
 //! A directory as a repository. Its files are only for their owner.
 
-use super::{ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind};
+use super::{FileVisitor, ObjectEntry, ObjectList, ObjectWriter, Objects, StoreError, StoreErrorKind};
 use crate::failure::Failure;
 use crate::snapshot::{Placement, TemporaryFile, sync_directory};
 use crate::{private, trust};
@@ -42,6 +42,37 @@ impl Objects for Directory {
             }
         }
         Ok(list)
+    }
+
+    /// A directory has no order, so all its names are read first. They share one buffer: a month has 1.3 million.
+    fn visit_files(&self, dir: &str, after: &str, visit: FileVisitor<'_>) -> Result<(), StoreError> {
+        let path = self.0.join(dir);
+        let unreadable = |error| explain("read", &path, &error);
+        let entries = match std::fs::read_dir(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound && self.0.is_dir() => return Ok(()),
+            entries => entries.map_err(unreadable)?,
+        };
+        let (mut text, mut names) = (String::new(), Vec::new());
+        for entry in entries {
+            let name = entry.map_err(unreadable)?.file_name();
+            if let Some(name) = name.to_str().filter(|name| *name > after) {
+                names.push(text.len()..text.len() + name.len());
+                text.push_str(name);
+            }
+        }
+        names.sort_unstable_by_key(|name| &text[name.clone()]);
+        for name in names.into_iter().map(|name| &text[name]) {
+            let about = match path.join(name).symlink_metadata() {
+                Err(error) if error.kind() == ErrorKind::NotFound => continue,
+                about => about.map_err(unreadable)?,
+            };
+            let written_at = about.modified().ok().and_then(|time| time.try_into().ok());
+            let entry = ObjectEntry { name: name.to_owned(), bytes: about.len(), written_at };
+            if about.is_file() && visit(entry).is_break() {
+                break;
+            }
+        }
+        Ok(())
     }
 
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError> {

@@ -27,6 +27,7 @@ use crate::failure::Failure;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -51,6 +52,8 @@ enum StoreErrorKind {
     /// Another attempt ends in the same way.
     Final,
     Denied,
+    /// The store has the object, and gives it only after a restore from its archive tier.
+    Archived,
     Other,
 }
 
@@ -82,10 +85,16 @@ struct ObjectList {
 /// Writes the content of a new object.
 type ObjectWriter<'a> = &'a mut dyn FnMut(&mut dyn Write) -> io::Result<()>;
 
+type FileVisitor<'a> = &'a mut dyn FnMut(ObjectEntry) -> ControlFlow<()>;
+
 /// Names are relative, with `/` between their parts.
 trait Objects: Send + Sync {
     /// One level. A subdirectory that does not exist is empty.
     fn list(&self, dir: &str) -> Result<ObjectList, StoreError>;
+
+    /// The files of one directory whose names sort after `after`, in ascending order. It holds only a page of them, and asks for
+    /// the next page only if `visit` goes on.
+    fn visit_files(&self, dir: &str, after: &str, visit: FileVisitor<'_>) -> Result<(), StoreError>;
 
     /// At most `limit` bytes from its beginning.
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError>;
