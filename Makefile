@@ -44,10 +44,10 @@ test-pods:
 	cargo build
 	@scripts/test-pods
 
-# the numbers against etcdctl and fio, side by side
+# the numbers against etcdctl and fio, side by side. AGAINST=FILE adds another quorate to the cases of repositories.
 bench:
 	@scripts/setup all
-	@scripts/bench
+	@scripts/bench $(if $(AGAINST),--against "$(AGAINST)")
 
 # the same against kubectl, and the recoveries by hand. Needs root.
 bench-pods:
