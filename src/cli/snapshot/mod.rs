@@ -5,18 +5,20 @@ mod choice_tests;
 mod compared;
 mod diff;
 mod follow;
+mod list;
 mod progress;
+mod prune;
 mod rebuild;
 mod save;
 mod sealed;
 mod split;
-mod store;
 mod verify;
 
 pub(crate) use diff::DiffReport;
+pub(crate) use list::ListReport;
+pub(crate) use prune::PruneReport;
 pub(crate) use rebuild::RebuildReport;
 pub(crate) use save::SaveReport;
-pub(crate) use store::{ListReport, PruneReport};
 
 use super::Context;
 use crate::failure::Failure;
@@ -30,8 +32,8 @@ pub(super) enum SnapshotCommand {
     Verify(verify::VerifyArgs),
     Inspect(verify::InspectArgs),
     Diff(diff::DiffArgs),
-    List(store::ListArgs),
-    Prune(store::PruneArgs),
+    List(list::ListArgs),
+    Prune(prune::PruneArgs),
 }
 
 pub(super) fn run_snapshot_command(snapshot: &SnapshotCommand, context: &Context) -> Result<u8, Failure> {
@@ -42,7 +44,7 @@ pub(super) fn run_snapshot_command(snapshot: &SnapshotCommand, context: &Context
         SnapshotCommand::Verify(args) => verify::run_verify(args, context),
         SnapshotCommand::Inspect(args) => verify::run_inspect(args, context),
         SnapshotCommand::Diff(args) => diff::run_diff(args, context),
-        SnapshotCommand::List(args) => store::run_list(args, context),
-        SnapshotCommand::Prune(args) => store::run_prune(args, context),
+        SnapshotCommand::List(args) => list::run_list(args, context),
+        SnapshotCommand::Prune(args) => prune::run_prune(args, context),
     }
 }

@@ -1,6 +1,6 @@
 //! `quorate snapshot rebuild`: one moment of a repository as an ordinary snapshot.
 
-use super::store::find_repository;
+use super::list::find_repository;
 use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
 use crate::cli::{Context, OutputFormat, files};
 use crate::failure::Failure;

@@ -79,7 +79,7 @@ fn verify_files(
 ) -> Result<u8, Failure> {
     let now = context.now();
     let fetched = BackupReader::new(&args.keys, context)?
-        .fetch(&super::store::find_repository(&args.path, context), args.moment.to_moment(context)?)?;
+        .fetch(&super::list::find_repository(&args.path, context), args.moment.to_moment(context)?)?;
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
