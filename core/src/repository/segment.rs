@@ -4,13 +4,14 @@ use super::seal::ZSTD_LEVEL;
 use super::{Identities, Recipients};
 use crate::failure::Failure;
 use crate::format::changes::ChangeReader;
+use crate::snapshot::CHANGES_DIR;
 use crate::stored::StoredFormat;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::io::{self, Read};
 
-const SEGMENT_FORMAT: StoredFormat = StoredFormat::with_number("the segment of changes", 1);
+const SEGMENT_FORMAT: StoredFormat = StoredFormat::with_number("the segment of changes", 2);
 
 pub(super) const MAX_HEADER_BYTES: u64 = 2048;
 
@@ -23,15 +24,72 @@ pub struct SegmentHeader {
     pub(super) cluster_id: String,
     /// Raft term of etcd. It falls when a cluster is restored.
     pub(super) term: u64,
-    /// It has all changes after this position, up to `last`.
+    /// It has all changes after this position, up to `last`. Records of earlier positions do not count.
     pub(super) after: i64,
     pub(super) last: i64,
-    /// As far as the follower knew, nothing else had changed by then.
+    /// As far as the shipper knew, nothing else had changed by then.
     pub(super) until: Timestamp,
-    /// A hash of the changes at `last`, without their values; `None` if the follower has not seen them.
+    /// A hash of the changes at `last`, without their values; `None` if the shipper has not seen them.
     pub(super) tail: Option<String>,
     pub(super) hash: Option<RecordedHash>,
     pub(super) encrypted: bool,
+    /// `None` in format 1, like the fields below.
+    pub(super) stretch: Option<Stretch>,
+    /// The revision of the last compaction of etcd, if the shipper has seen one.
+    pub(super) compacted: Option<i64>,
+    /// A hash of the users and roles of etcd, and of whether it asks for a login.
+    pub(super) auth: Option<String>,
+}
+
+impl SegmentHeader {
+    /// Of an empty segment, with which a history begins.
+    pub(super) fn begin_at(position: i64, until: Timestamp) -> SegmentHeader {
+        SegmentHeader {
+            cluster_id: String::new(),
+            term: 0,
+            after: position,
+            last: position,
+            until,
+            tail: None,
+            hash: None,
+            encrypted: false,
+            stretch: None,
+            compacted: None,
+            auth: None,
+        }
+    }
+
+    /// The stretch of the segment that follows this one.
+    pub(super) fn continue_stretch(&self, number: u64, is_late: bool) -> Stretch {
+        let own = self.stretch.filter(|stretch| stretch.is_late == is_late);
+        own.unwrap_or(Stretch { first: number, after: self.last, since: self.until, is_late })
+    }
+}
+
+/// Segments in a row whose changes all arrived on time, or may all have arrived late. Each of them names the beginning, so a reader
+/// needs one header for each stretch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Stretch {
+    /// The number of its first segment.
+    pub(super) first: u64,
+    /// The cluster was at this position at the time `since`.
+    pub(super) after: i64,
+    pub(super) since: Timestamp,
+    /// The time in a record is then only the latest at which the change can have been made.
+    pub(super) is_late: bool,
+}
+
+pub(super) fn name_segment(history: &str, number: u64) -> String {
+    format!("{CHANGES_DIR}/{history}/{}", name_segment_file(number))
+}
+
+pub(super) fn name_segment_file(number: u64) -> String {
+    format!("{number:012}.changes")
+}
+
+pub(super) fn parse_segment_number(file: &str) -> Option<u64> {
+    let digits = file.strip_suffix(".changes")?;
+    (digits.len() == 12 && digits.bytes().all(|byte| byte.is_ascii_digit())).then(|| digits.parse().ok())?
 }
 
 /// What a member has answered to `HashKV`.
@@ -64,16 +122,18 @@ pub fn parse_segment(bytes: &[u8]) -> io::Result<(SegmentHeader, &[u8])> {
 }
 
 /// `changes` are encoded records.
-pub(super) fn build_segment(
-    header: &SegmentHeader,
-    changes: &[u8],
-    recipients: &Recipients,
-) -> io::Result<Vec<u8>> {
-    let mut bytes = serde_json::to_vec(&SEGMENT_FORMAT.add_version(header))?;
-    bytes.push(b'\n');
+pub(super) fn pack_changes(changes: &[u8], recipients: &Recipients) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
     if !changes.is_empty() {
         recipients.encrypt(&mut bytes, |into| into.write_all(&zstd::bulk::compress(changes, ZSTD_LEVEL)?))?;
     }
+    Ok(bytes)
+}
+
+pub(super) fn build_segment(header: &SegmentHeader, packed: &[u8]) -> io::Result<Vec<u8>> {
+    let mut bytes = serde_json::to_vec(&SEGMENT_FORMAT.add_version(header))?;
+    bytes.push(b'\n');
+    bytes.extend(packed);
     let sum = Sha256::digest(&bytes);
     bytes.extend(sum);
     Ok(bytes)

@@ -1,0 +1,157 @@
+//! Whether a moment comes after the cluster has lost its data: it was wiped, went back, or lost most of its keys.
+
+use super::{Coverage, Point, SpanEnd};
+use crate::facts::BackendKind;
+use crate::offline::SnapshotManifest;
+use crate::snapshot::has_other_lineage;
+use jiff::{SignedDuration, Timestamp};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// A weekend. Data that stays small for longer is meant to be.
+const FALL_LASTS: SignedDuration = SignedDuration::from_hours(72);
+
+/// Fewer keys than this come and go with locks and elections.
+const FEWEST_LOST_KEYS: u64 = 10;
+
+/// The root, which `srvr` counts twice, and `/zookeeper` with its two children.
+const BUILT_IN_ZNODES: u64 = 5;
+
+/// The cluster has lost its data between two moments.
+#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
+pub struct Fall {
+    /// Name of the cluster.
+    pub cluster: String,
+    /// The last moment that is known to have the data.
+    pub before: SpanEnd,
+    /// The first moment that is known to lack it.
+    pub after: SpanEnd,
+    /// What happened, as a phrase.
+    pub what: String,
+}
+
+/// How much a cluster had at one moment.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::repository) struct DataState<'s> {
+    pub(in crate::repository) point: Point,
+    pub(in crate::repository) keys: Option<u64>,
+    /// Of its full snapshot, for the lineage.
+    pub(in crate::repository) manifest: &'s SnapshotManifest,
+}
+
+pub(in crate::repository) fn count_keys(manifest: &SnapshotManifest) -> Option<u64> {
+    match manifest.content.backend {
+        BackendKind::Zookeeper => manifest.znodes.map(|znodes| znodes.saturating_sub(BUILT_IN_ZNODES)),
+        BackendKind::Etcd | BackendKind::Consul => Some(manifest.content.keys),
+    }
+}
+
+pub(in crate::repository) fn is_emptied(before: u64, now: u64) -> bool {
+    now.saturating_mul(2) < before && before - now >= FEWEST_LOST_KEYS
+}
+
+impl<'s> Coverage<'s> {
+    /// With the position of the cluster, not that of a member that lags.
+    pub(in crate::repository) fn describe_base(&self, at: usize) -> DataState<'s> {
+        let base = &self.bases()[at];
+        let others = base.manifest.others.iter().map(|other| other.revision.cast_signed());
+        DataState {
+            point: Point { time: base.complete_at, position: others.fold(base.position(), i64::max) },
+            keys: count_keys(base.manifest),
+            manifest: base.manifest,
+        }
+    }
+
+    /// How far a snapshot and its changes are known to have got before a time.
+    fn find_reached(&self, at: usize, before: Timestamp) -> Point {
+        let base = &self.bases()[at];
+        let end = self.find_chain(base).map(|(_, chain)| chain.end).filter(|end| end.time <= before);
+        end.map_or(base.point(), |_| self.find_end(base))
+    }
+
+    fn compare_data(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Option<String> {
+        let own = self.describe_base(older);
+        let keys = own.keys.zip(newer.keys);
+        let lost_keys = keys.filter(|(before, now)| is_emptied(*before, *now));
+        let lost_keys =
+            lost_keys.map(|(before, now)| format!("the number of keys fell from {before} to {now}"));
+        let has_gone_back = newer.point.position < reached.position;
+        let is_other_lineage = (own.manifest.lineage.is_some() && newer.manifest.lineage.is_some())
+            .then(|| has_other_lineage(own.manifest, newer.manifest));
+        let how = match is_other_lineage {
+            Some(true) if has_gone_back || keys.is_some_and(|(before, now)| now < before) => "was wiped",
+            // Consul continues from the index of the backup that is restored.
+            Some(false) if self.backups.backend == BackendKind::Consul => return lost_keys,
+            _ if has_gone_back => "went back",
+            _ => return lost_keys,
+        };
+        let (from, to) = (self.format_position(reached.position), self.format_position(newer.point.position));
+        let detail = match (lost_keys, keys) {
+            (Some(lost_keys), _) => lost_keys,
+            (None, Some((before, now))) if !has_gone_back => format!("it had {before} keys, and then {now}"),
+            (None, _) => format!("its position fell from {from} to {to}"),
+        };
+        Some(format!("the cluster {how}: {detail}"))
+    }
+
+    /// Each snapshot up to `last` with the one before it, the newest first.
+    fn list_steps(&self, last: usize) -> impl Iterator<Item = (usize, usize)> {
+        let mut current = (0..=last).rev().filter(|at| !self.is_superseded(*at)).peekable();
+        std::iter::from_fn(move || {
+            let newer = current.next()?;
+            Some((*current.peek()?, newer))
+        })
+    }
+
+    fn find_step_down(&self, older: usize, newer: usize) -> Option<Fall> {
+        let after = &self.bases()[newer];
+        let reached = self.find_reached(older, after.taken_at);
+        let what = self.compare_data(older, reached, &self.describe_base(newer))?;
+        // Within one history, the changes after the older snapshot include the loss.
+        let is_one_history = self.bases()[older].history() == after.history();
+        let before = if is_one_history { self.bases()[older].point() } else { reached };
+        let backend = self.backups.backend;
+        Some(Fall {
+            cluster: self.backups.name.to_owned(),
+            before: SpanEnd::precise(backend, before),
+            after: SpanEnd::precise(backend, after.point()),
+            what,
+        })
+    }
+
+    /// The oldest first.
+    pub(in crate::repository) fn list_falls(&self) -> Vec<Fall> {
+        let steps = self.bases().len().checked_sub(1).into_iter().flat_map(|last| self.list_steps(last));
+        let mut falls: Vec<Fall> =
+            steps.filter_map(|(older, newer)| self.find_step_down(older, newer)).collect();
+        falls.reverse();
+        falls
+    }
+
+    /// The fall from which the data of a moment has not come back. `base` is the snapshot from which the moment is rebuilt.
+    pub(in crate::repository) fn find_fall(&self, base: usize, moment: &DataState<'_>) -> Option<Fall> {
+        let is_recent =
+            |at: usize| moment.point.time.duration_since(self.bases()[at].complete_at) <= FALL_LASTS;
+        self.list_steps(base).take_while(|(_, newer)| is_recent(*newer)).find_map(|(older, newer)| {
+            let fall = self.find_step_down(older, newer)?;
+            self.compare_data(older, self.find_reached(older, self.bases()[newer].taken_at), moment)?;
+            Some(fall)
+        })
+    }
+
+    /// For each snapshot, how often the positions of the cluster had begun again before it. Within one count, a position means one
+    /// moment.
+    pub(in crate::repository) fn number_timelines(&self) -> Vec<usize> {
+        let mut begins_again = vec![false; self.bases().len()];
+        for (older, newer) in self.list_steps(self.bases().len().saturating_sub(1)) {
+            let (own, theirs) = (self.describe_base(older), self.describe_base(newer));
+            begins_again[newer] = has_other_lineage(own.manifest, theirs.manifest)
+                || theirs.point.position < self.find_reached(older, self.bases()[newer].taken_at).position;
+        }
+        let count = |count: &mut usize, is_new: bool| {
+            *count += usize::from(is_new);
+            Some(*count)
+        };
+        begins_again.into_iter().scan(0, count).collect()
+    }
+}
