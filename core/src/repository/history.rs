@@ -1,27 +1,23 @@
 //! A history: the changes of a cluster without a break, in numbered segments. Two writers meet at the same number, and only one can
-//! create it.
+//! create it. A month has more than a million segments, so a reader lists only those that it needs, and reads few headers.
 
-use super::segment::{MAX_HEADER_BYTES, SegmentHeader, parse_header};
-use super::{Repository, StoreError};
-use crate::consent::Consent;
-use crate::facts::BackendKind;
+use super::coverage::{Moment, SegmentIndex};
+use super::segment::{
+    MAX_HEADER_BYTES, SegmentHeader, name_segment, name_segment_file, parse_header, parse_segment_number,
+};
+use super::{ObjectEntry, Repository, StoreError, map_in_parallel};
 use crate::failure::Failure;
-use crate::offline::{SnapshotContent, SnapshotManifest};
-use crate::snapshot::store::taken_at;
-use crate::snapshot::{CHANGES_DIR, Retention, SnapshotStore};
-use jiff::{SignedDuration, Timestamp};
-use schemars::JsonSchema;
-use serde::Serialize;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use crate::snapshot::CHANGES_DIR;
+use crate::stored::NewerFormat;
+use jiff::Timestamp;
+use std::io;
+use std::ops::{ControlFlow, RangeInclusive};
 
-/// So long, a history without a snapshot may be waiting for its first one.
-const WAITS_FOR_SNAPSHOT: SignedDuration = SignedDuration::from_hours(24);
+/// Names in one answer of a store.
+const PAGE: u64 = 1000;
 
-pub(super) fn name_segment(history: &str, number: u64) -> String {
-    format!("{CHANGES_DIR}/{history}/{number:012}.changes")
-}
+/// A run of format 1 is read whole up to this length: a copy of a repository does not have the times of its objects.
+const SHORT_RUN: u64 = 64;
 
 /// The name comes from a manifest, which is not trusted.
 fn is_history_name(name: &str) -> bool {
@@ -30,216 +26,282 @@ fn is_history_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }
 
+/// The part of a history that a reader needs.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Window {
+    Whole,
+    /// From a position to a moment.
+    Between(i64, Moment),
+}
+
+impl Window {
+    pub(super) const END: Window = Window::Between(i64::MAX, Moment::Newest);
+}
+
 pub(super) struct History<'a> {
     repository: &'a Repository,
-    pub(super) name: String,
-    /// Ascending, each with its length.
-    segments: Vec<(u64, u64)>,
-    written_at: Option<Timestamp>,
-    headers: RefCell<BTreeMap<u64, SegmentHeader>>,
+    pub(super) index: SegmentIndex,
+    /// The lengths of all segments that were listed, each list from a number on.
+    sizes: Vec<(u64, Vec<u32>)>,
+    /// Segments that were written long after the one before them.
+    pauses: Vec<u64>,
+    /// Whether a newer quorate has written to it.
+    pub(super) is_newer: bool,
+}
+
+/// Where a listing goes on after a page.
+enum NextPage {
+    Following,
+    /// All before this segment is too old.
+    From(u64),
+    None,
 }
 
 impl Repository {
-    pub(super) fn open_history(&self, name: &str) -> Result<History<'_>, StoreError> {
-        let files = if is_history_name(name) {
-            self.objects.list(&format!("{CHANGES_DIR}/{name}"))?.files
-        } else {
-            Vec::new()
-        };
-        let parse =
-            |name: &str| name.strip_suffix(".changes").filter(|number| number.len() == 12)?.parse().ok();
-        let mut segments: Vec<(u64, u64)> =
-            files.iter().filter_map(|file| Some((parse(&file.name)?, file.bytes))).collect();
-        segments.sort_unstable();
-        let written_at = files.iter().filter_map(|file| file.written_at).max();
-        Ok(History {
-            repository: self,
-            name: name.to_owned(),
-            segments,
-            written_at,
-            headers: RefCell::default(),
-        })
+    pub(super) fn list_histories(&self) -> Result<Vec<String>, StoreError> {
+        Ok(self.objects.list(CHANGES_DIR)?.dirs)
+    }
+
+    pub(super) fn open_history(&self, name: &str, window: Window) -> Result<History<'_>, Failure> {
+        let index = SegmentIndex { name: name.to_owned(), ..SegmentIndex::default() };
+        let mut history =
+            History { repository: self, index, sizes: Vec::new(), pauses: Vec::new(), is_newer: false };
+        if is_history_name(name) {
+            history.list_segments(window)?;
+            history.read_needed_headers()?;
+            history.find_pauses(window)?;
+        }
+        if let Window::Between(position, _) = window {
+            history.find_first(|header| header.last > position)?;
+        }
+        Ok(history)
+    }
+
+    /// The inner error is one of this segment alone.
+    fn read_header(&self, history: &str, number: u64) -> Result<io::Result<SegmentHeader>, Failure> {
+        let name = name_segment(history, number);
+        match self.read_object(&name, MAX_HEADER_BYTES) {
+            Ok(bytes) => Ok(parse_header(&bytes)),
+            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.message))),
+            Err(error) => Err(error.into()),
+        }
     }
 }
 
 impl History<'_> {
-    pub(super) fn last_number(&self) -> Option<u64> {
-        self.segments.last().map(|(number, _)| *number)
-    }
-
-    pub(super) fn read_header(&self, number: u64) -> Result<SegmentHeader, Failure> {
-        if let Some(header) = self.headers.borrow().get(&number) {
-            return Ok(header.clone());
-        }
-        let name = name_segment(&self.name, number);
-        let header = parse_header(&self.repository.read_object(&name, MAX_HEADER_BYTES)?);
-        let header = header
-            .map_err(|error| Failure::failed(format!("{}: {error}", self.repository.name_file(&name))))?;
-        self.headers.borrow_mut().insert(number, header.clone());
-        Ok(header)
-    }
-
-    /// The place of the first segment that goes beyond a position.
-    fn find_place(&self, position: i64) -> Result<usize, Failure> {
-        let (mut low, mut high) = (0, self.segments.len());
-        while low < high {
-            let middle = low.midpoint(high);
-            (low, high) = if self.read_header(self.segments[middle].0)?.last > position {
-                (low, middle)
-            } else {
-                (middle + 1, high)
+    fn list_segments(&mut self, window: Window) -> Result<(), Failure> {
+        let (repository, dir) = (self.repository, format!("{CHANGES_DIR}/{}", self.index.name));
+        let mut after = String::new();
+        loop {
+            let (mut count, mut pages_beyond, mut next) = (0, 0, Ok(NextPage::None));
+            repository.objects.visit_files(&dir, &after, &mut |file| {
+                let Some(number) = parse_segment_number(&file.name) else { return ControlFlow::Continue(()) };
+                self.add_segment(number, &file);
+                count += 1;
+                if count % PAGE == 0 {
+                    match self.choose_next_page(number, window, &mut pages_beyond) {
+                        Ok(NextPage::Following) => {}
+                        other => {
+                            next = other;
+                            return ControlFlow::Break(());
+                        }
+                    }
+                }
+                ControlFlow::Continue(())
+            })?;
+            let (NextPage::From(number), Window::Between(position, _)) = (next?, window) else {
+                return Ok(());
             };
-        }
-        Ok(low)
-    }
-
-    /// The segments that go on from a position until one is missing; `None` if none begins there.
-    pub(super) fn find_run(&self, position: i64) -> Result<Option<RangeInclusive<u64>>, Failure> {
-        let place = self.find_place(position)?;
-        if let Some((first, _)) = self.segments.get(place)
-            && self.read_header(*first)?.after <= position
-        {
-            let count = self.segments[place..]
-                .iter()
-                .zip(*first..)
-                .take_while(|((number, _), wanted)| number == wanted)
-                .count();
-            return Ok(Some(*first..=first + count as u64 - 1));
-        }
-        // Nothing has changed since.
-        let Some((before, _)) = self.segments[..place].last() else { return Ok(None) };
-        Ok((self.read_header(*before)?.last == position).then_some(*before..=*before))
-    }
-}
-
-/// The first moment at which a snapshot is known to have had all its content.
-pub(super) fn find_complete_time(manifest: &SnapshotManifest) -> Option<Timestamp> {
-    // The time is rounded down. The files of ZooKeeper grow while they are copied.
-    let copying = if manifest.content.backend == BackendKind::Zookeeper { manifest.duration_ms } else { 0 };
-    taken_at(manifest)?
-        .checked_add(SignedDuration::from_millis(1000 + i64::try_from(copying).ok()?.min(1 << 40)))
-        .ok()
-}
-
-/// Any moment between two can be rebuilt.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
-pub struct Span {
-    /// Name of the cluster.
-    pub cluster: String,
-    /// Its first moment.
-    pub from: SpanEnd,
-    /// Its last moment.
-    pub to: SpanEnd,
-}
-
-/// A moment.
-#[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
-pub struct SpanEnd {
-    /// RFC 3339 UTC.
-    #[schemars(with = "String")]
-    pub time: Timestamp,
-    /// Revision, raft index or zxid.
-    pub revision: i64,
-    /// The same as the system writes it.
-    pub position: String,
-}
-
-impl SpanEnd {
-    pub(super) fn new(backend: BackendKind, time: Timestamp, revision: i64) -> SpanEnd {
-        let time = Timestamp::from_second(time.as_second()).unwrap_or(time);
-        SpanEnd {
-            time,
-            revision,
-            position: SnapshotContent::new(backend, revision.cast_unsigned()).position(),
+            let name = std::mem::take(&mut self.index.name);
+            self.index = SegmentIndex { name, listed_from: Some(position), ..SegmentIndex::default() };
+            (self.sizes, self.pauses) = (Vec::new(), Vec::new());
+            after = name_segment_file(number - 1);
         }
     }
-}
 
-/// What `prune` does with the segments of one history.
-#[derive(Debug)]
-pub struct ChangesFate {
-    /// Its directory in the repository.
-    pub name: String,
-    /// Number of segments, and their bytes.
-    pub kept: (usize, u64),
-    pub unused_bytes: u64,
-    pub unused: Vec<String>,
-}
-
-fn list_bases<'s>(store: &'s SnapshotStore, history: &str) -> Vec<(usize, &'s SnapshotManifest)> {
-    let own = store.kept.iter().enumerate().filter_map(|(at, kept)| Some((at, kept.manifest.as_ref()?)));
-    own.filter(|(_, manifest)| manifest.history.as_deref() == Some(history)).collect()
-}
-
-impl Repository {
-    /// The oldest first.
-    pub fn list_spans(&self, store: &SnapshotStore) -> Result<Vec<Span>, Failure> {
-        let mut spans: Vec<Span> = Vec::new();
-        for name in self.objects.list(CHANGES_DIR)?.dirs {
-            let history = self.open_history(&name)?;
-            let mut reached = None;
-            for (at, base) in list_bases(store, &name).into_iter().rev() {
-                let (backend, revision) = (base.content.backend, base.content.revision);
-                if store.kept[at].trouble.is_some() || reached.is_some_and(|reached| revision <= reached) {
-                    continue;
-                }
-                let Some((run, begin)) = history.find_run(revision)?.zip(find_complete_time(base)) else {
-                    continue;
-                };
-                let end = history.read_header(*run.end())?;
-                reached = Some(end.last);
-                let (from, to) = (
-                    SpanEnd::new(backend, begin, revision),
-                    SpanEnd::new(backend, end.until.max(begin), end.last),
-                );
-                spans.push(Span { cluster: base.cluster.clone(), from, to });
+    fn add_segment(&mut self, number: u64, file: &ObjectEntry) {
+        let bytes = u32::try_from(file.bytes).unwrap_or(u32::MAX);
+        match self.sizes.last_mut() {
+            Some((first, sizes)) if *first + sizes.len() as u64 == number => sizes.push(bytes),
+            _ => self.sizes.push((number, vec![bytes])),
+        }
+        let index = &mut self.index;
+        let is_pause =
+            |(before, now): (Timestamp, Timestamp)| now.duration_since(before) > SegmentIndex::LONGEST_PAUSE;
+        if index.written_at.zip(file.written_at).is_some_and(is_pause) {
+            self.pauses.push(number);
+        }
+        index.written_at = index.written_at.max(file.written_at);
+        match index.runs.last_mut() {
+            _ if bytes == 0 => {
+                index
+                    .unreadable
+                    .push((number..=number, format!("{} is empty", name_segment(&index.name, number))));
             }
+            Some(run) if run.end() + 1 == number => *run = *run.start()..=number,
+            _ => index.runs.push(number..=number),
         }
-        spans.sort_by_key(|span| span.from.time);
-        Ok(spans)
     }
 
-    /// `fates` are those of the snapshots. One that keeps its changes keeps them up to the next snapshot.
-    pub fn plan_prune_changes(
+    /// One page is listed beyond the moment, for a hash to compare with.
+    fn choose_next_page(
         &self,
-        store: &SnapshotStore,
-        fates: &[Retention],
-        now: Timestamp,
-    ) -> Result<Vec<ChangesFate>, Failure> {
-        // A manifest that cannot be read may be of any history.
-        let is_in_doubt = store.kept.iter().any(|kept| kept.manifest.is_none() && kept.trouble.is_some());
-        let mut all = Vec::new();
-        for name in self.objects.list(CHANGES_DIR)?.dirs {
-            let history = self.open_history(&name)?;
-            let bases = list_bases(store, &name);
-            let is_recent = history.written_at.is_none_or(|at| now.duration_since(at) < WAITS_FOR_SNAPSHOT);
-            let mut is_kept = vec![is_in_doubt || bases.is_empty() && is_recent; history.segments.len()];
-            let mut end = history.segments.len();
-            for (at, base) in bases {
-                let first = history.find_place(base.content.revision)?;
-                if matches!(fates[at], Retention::Keep(_)) {
-                    // The last one before it shows how long nothing has changed, and is where a follower goes on.
-                    is_kept[first.saturating_sub(1).min(end)..end].fill(true);
-                }
-                if store.kept[at].trouble.is_none() {
-                    end = (first + 1).min(history.segments.len());
-                }
-            }
-            let (kept, unused): (Vec<_>, Vec<_>) =
-                history.segments.iter().zip(is_kept).partition(|(_, is_kept)| *is_kept);
-            let count_bytes =
-                |segments: &[(&(u64, u64), bool)]| segments.iter().map(|((_, bytes), _)| bytes).sum();
-            all.push(ChangesFate {
-                kept: (kept.len(), count_bytes(&kept)),
-                unused_bytes: count_bytes(&unused),
-                unused: unused.iter().map(|((number, _), _)| name_segment(&name, *number)).collect(),
-                name: format!("{CHANGES_DIR}/{name}"),
-            });
+        last: u64,
+        window: Window,
+        pages_beyond: &mut u32,
+    ) -> Result<NextPage, Failure> {
+        let Window::Between(position, moment) = window else { return Ok(NextPage::Following) };
+        let Ok(header) = self.repository.read_header(&self.index.name, last)? else {
+            return Ok(NextPage::Following);
+        };
+        if header.last <= position {
+            let is_older =
+                |header: io::Result<SegmentHeader>| header.is_ok_and(|header| header.last <= position);
+            let steps = self.count_steps(PAGE / 8, |step| Some(last + step), is_older)?;
+            return Ok(NextPage::From(last + steps));
         }
-        Ok(all)
+        *pages_beyond += u32::from(match moment {
+            Moment::Newest => false,
+            Moment::Time(time) => header.until > time,
+            Moment::Position(position, _) => header.last > position,
+        });
+        Ok(if *pages_beyond > 1 { NextPage::None } else { NextPage::Following })
     }
 
-    pub fn delete_changes(&self, consent: &Consent, fate: &ChangesFate) -> Result<(), Failure> {
-        self.delete_objects(consent, &fate.unused)
+    /// How many steps away the headers are still wanted, to within `precision`, by doubling and then halving. A segment that is
+    /// missing on the way makes the result smaller.
+    fn count_steps(
+        &self,
+        precision: u64,
+        find_number: impl Fn(u64) -> Option<u64>,
+        is_wanted: impl Fn(io::Result<SegmentHeader>) -> bool,
+    ) -> Result<u64, Failure> {
+        /// Of segments in a history: their names have twelve digits.
+        const MOST_STEPS: u64 = 1 << 40;
+        let (mut steps, mut stride, mut is_growing) = (0, precision, true);
+        while (precision..MOST_STEPS).contains(&stride) {
+            let is_further = match find_number(steps + stride) {
+                Some(number) => is_wanted(self.repository.read_header(&self.index.name, number)?),
+                None => false,
+            };
+            steps += if is_further { stride } else { 0 };
+            is_growing &= is_further;
+            stride = if is_growing { stride * 2 } else { stride / 2 };
+        }
+        Ok(steps)
+    }
+
+    /// Returns whether all could be read. A segment that cannot be read leaves its run, with its neighbours of the same kind: a
+    /// lifecycle rule archives them by the thousand.
+    fn read_headers(&mut self, numbers: &[u64]) -> Result<bool, Failure> {
+        let (repository, name) = (self.repository, self.index.name.clone());
+        let mut is_read = true;
+        for (&number, header) in
+            numbers.iter().zip(map_in_parallel(numbers, |number| repository.read_header(&name, *number)))
+        {
+            let Some(run) = self.index.runs.iter().find(|run| run.contains(&number)).cloned() else {
+                continue;
+            };
+            match header? {
+                Ok(header) => drop(self.index.headers.insert(number, header)),
+                Err(error) => {
+                    is_read = false;
+                    self.is_newer |= NewerFormat::find_in(&error).is_some();
+                    let count = |find: &dyn Fn(u64) -> Option<u64>| {
+                        self.count_steps(
+                            1,
+                            |step| find(step).filter(|number| run.contains(number)),
+                            |header| header.is_err(),
+                        )
+                    };
+                    let first = number - count(&|step| number.checked_sub(step))?;
+                    let last = number + count(&|step| number.checked_add(step))?;
+                    let why = format!("{} cannot be read: {error}", name_segment(&name, first));
+                    self.index.mark_unreadable(first..=last, why);
+                }
+            }
+        }
+        Ok(is_read)
+    }
+
+    pub(super) fn read_needed_headers(&mut self) -> Result<(), Failure> {
+        loop {
+            let unread = self.index.list_unread_headers();
+            if unread.is_empty() {
+                return Ok(());
+            }
+            self.read_headers(&unread)?;
+        }
+    }
+
+    /// In format 1, only two neighbouring headers show that a shipper was away.
+    fn find_pauses(&mut self, window: Window) -> Result<(), Failure> {
+        let mut numbers = Vec::new();
+        for run in &self.index.runs {
+            if self.index.headers.get(run.start()).is_some_and(|header| header.stretch.is_none()) {
+                match window {
+                    Window::Whole if run.end() - run.start() < SHORT_RUN => numbers.extend(run.clone()),
+                    Window::Whole => {
+                        let pauses = self
+                            .pauses
+                            .iter()
+                            .filter(|number| (run.start() + 1..=*run.end()).contains(number));
+                        numbers.extend(pauses.flat_map(|number| [number - 1, *number]));
+                    }
+                    Window::Between(..) => numbers.push(*run.start()),
+                }
+            }
+        }
+        match window {
+            _ if numbers.is_empty() => {}
+            Window::Whole => drop(self.read_headers(&numbers)?),
+            Window::Between(_, Moment::Time(time)) => drop(self.find_first(|header| header.until >= time)?),
+            Window::Between(..) => {}
+        }
+        self.read_needed_headers()
+    }
+
+    /// The first readable segment for which `is_after` holds, which must hold for all later ones too.
+    pub(super) fn find_first(
+        &mut self,
+        is_after: impl Fn(&SegmentHeader) -> bool,
+    ) -> Result<Option<u64>, Failure> {
+        'search: loop {
+            self.read_needed_headers()?;
+            let holds = |index: &SegmentIndex, number| index.headers.get(&number).is_some_and(&is_after);
+            let Some(run) = self.index.runs.iter().find(|run| holds(&self.index, *run.end())) else {
+                return Ok(None);
+            };
+            let (mut low, mut high) = run.clone().into_inner();
+            if holds(&self.index, low) {
+                return Ok(Some(low));
+            }
+            while low < high {
+                let middle = low.midpoint(high);
+                if !self.index.headers.contains_key(&middle) && !self.read_headers(&[middle])? {
+                    continue 'search;
+                }
+                (low, high) = if holds(&self.index, middle) { (low, middle) } else { (middle + 1, high) };
+            }
+            return Ok(Some(low));
+        }
+    }
+
+    /// Also of those that cannot be read.
+    pub(super) fn list_numbers(&self) -> Vec<RangeInclusive<u64>> {
+        self.sizes.iter().map(|(first, sizes)| *first..=first + sizes.len() as u64 - 1).collect()
+    }
+
+    /// Number and bytes of the segments for which `is_counted` holds.
+    pub(super) fn measure(&self, is_counted: impl Fn(u64) -> bool) -> (usize, u64) {
+        let all = self.sizes.iter().flat_map(|(first, sizes)| (*first..).zip(sizes));
+        all.filter(|(number, _)| is_counted(*number))
+            .fold((0, 0), |(count, bytes), (_, size)| (count + 1, bytes + u64::from(*size)))
+    }
+
+    /// The number and the header of the last segment; `None` if there is none, or it cannot be read.
+    pub(super) fn find_last(&self) -> Option<(u64, &SegmentHeader)> {
+        let number = *self.list_numbers().last()?.end();
+        Some((number, self.index.headers.get(&number)?))
     }
 }
