@@ -1,8 +1,12 @@
 //! How every command reads a backup that the user names: its keys, and the moment of a repository.
 
 use super::Context;
+use super::settings::{find_declared_origin, load_config};
 use crate::failure::Failure;
-use crate::repository::{BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, open_backup};
+use crate::offline::ClusterOrigin;
+use crate::repository::{
+    BackupRequest, ClusterFilter, FetchedBackup, Identities, Moment, Tolerance, open_backup,
+};
 use crate::snapshot::OpenedBackup;
 use clap::Args;
 use jiff::{Span, Timestamp, tz::TimeZone};
@@ -25,7 +29,9 @@ pub(super) struct MomentArgs {
     #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
     to_time: Option<GivenTime>,
     /// With a repository: the last revision, raft index or zxid
-    #[arg(long, value_name = "N", value_parser = parse_position, conflicts_with = "to_time", hide_short_help = true)]
+    ///
+    /// A cluster that was wiped has had a revision twice. Then add --to-time with any time at which it had the data that you want.
+    #[arg(long, value_name = "N", value_parser = parse_position, hide_short_help = true)]
     to_revision: Option<i64>,
 }
 
@@ -55,7 +61,7 @@ pub(super) fn choose_moment(
     now: Timestamp,
 ) -> Result<Moment, Failure> {
     let time = match time {
-        None => return Ok(position.map_or(Moment::Newest, Moment::Position)),
+        None => return Ok(position.map_or(Moment::Newest, |position| Moment::Position(position, None))),
         Some(GivenTime::At(time)) => time,
         Some(GivenTime::Ago(span)) => now.to_zoned(TimeZone::UTC).saturating_add(span).timestamp(),
     };
@@ -63,7 +69,7 @@ pub(super) fn choose_moment(
         let message = format!("that time is in the future: it is {} now", crate::value::format_rfc3339(now));
         return Err(Failure::usage(message).hint("check its offset from UTC"));
     }
-    Ok(Moment::Time(time))
+    Ok(position.map_or(Moment::Time(time), |position| Moment::Position(position, Some(time))))
 }
 
 impl MomentArgs {
@@ -76,11 +82,65 @@ impl MomentArgs {
     }
 }
 
+/// A cluster as the config file declares it, beside the others there.
+pub(super) struct DeclaredCluster {
+    origin: ClusterOrigin,
+    others: Vec<String>,
+}
+
+impl DeclaredCluster {
+    pub(super) fn new(origin: ClusterOrigin, context: &Context) -> Result<DeclaredCluster, Failure> {
+        let others = load_config(context)?.clusters.into_keys().filter(|name| *name != origin.name).collect();
+        Ok(DeclaredCluster { origin, others })
+    }
+
+    /// Only its own snapshots.
+    pub(super) fn to_filter(&self) -> ClusterFilter<'_> {
+        ClusterFilter::Declared(&self.origin, &self.others)
+    }
+
+    /// For a repository that the user has named beside it.
+    pub(super) fn to_preference(&self) -> ClusterFilter<'_> {
+        ClusterFilter::Preferred(&self.origin, &self.others)
+    }
+}
+
+/// What an argument names that may be a path, a bucket or a cluster.
+pub(super) struct NamedPlace {
+    pub(super) path: PathBuf,
+    cluster: Option<DeclaredCluster>,
+}
+
+impl NamedPlace {
+    /// A file or a directory wins over a cluster of the same name.
+    pub(super) fn find(given: &Path, context: &Context) -> NamedPlace {
+        let declared = || {
+            let name = given.to_str().filter(|_| !given.exists())?;
+            let cluster = load_config(context).ok()?.clusters.remove(name)?;
+            let origin = find_declared_origin(name, &cluster, context);
+            Some(NamedPlace {
+                path: cluster.snapshots?,
+                cluster: Some(DeclaredCluster::new(origin, context).ok()?),
+            })
+        };
+        declared().unwrap_or_else(|| NamedPlace { path: given.to_owned(), cluster: None })
+    }
+
+    pub(super) fn to_filter(&self) -> ClusterFilter<'_> {
+        self.cluster.as_ref().map_or(ClusterFilter::Any, DeclaredCluster::to_filter)
+    }
+
+    pub(super) fn is_cluster(&self) -> bool {
+        self.cluster.is_some()
+    }
+}
+
 /// Reads the keys once: they may come from a pipe.
 pub(super) struct BackupReader<'c> {
     context: &'c Context,
     identities: Identities,
     pub(super) cluster: ClusterFilter<'c>,
+    pub(super) tolerance: Tolerance,
     /// Where plain files are made, instead of `$TMPDIR`.
     pub(super) scratch: Option<&'c Path>,
 }
@@ -94,6 +154,7 @@ impl<'c> BackupReader<'c> {
             context,
             identities: Identities::read(&paths)?,
             cluster: ClusterFilter::Any,
+            tolerance: Tolerance::default(),
             scratch: None,
         })
     }
@@ -109,6 +170,7 @@ impl<'c> BackupReader<'c> {
             identities: &self.identities,
             moment,
             cluster: self.cluster,
+            tolerance: self.tolerance,
             now: context.now(),
             scratch: self.scratch,
             notify: &|line| context.notify(line),

@@ -18,6 +18,7 @@ use crate::failure::{Failure, FailureKind};
 use crate::kubernetes::ApiAccess;
 use crate::lock::{self, LockService};
 use crate::nearest::closest_match;
+use crate::offline::ClusterOrigin;
 use crate::platform::PlatformUrl;
 use crate::quote;
 use crate::target::{Target, TlsFiles};
@@ -313,6 +314,19 @@ pub(super) fn read_target(path: &Path, name: &str, context: &Context) -> Result<
     let declared = declared_target(name, cluster, args)?;
     // A machine for drills may not reach the pods or containers.
     Ok(ContainerSearch::new(args, context).complete_declared(declared.clone(), cluster).unwrap_or(declared))
+}
+
+/// Without asking anything. A machine that keeps backups need not have the files of the cluster's login: then only the name is known.
+pub(super) fn find_declared_origin(name: &str, cluster: &ClusterConfig, context: &Context) -> ClusterOrigin {
+    match declared_target(name, cluster, &TargetArgs::default()) {
+        Ok(target) => ClusterOrigin::from_target(&target, &context.host_name()),
+        Err(_) => ClusterOrigin {
+            backend: cluster.backend,
+            name: name.to_owned(),
+            id: None,
+            traits: Default::default(),
+        },
+    }
 }
 
 fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Result<Vec<Target>, Failure> {

@@ -41,6 +41,8 @@ pub struct DrillRequest {
     pub snapshot: Option<PathBuf>,
     /// What the user calls it, if that is a temporary copy.
     pub snapshot_name: Option<String>,
+    /// Which moment it is, if it is from a repository.
+    pub rebuilt: Option<crate::repository::RebuiltMoment>,
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
     /// Keep the lab.

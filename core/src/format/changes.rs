@@ -1,6 +1,8 @@
-//! The changes that a follower ships, before they are compressed and encrypted (docs/stored-files.md). Each record is its kind
+//! The changes that `snapshot follow` ships, before they are compressed and encrypted (docs/stored-files.md). Each record is its kind
 //! (1 byte), position and time (8 bytes each), the length of its body (4 bytes), and the body. Numbers are big-endian.
 
+use super::etcd::KeyValue;
+use super::zookeeper::{TxnKind, TxnOperation, decode_txn};
 use std::io::{self, Read};
 
 const HEAD_BYTES: usize = 21;
@@ -31,12 +33,41 @@ pub struct Change<'a> {
 }
 
 impl Change<'_> {
+    /// By how many it raises the number of keys or znodes.
+    pub fn count_new_keys(&self) -> i64 {
+        /// Checksum and length.
+        const LOG_FRAME_BYTES: usize = 12;
+        match self.kind {
+            ChangeKind::Put => KeyValue::parse(self.body).map_or(0, |put| i64::from(put.version == 1)),
+            ChangeKind::Delete => -1,
+            ChangeKind::Lease => 0,
+            ChangeKind::Transaction => {
+                let payload = self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1));
+                payload.and_then(decode_txn).map_or(0, |txn| count_new_nodes(&txn.operation))
+            }
+        }
+    }
+
     pub fn encode_into(&self, bytes: &mut Vec<u8>) {
         bytes.push(self.kind as u8);
         bytes.extend(self.position.to_be_bytes());
         bytes.extend(self.time_ms.to_be_bytes());
         bytes.extend(u32::try_from(self.body.len()).unwrap_or(u32::MAX).to_be_bytes());
         bytes.extend(self.body);
+    }
+}
+
+fn count_new_nodes(operation: &TxnOperation) -> i64 {
+    match operation.kind {
+        TxnKind::Create | TxnKind::CreateEphemeral | TxnKind::CreateContainer | TxnKind::CreateTtl => 1,
+        TxnKind::Delete | TxnKind::DeleteContainer => -1,
+        // The parts that are not decoded count like the last one that is: a long one deletes or creates a tree.
+        TxnKind::Multi | TxnKind::CloseSession => {
+            let more = operation.parts.last().map_or(0, count_new_nodes);
+            let more = more.saturating_mul(i64::try_from(operation.more_parts).unwrap_or_default());
+            operation.parts.iter().map(count_new_nodes).sum::<i64>().saturating_add(more)
+        }
+        _ => 0,
     }
 }
 

@@ -1,9 +1,11 @@
 //! Brings what a user names as a backup to this machine, decrypted and unpacked: a file, standard input, an object, or a moment of a
 //! repository.
 
-use super::history::SpanEnd;
-use super::moment::{ClusterFilter, Moment, RebuiltMoment, Way};
-use super::rebuild::{AddedChanges, Rebuild};
+use super::clusters::ClusterFilter;
+use super::coverage::Moment;
+use super::moment::{MomentRequest, RebuiltMoment, Tolerance};
+use super::rebuild::Rebuild;
+use super::replay::{AddedChanges, RebuildError, Recipe};
 use super::{
     Access, HashingWriter, Identities, Repository, SCRATCH_HINT, StoreErrorKind, create_scratch_dir,
     is_bucket,
@@ -17,7 +19,7 @@ use crate::snapshot::{
 };
 use crate::value::{format_count, format_rfc3339};
 use crate::{input, private, trust};
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -25,14 +27,12 @@ use std::path::{Path, PathBuf};
 
 const BUFFER_BYTES: usize = 1 << 20;
 
-/// A follower without changes reports once a minute.
-const QUIET_TIME: SignedDuration = SignedDuration::from_secs(70);
-
 pub struct BackupRequest<'a> {
     pub access: &'a Access,
     pub identities: &'a Identities,
     pub moment: Moment,
     pub cluster: ClusterFilter<'a>,
+    pub tolerance: Tolerance,
     pub now: Timestamp,
     /// Where the plain files are made, instead of `$TMPDIR`.
     pub scratch: Option<&'a Path>,
@@ -80,7 +80,9 @@ pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedB
         let manifest = repository
             .read_manifest(&name)?
             .map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
-        return Ok(one(repository.fetch_snapshot(&name, manifest.as_ref(), request)?));
+        return Ok(one(repository
+            .fetch_snapshot(&name, manifest.as_ref(), request)
+            .map_err(RebuildError::into_failure)?));
     }
     if is_stdin(given) {
         let scratch = request.create_scratch_dir()?;
@@ -99,7 +101,7 @@ pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedB
         request.access,
     )?;
     let manifest = read_manifest(given).map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
-    Ok(one(dir.fetch_snapshot(&name, manifest.as_ref(), request)?))
+    Ok(one(dir.fetch_snapshot(&name, manifest.as_ref(), request).map_err(RebuildError::into_failure)?))
 }
 
 /// `None` unless it is the URL of an object.
@@ -110,6 +112,8 @@ fn find_object(given: &Path, request: &BackupRequest<'_>) -> Result<Option<(Repo
     };
     let repository = Repository::open(above.as_ref(), request.access)?;
     match repository.read_object(name, 1) {
+        // Some stores and consoles make an empty object for a folder.
+        Ok(bytes) if bytes.is_empty() && strip_packing_suffixes(name) == name => Ok(None),
         Ok(_) => Ok(Some((repository, name.to_owned()))),
         // A key may have its rights only below the prefix.
         Err(error)
@@ -200,7 +204,7 @@ impl Repository {
         name: &str,
         manifest: Option<&SnapshotManifest>,
         request: &BackupRequest<'_>,
-    ) -> Result<OpenedBackup, Failure> {
+    ) -> Result<OpenedBackup, RebuildError> {
         let label = self.name_file(name);
         let label = label.strip_prefix("./").unwrap_or(&label);
         let scratch = request.create_scratch_dir()?;
@@ -214,10 +218,9 @@ impl Repository {
                 .map_err(|error| Failure::failed(error.to_string()).hint(SCRATCH_HINT))?;
         }
         let changed = || {
-            Failure::failed(format!(
+            RebuildError::Snapshot(format!(
                 "{label} has changed since it was saved: its SHA-256 differs from its manifest"
             ))
-            .hint("use another snapshot")
         };
         match manifest.filter(|manifest| manifest.stored.is_none() && !manifest.content.files.is_empty()) {
             Some(manifest) => {
@@ -234,16 +237,24 @@ impl Repository {
     }
 
     /// Returns its length and its SHA-256.
-    fn fetch_file(&self, name: &str, to: &Path) -> Result<(u64, String), Failure> {
-        write_file(to, |into| {
+    fn fetch_file(&self, name: &str, to: &Path) -> Result<(u64, String), RebuildError> {
+        let fetched = write_file(to, |into| {
             let mut hashed = HashingWriter::new(into);
-            self.objects.fetch(name, None, &mut hashed)?;
-            Ok(hashed.finish())
+            Ok(self.objects.fetch(name, None, &mut hashed).map(|()| hashed.finish()))
+        })?;
+        fetched.map_err(|error| match error.is_of_one_object() {
+            true => RebuildError::Snapshot(error.failure.message),
+            false => RebuildError::Other(error.failure),
         })
     }
 
     /// A plain snapshot of ZooKeeper. Returns whether it is as it was saved.
-    fn fetch_directory(&self, name: &str, manifest: &SnapshotManifest, to: &Path) -> Result<bool, Failure> {
+    fn fetch_directory(
+        &self,
+        name: &str,
+        manifest: &SnapshotManifest,
+        to: &Path,
+    ) -> Result<bool, RebuildError> {
         for file in &manifest.content.files {
             if !Path::new(&file.path).components().all(|part| matches!(part, std::path::Component::Normal(_)))
             {
@@ -261,96 +272,53 @@ impl Repository {
     }
 
     fn rebuild_moment(&self, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
-        let store = self.read_snapshots(request.now)?;
-        let mut ways = self.find_ways(&store, request.cluster, request.moment)?.into_iter().peekable();
-        while let Some(way) = ways.next() {
-            match self.fetch_snapshot(way.file, Some(way.base), request) {
-                Ok(backup) => return self.add_changes(backup, &way, request),
-                Err(failure) if ways.peek().is_some() && failure.message.contains("has changed") => {
-                    (request.notify)(&format!(
-                        "warning: {}; beginning with the snapshot before it",
-                        failure.message
-                    ));
-                }
-                Err(failure) => return Err(failure),
-            }
+        let BackupRequest { cluster, moment, tolerance, now, notify, .. } = *request;
+        let wanted = MomentRequest { cluster, moment, tolerance, now, notify };
+        let (backup, rebuilt) = self.deliver_moment(&self.read_snapshots(now)?, &wanted, |recipe| {
+            let backup = self.fetch_snapshot(recipe.base.file, Some(recipe.base.manifest), request)?;
+            let added = self.add_changes(backup.path(), recipe, request.identities)?;
+            Ok((backup, added))
+        })?;
+        let mut note = format!("It is {}", rebuilt.base);
+        if rebuilt.changes > 0 {
+            let changes = format_count(rebuilt.changes, "change");
+            note = format!("{note}, with {changes} up to {}", format_rfc3339(rebuilt.moment.time));
         }
-        Err(Failure::failed(format!("{} has no snapshot for that moment", self.place)))
+        let label = format!("{} at {}", self.place, rebuilt.moment.position);
+        note = format!("{note}. That is {}", rebuilt.distance);
+        rebuilt.earlier_because.iter().for_each(|why| note = format!("{note}: {why}"));
+        rebuilt.fall.iter().for_each(|what| note = format!("{note}. It is after a loss of data: {what}"));
+        let backup = backup.rename(&label).with_note(format!("{note}."));
+        Ok(FetchedBackup { backup, rebuilt: Some(rebuilt) })
     }
 
+    /// To the plain snapshot at `path`, and to its manifest.
     fn add_changes(
         &self,
-        backup: OpenedBackup,
-        way: &Way<'_>,
-        request: &BackupRequest<'_>,
-    ) -> Result<FetchedBackup, Failure> {
-        let (base, path) = (way.base, backup.path());
-        let backend = base.content.backend;
-        let rebuild =
-            Rebuild { repository: self, identities: request.identities, way, moment: request.moment };
-        let (added, content) = match (way.run.clone(), backend) {
-            (None, _) | (_, BackendKind::Consul) => {
-                (AddedChanges { position: base.content.revision, ..Default::default() }, base.content.clone())
-            }
-            (Some(run), _) => {
-                // It no longer describes the files.
-                std::fs::remove_file(manifest_path(path))?;
-                if backend == BackendKind::Etcd {
-                    rebuild.extend_database(path, run)?
-                } else {
-                    rebuild.extend_directory(path, run)?
-                }
+        path: &Path,
+        recipe: &Recipe<'_>,
+        identities: &Identities,
+    ) -> Result<AddedChanges, RebuildError> {
+        let base = recipe.base.manifest;
+        let rebuild = Rebuild { repository: self, identities, recipe };
+        // It no longer describes the files.
+        std::fs::remove_file(manifest_path(path))?;
+        let (added, content) = match base.content.backend {
+            BackendKind::Etcd if !recipe.segments.is_empty() => rebuild.extend_database(path)?,
+            BackendKind::Zookeeper if !recipe.segments.is_empty() => rebuild.extend_directory(path)?,
+            BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => {
+                (AddedChanges::new(recipe.base), base.content.clone())
             }
         };
-        let time = added
-            .time_ms
-            .and_then(|ms| Timestamp::from_millisecond(ms).ok())
-            .or_else(|| base.taken_at.parse().ok());
-        let moment = SpanEnd::new(backend, time.unwrap_or(way.complete_at), added.position);
         let mut manifest =
             SnapshotManifest { content, stored: None, history: None, fingerprint: None, ..base.clone() };
         manifest.file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let mut note = format!("It is {}", self.name_file(way.file));
-        if added.count > 0 {
-            note = format!(
-                "{note}, with {} up to {}",
-                format_count(added.count, "change"),
-                format_rfc3339(moment.time)
-            );
-            manifest.taken_at = format_rfc3339(moment.time);
-            manifest.chosen = format!("rebuilt from {}", way.file);
+        if let Some(time) = added.time_ms.and_then(|ms| Timestamp::from_millisecond(ms).ok()) {
+            manifest.taken_at = format_rfc3339(time);
+            manifest.chosen = format!("rebuilt from {}", recipe.base.file);
             (manifest.behind_entries, manifest.znodes) = (0, None);
         }
         private::write_private_file(&manifest_path(path), &manifest.to_bytes()?)?;
-        let earlier_because = explain_earlier(way, request.moment, &added, request.now);
-        earlier_because.iter().for_each(|why| (request.notify)(&format!("warning: {why}")));
-        let rebuilt = RebuiltMoment {
-            base: self.name_file(way.file),
-            changes: added.count,
-            moment,
-            hash_revision: added.hash_revision,
-            earlier_because,
-        };
-        let label = format!("{} at {}", self.place, rebuilt.moment.position);
-        Ok(FetchedBackup {
-            backup: backup.rename(&label).with_note(format!("{note}.")),
-            rebuilt: Some(rebuilt),
-        })
+        Ok(added)
     }
-}
-
-fn explain_earlier(way: &Way<'_>, moment: Moment, added: &AddedChanges, now: Timestamp) -> Option<String> {
-    let is_earlier = match moment {
-        Moment::Newest => false,
-        Moment::Position(position) => added.position < position,
-        Moment::Time(time) if way.run.is_some() => {
-            !added.is_reached && time.min(now).duration_since(way.end.0) > QUIET_TIME
-        }
-        Moment::Time(time) => time > way.complete_at,
-    };
-    let end = SpanEnd::new(way.base.content.backend, way.end.0, added.position);
-    is_earlier.then(|| match way.run {
-        Some(_) => format!("the changes end before that moment, at {} on {}: that is used", end.position, format_rfc3339(end.time)),
-        None => format!("the repository has no changes for that moment: the last snapshot before it is used, of {}, at {}", way.base.taken_at, end.position),
-    })
 }

@@ -2,6 +2,8 @@
 //! The calls block.
 
 mod bucket;
+mod clusters;
+mod coverage;
 mod directory;
 mod fetch;
 pub mod follow;
@@ -9,18 +11,27 @@ mod history;
 mod keys;
 mod listing;
 mod moment;
+mod prune;
 mod rebuild;
+mod recovery_point;
+mod replay;
 mod seal;
 mod segment;
+mod survey;
+#[cfg(test)]
+mod tests;
 mod uploads;
 
+pub use clusters::ClusterFilter;
+pub use coverage::{CoveredSpan, Fall, Moment, ShortfallKind, Span, SpanEnd, SpanKind};
 pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
-pub use history::{ChangesFate, Span, SpanEnd};
 pub use keys::{Identities, Recipients};
 pub use listing::observe_backups;
-pub use moment::{ClusterFilter, Moment, RebuiltMoment};
+pub use moment::{RebuiltMoment, Tolerance};
+pub use prune::{ChangesFate, PrunePlan};
 pub use seal::{StoreOptions, write_sealed};
 pub use segment::parse_segment;
+pub use survey::CoverageReport;
 
 use crate::consent::Consent;
 use crate::failure::Failure;
@@ -53,6 +64,7 @@ enum StoreErrorKind {
     Final,
     Denied,
     /// The store has the object, and gives it only after a restore from its archive tier.
+    #[allow(dead_code)]
     Archived,
     Other,
 }
@@ -61,6 +73,13 @@ enum StoreErrorKind {
 struct StoreError {
     kind: StoreErrorKind,
     failure: Failure,
+}
+
+impl StoreError {
+    /// Whether the other objects of the store can still be read.
+    fn is_of_one_object(&self) -> bool {
+        matches!(self.kind, StoreErrorKind::Absent | StoreErrorKind::Archived)
+    }
 }
 
 impl From<StoreError> for Failure {
@@ -190,6 +209,9 @@ impl Repository {
 
 /// The results are in the order of the items.
 fn map_in_parallel<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    if let [only] = items {
+        return vec![work(only)];
+    }
     let work = &work;
     std::thread::scope(|threads| {
         let parts = items.chunks(items.len().div_ceil(READS_AT_A_TIME).max(1));

@@ -1,37 +1,34 @@
-//! Which snapshot, and which changes after it, come closest to a moment. They never go beyond it.
+//! Delivers one moment of a repository, or says why not. An object that turns out to be unusable is taken out of the coverage, and the
+//! way is chosen again.
 
 use super::Repository;
-use super::history::{History, SpanEnd, find_complete_time};
+use super::clusters::{ClusterFilter, find_own_backups, select_cluster};
+use super::coverage::{
+    Base, ClusterBackups, Coverage, DataState, Moment, Point, Shortfall, ShortfallKind, SpanEnd, Way,
+};
+use super::history::Window;
+use super::replay::{AddedChanges, RebuildError, Recipe};
+use super::survey::choose_windows;
 use crate::failure::Failure;
-use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
-use crate::quote::command_line;
-use crate::snapshot::{SnapshotStore, StoredSnapshot};
+use crate::offline::ClusterOrigin;
+use crate::snapshot::SnapshotStore;
+use crate::value::{format_count, format_millis, format_rfc3339};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
-use std::cmp::Reverse;
-use std::collections::btree_map::{BTreeMap, Entry};
-use std::ops::RangeInclusive;
 
+/// What a command accepts in the place of the moment that was asked for. It is always told the difference.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Moment {
-    #[default]
-    Newest,
-    Time(Timestamp),
-    /// Revision, raft index or zxid.
-    Position(i64),
-}
-
-/// Whose snapshots count, where several clusters share a repository.
-#[derive(Debug, Clone, Copy, Default)]
-pub enum ClusterFilter<'a> {
-    /// There must be only one.
-    #[default]
+pub enum Tolerance {
+    /// The closest moment before it, even if the repository is damaged.
     Any,
-    /// Name or id in the manifests.
-    Named(&'a str),
-    /// If none is known to be of it, the same as [`ClusterFilter::Any`] among those of its system.
-    Of(&'a ClusterOrigin),
+    /// The same, unless an object that the moment needs cannot be read.
+    #[default]
+    Readable,
+    /// The same, unless such an object is missing either.
+    Undamaged,
+    /// No other moment, and none after a fall. Where no changes were ever shipped, a time means the last snapshot before it.
+    Exact,
 }
 
 /// What a rebuild has made.
@@ -47,85 +44,81 @@ pub struct RebuiltMoment {
     pub hash_revision: Option<i64>,
     /// Why it is earlier than the moment that was asked for; `null` if it is that moment.
     pub earlier_because: Option<String>,
+    /// Whether it is the moment that was asked for. For the newest one: whether nothing later in the repository is unusable.
+    pub exact: bool,
+    /// Why not; `null` if it is exact.
+    pub shortfall: Option<ShortfallKind>,
+    /// Milliseconds by which it may be earlier than that moment; `null` if unknown.
+    pub gap_ms: Option<u64>,
+    /// Revisions, raft entries or transactions that it lacks of that moment; `null` if unknown.
+    pub gap_positions: Option<u64>,
+    /// What the cluster had lost before this moment, as a phrase; `null` if nothing.
+    pub fall: Option<String>,
+    /// Keys whose lease had ended before its TTL was recorded. They expire a minute after a restore.
+    pub keys_with_unknown_ttl: u64,
+    /// How far it is from the moment that was asked for, as a phrase.
+    pub distance: String,
 }
 
-pub(super) struct Way<'s> {
-    pub(super) file: &'s str,
-    pub(super) base: &'s SnapshotManifest,
-    pub(super) complete_at: Timestamp,
-    /// Numbers of the segments in the history of the base.
-    pub(super) run: Option<RangeInclusive<u64>>,
-    /// How far it goes.
-    pub(super) end: (Timestamp, i64),
-}
+impl RebuiltMoment {
+    /// Whether an object that the moment needs is missing or unreadable.
+    pub fn is_damaged(&self) -> bool {
+        matches!(self.shortfall, Some(ShortfallKind::Missing | ShortfallKind::Unreadable))
+    }
 
-impl Way<'_> {
-    /// Larger is closer to the moment.
-    pub(super) fn measure_reach(&self, moment: Moment) -> i128 {
-        match moment {
-            Moment::Newest => self.end.0.as_nanosecond(),
-            Moment::Time(time) => self.end.0.min(time).as_nanosecond(),
-            Moment::Position(position) => self.end.1.min(position).into(),
-        }
+    /// Each is a clause.
+    pub fn list_warnings(&self) -> Vec<String> {
+        let earlier =
+            self.earlier_because.iter().map(|why| format!("{why}; the result is {}", self.distance));
+        let fall = self.fall.iter().map(|what| format!("this moment is after a loss of data: {what}"));
+        let leases = (self.keys_with_unknown_ttl > 0).then(|| {
+            let keys = format_count(self.keys_with_unknown_ttl, "key");
+            format!("the TTL of the leases of {keys} was not recorded: they expire a minute after a restore")
+        });
+        earlier.chain(fall).chain(leases).collect()
     }
 }
 
-fn is_one_cluster(one: &ClusterOrigin, other: &ClusterOrigin) -> bool {
-    // A recovery gives etcd another id.
-    one.backend == other.backend && (one.compare(other) == OriginMatch::Same || one.shares_endpoint(other))
+pub(super) struct MomentRequest<'a> {
+    pub(super) cluster: ClusterFilter<'a>,
+    pub(super) moment: Moment,
+    pub(super) tolerance: Tolerance,
+    pub(super) now: Timestamp,
+    /// Gets warnings.
+    pub(super) notify: &'a dyn Fn(&str),
+}
+
+/// Segments that turned out to be unusable: history, number, and why.
+type BadSegments = Vec<(String, u64, String)>;
+
+/// A loss of data before the moment.
+struct EarlierFall {
+    what: String,
+    /// The options for the last moment before it.
+    offer: String,
 }
 
 impl Repository {
-    fn choose_snapshots<'s>(
+    fn read_moment_coverage<'s>(
         &self,
-        store: &'s SnapshotStore,
-        filter: ClusterFilter<'_>,
-    ) -> Result<Vec<(&'s str, &'s SnapshotManifest)>, Failure> {
-        let usable = |kept: &'s StoredSnapshot| {
-            Some((kept.file.as_str(), kept.manifest.as_ref().filter(|_| kept.trouble.is_none())?))
-        };
-        let mut all: Vec<_> = store.kept.iter().filter_map(usable).collect();
-        let is_of = |cluster: &ClusterOrigin, manifest| {
-            is_one_cluster(&ClusterOrigin::from_manifest(manifest), cluster)
-        };
-        match filter {
-            ClusterFilter::Named(name) => {
-                all.retain(|(_, manifest)| manifest.cluster == name || manifest.cluster_id == name)
-            }
-            ClusterFilter::Of(cluster) if all.iter().any(|(_, manifest)| is_of(cluster, manifest)) => {
-                all.retain(|(_, manifest)| is_of(cluster, manifest))
-            }
-            ClusterFilter::Of(cluster) => {
-                all.retain(|(_, manifest)| manifest.content.backend == cluster.backend)
-            }
-            ClusterFilter::Any => {}
+        store: &SnapshotStore,
+        backups: &ClusterBackups<'s>,
+        moment: Moment,
+        bad: &BadSegments,
+    ) -> Result<Coverage<'s>, Failure> {
+        let mut windows = choose_windows(backups, moment);
+        if moment == Moment::Newest {
+            windows.extend(self.find_history_without_base(store, backups)?.map(|name| (name, Window::END)));
         }
-        let list = format!("`{}` shows what it has", command_line("quorate snapshot list", &[&self.place]));
-        let Some(newest) = all.first().map(|(_, manifest)| ClusterOrigin::from_manifest(manifest)) else {
-            let whose = if matches!(filter, ClusterFilter::Any) { "" } else { " of that cluster" };
-            return Err(Failure::failed(format!(
-                "{} has no snapshot{whose} that quorate has saved",
-                self.place
-            ))
-            .hint(list));
-        };
-        let mut known = vec![newest];
-        for (_, manifest) in all.iter().filter(|_| !matches!(filter, ClusterFilter::Named(_))) {
-            let origin = ClusterOrigin::from_manifest(manifest);
-            if !known.iter().any(|one| is_one_cluster(one, &origin)) {
-                let message = format!(
-                    "{} has snapshots of several clusters: {}, and {}",
-                    self.place,
-                    known[0].describe(),
-                    origin.describe()
-                );
-                return Err(Failure::usage(message)
-                    .hint("choose one: `quorate snapshot rebuild --cluster NAME`")
-                    .hint(list));
+        let mut histories = self.open_histories(&windows)?;
+        for history in &mut histories {
+            let name = history.index.name.clone();
+            for (_, number, why) in bad.iter().filter(|(own, ..)| *own == name) {
+                history.index.mark_unreadable(*number..=*number, why.clone());
             }
-            known.extend((!known.contains(&origin)).then_some(origin));
+            history.read_needed_headers()?;
         }
-        Ok(all)
+        Ok(Coverage::new(backups.clone(), histories.into_iter().map(|history| history.index).collect()))
     }
 
     /// The newest moment of a cluster, from what is not encrypted. `None` if there is no snapshot of it.
@@ -135,65 +128,195 @@ impl Repository {
         now: Timestamp,
     ) -> Result<Option<SpanEnd>, Failure> {
         let store = self.read_snapshots(now)?;
-        let mut usable =
-            store.kept.iter().filter(|kept| kept.trouble.is_none()).filter_map(|kept| kept.manifest.as_ref());
-        if !usable.any(|manifest| is_one_cluster(&ClusterOrigin::from_manifest(manifest), cluster)) {
-            return Ok(None);
-        }
-        let ways = self.find_ways(&store, ClusterFilter::Of(cluster), Moment::Newest)?;
-        Ok(ways.first().map(|way| SpanEnd::new(cluster.backend, way.end.0, way.end.1)))
+        let Some(backups) = find_own_backups(&store, cluster) else { return Ok(None) };
+        let coverage = self.read_moment_coverage(&store, &backups, Moment::Newest, &Vec::new())?;
+        Ok(coverage.choose_way(Moment::Newest).map(|way| SpanEnd::new(cluster.backend, way.reach)))
     }
 
-    /// Those that come closest, the one with the newest snapshot first: another one helps if that is damaged.
-    pub(super) fn find_ways<'s>(
+    /// `rebuild` makes the data, and is called again for another way if an object of the first is unusable.
+    pub(super) fn deliver_moment<T>(
         &self,
-        store: &'s SnapshotStore,
-        filter: ClusterFilter<'_>,
-        moment: Moment,
-    ) -> Result<Vec<Way<'s>>, Failure> {
-        /// Of one history. An older snapshot never reaches further than a newer one.
-        const MOST_BASES: usize = 3;
-        let all = self.choose_snapshots(store, filter)?;
-        let mut histories: BTreeMap<&str, (History<'_>, usize)> = BTreeMap::new();
-        let mut ways = Vec::new();
-        for &(file, base) in &all {
-            let Some(complete_at) = find_complete_time(base) else { continue };
-            let is_before = match moment {
-                Moment::Newest => true,
-                Moment::Time(time) => complete_at <= time,
-                Moment::Position(position) => base.content.revision <= position,
-            };
-            let mut way =
-                Way { file, base, complete_at, run: None, end: (complete_at, base.content.revision) };
-            if let Some(name) = base.history.as_deref().filter(|_| is_before) {
-                let (history, count) = match histories.entry(name) {
-                    Entry::Occupied(known) => known.into_mut(),
-                    Entry::Vacant(new) => new.insert((self.open_history(name)?, 0)),
-                };
-                *count += 1;
-                if *count > MOST_BASES {
-                    continue;
+        store: &SnapshotStore,
+        request: &MomentRequest<'_>,
+        mut rebuild: impl FnMut(&Recipe<'_>) -> Result<(T, AddedChanges), RebuildError>,
+    ) -> Result<(T, RebuiltMoment), Failure> {
+        let mut backups = select_cluster(store, request.cluster, &self.place)?;
+        let mut bad = BadSegments::new();
+        let mut found = Vec::new();
+        loop {
+            let coverage = self.read_moment_coverage(store, &backups, request.moment, &bad)?;
+            let way = coverage
+                .choose_way(request.moment)
+                .ok_or_else(|| self.explain_no_way(&coverage, request.moment))?;
+            let shortfall = coverage.find_shortfall(&way, request.moment);
+            check_shortfall(shortfall.as_ref(), request)?;
+            let base = &coverage.bases()[way.base];
+            let segments = coverage
+                .find_chain(base)
+                .map(|(index, chain)| index.list_segments_after(chain, base.position()));
+            let recipe = Recipe { base, segments: segments.unwrap_or_default(), moment: request.moment };
+            match rebuild(&recipe) {
+                Ok((data, added)) => {
+                    let rebuilt = self.judge_rebuild(&coverage, &way, shortfall, &added, request)?;
+                    let passed_over = found.iter().filter(|_| !rebuilt.is_damaged());
+                    let warnings = passed_over.map(|why| format!("{why}; this moment does not need it"));
+                    warnings
+                        .chain(rebuilt.list_warnings())
+                        .for_each(|line| (request.notify)(&format!("warning: {line}")));
+                    return Ok((data, rebuilt));
                 }
-                way.run = history.find_run(base.content.revision)?;
-                if let Some(end) = way.run.as_ref().map(|run| history.read_header(*run.end())).transpose()? {
-                    way.end = (end.until.max(complete_at), end.last);
+                // No changes lead to it from an earlier one, so nothing proves that another has the same data.
+                Err(RebuildError::Snapshot(why))
+                    if request.tolerance == Tolerance::Undamaged && base.history().is_none() =>
+                {
+                    return Err(RebuildError::Snapshot(why).into_failure());
                 }
+                Err(RebuildError::Snapshot(why)) => {
+                    found.push(why.clone());
+                    backups.bases[way.base].trouble = Some(why);
+                }
+                Err(RebuildError::Segment(number, why)) => {
+                    found.push(why.clone());
+                    bad.push((base.history().unwrap_or_default().to_owned(), number, why));
+                }
+                Err(RebuildError::Other(failure)) => return Err(failure),
             }
-            ways.extend(is_before.then_some(way));
         }
-        ways.sort_by_key(|way| Reverse(way.measure_reach(moment)));
-        let Some(best) = ways.first().map(|way| (way.measure_reach(moment), way.base.history.clone())) else {
-            let first = all
-                .last()
-                .map(|(_, base)| format!("{}, at {}", base.taken_at, base.content.position()))
-                .unwrap_or_default();
-            return Err(Failure::failed(format!(
-                "that moment is before the oldest snapshot in {}, which is of {first}",
-                self.place
-            )));
-        };
-        // A cluster that went back has had the same revision twice.
-        ways.retain(|way| way.measure_reach(moment) == best.0 && way.base.history == best.1);
-        Ok(ways)
+    }
+
+    fn explain_no_way(&self, coverage: &Coverage<'_>, moment: Moment) -> Failure {
+        let bases = coverage.bases();
+        let damaged =
+            bases.iter().rev().filter(|base| base.is_before(moment)).find_map(|base| base.trouble.as_ref());
+        let first = bases.first().map(|base| {
+            format!("{}, at {}", base.manifest.taken_at, coverage.format_position(base.position()))
+        });
+        let failure = Failure::failed(match damaged {
+            Some(why) => format!("no snapshot before that moment can be used: {why}"),
+            None => format!(
+                "that moment is before the oldest snapshot in {}, which is of {}",
+                self.place,
+                first.unwrap_or_default()
+            ),
+        });
+        match bases.iter().position(Base::is_usable) {
+            Some(at) => {
+                failure.hint(format!("the first moment: {}", coverage.name_moment(at, bases[at].point())))
+            }
+            None => failure,
+        }
+    }
+
+    fn judge_rebuild(
+        &self,
+        coverage: &Coverage<'_>,
+        way: &Way,
+        shortfall: Option<Shortfall>,
+        added: &AddedChanges,
+        request: &MomentRequest<'_>,
+    ) -> Result<RebuiltMoment, Failure> {
+        let base = &coverage.bases()[way.base];
+        let time = added.time_ms.and_then(|ms| Timestamp::from_millisecond(ms).ok());
+        let point = Point { time: time.unwrap_or(base.taken_at), position: added.position };
+        let shortfall =
+            shortfall.or_else(|| added.has_other_users.then(|| describe_other_users(coverage, way)));
+        check_shortfall(shortfall.as_ref(), request)?;
+        let fall = find_fall(coverage, way, added, point);
+        if let Some(EarlierFall { what, offer }) =
+            fall.as_ref().filter(|_| request.tolerance == Tolerance::Exact)
+        {
+            return Err(Failure::refused(format!("that moment is after a loss of data: {what}"))
+                .hint(format!("the last moment that is known to have the data: {offer}"))
+                .hint(format!(
+                    "to restore the data of {} all the same, add --allow-inexact",
+                    format_rfc3339(point.time)
+                )));
+        }
+        let exact = shortfall.is_none().then_some(0);
+        Ok(RebuiltMoment {
+            base: self.name_file(base.file),
+            changes: added.count,
+            moment: SpanEnd::new(coverage.backups.backend, point),
+            hash_revision: added.hash_revision,
+            exact: shortfall.is_none(),
+            shortfall: shortfall.as_ref().map(|shortfall| shortfall.kind),
+            gap_ms: shortfall.as_ref().and_then(|shortfall| shortfall.gap_ms).or(exact),
+            gap_positions: shortfall.as_ref().and_then(|shortfall| shortfall.gap_positions).or(exact),
+            fall: fall.map(|fall| fall.what),
+            keys_with_unknown_ttl: added.keys_with_unknown_ttl,
+            distance: match (&shortfall, request.moment) {
+                (Some(shortfall), _) => describe_gap(shortfall, request.moment),
+                (None, Moment::Newest) => {
+                    let age = request.now.duration_since(way.earliest).as_millis().max(0);
+                    format!("the newest moment, which is {} old", format_millis(age as f64))
+                }
+                (None, _) => "the moment that was asked for".to_owned(),
+            },
+            earlier_because: shortfall.map(|shortfall| shortfall.why),
+        })
+    }
+}
+
+fn find_fall(coverage: &Coverage<'_>, way: &Way, added: &AddedChanges, point: Point) -> Option<EarlierFall> {
+    if let Some((what, before)) = added.keys.find_fall() {
+        return Some(EarlierFall { what, offer: coverage.name_moment(way.base, before) });
+    }
+    let own = coverage.describe_base(way.base);
+    let point = Point {
+        time: point.time.max(way.earliest.min(way.reach.time)),
+        position: point.position.max(own.point.position),
+    };
+    let fall = coverage.find_fall(way.base, &DataState { point, keys: added.keys.count(), ..own })?;
+    let older = coverage.bases().iter().rposition(|base| base.complete_at <= fall.before.time)?;
+    Some(EarlierFall { offer: coverage.name_moment(older, fall.before.point()), what: fall.what })
+}
+
+fn describe_other_users(coverage: &Coverage<'_>, way: &Way) -> Shortfall {
+    let bases = coverage.bases();
+    let next = (way.base + 1..bases.len()).find(|at| bases[*at].is_usable());
+    let offer = |label, at: usize| format!("{label}: {}", coverage.name_moment(at, bases[at].point()));
+    let after = next.map(|at| offer("the next full snapshot", at));
+    Shortfall {
+        kind: ShortfallKind::OtherUsers,
+        why: format!(
+            "users, roles or authentication have changed since the full snapshot of {}, and only that has them",
+            bases[way.base].manifest.taken_at
+        ),
+        gap_ms: None,
+        gap_positions: Some(0),
+        offers: std::iter::once(offer("that snapshot", way.base)).chain(after).collect(),
+    }
+}
+
+fn describe_gap(shortfall: &Shortfall, moment: Moment) -> String {
+    let wanted = match moment {
+        Moment::Newest => "the end of the repository",
+        Moment::Time(_) | Moment::Position(..) => "the moment that was asked for",
+    };
+    let time = shortfall.gap_ms.map(|ms| format!("up to {}", format_millis(ms as f64)));
+    let changes =
+        shortfall.gap_positions.filter(|count| *count > 0).map(|count| format_count(count, "change"));
+    match (shortfall.kind, time.into_iter().chain(changes).collect::<Vec<_>>().join(" and ")) {
+        (ShortfallKind::OtherUsers, _) => "the keys of that moment with earlier users".to_owned(),
+        (ShortfallKind::Ambiguous, _) => "one of several moments with that revision".to_owned(),
+        (_, gap) if gap.is_empty() => format!("an unknown number of changes before {wanted}"),
+        (_, gap) => format!("{gap} before {wanted}"),
+    }
+}
+
+fn check_shortfall(shortfall: Option<&Shortfall>, request: &MomentRequest<'_>) -> Result<(), Failure> {
+    let Some(shortfall) = shortfall else { return Ok(()) };
+    let gap = describe_gap(shortfall, request.moment);
+    let message = format!("{}; what can be rebuilt is {gap}", shortfall.why);
+    let with_offers = |failure| shortfall.offers.iter().fold(failure, Failure::hint);
+    match (request.tolerance, shortfall.kind) {
+        (Tolerance::Readable | Tolerance::Undamaged, ShortfallKind::Unreadable)
+        | (Tolerance::Undamaged, ShortfallKind::Missing) => Err(with_offers(Failure::failed(message))),
+        (Tolerance::Any | Tolerance::Readable | Tolerance::Undamaged, _)
+        | (_, ShortfallKind::OnlySnapshots) => Ok(()),
+        (Tolerance::Exact, _) => {
+            Err(with_offers(Failure::refused(message))
+                .hint("to restore the closest moment, add --allow-inexact"))
+        }
     }
 }

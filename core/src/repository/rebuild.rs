@@ -1,14 +1,13 @@
 //! Adds shipped changes to the private copy of a snapshot.
 
-use super::history::name_segment;
-use super::moment::{Moment, Way};
-use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, open_changes, parse_segment};
-use super::{HashingWriter, Identities, READS_AT_A_TIME, Repository, map_in_parallel};
+use super::replay::{AddedChanges, RebuildError, Recipe, SegmentPart};
+use super::segment::RecordedHash;
+use super::{HashingWriter, Identities, Repository};
 use crate::facts::FilesVerdict;
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
-use crate::format::changes::{Change, ChangeKind};
+use crate::format::changes::ChangeKind;
 use crate::format::etcd::{AppendedRows, SnapshotDigest, compute_hash_kv};
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::offline::{SnapshotContent, hash_listing, verify_open_snapshot};
@@ -16,7 +15,7 @@ use crate::snapshot::describe_files;
 use sha2::Digest;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Seek, SeekFrom, Write};
-use std::ops::{ControlFlow, RangeInclusive};
+use std::ops::ControlFlow;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 
@@ -31,103 +30,20 @@ pub(super) const LOG_HEADER: [u8; 16] = *b"ZKLG\0\0\0\x02\0\0\0\0\0\0\0\0";
 pub(super) struct Rebuild<'a> {
     pub(super) repository: &'a Repository,
     pub(super) identities: &'a Identities,
-    pub(super) way: &'a Way<'a>,
-    pub(super) moment: Moment,
-}
-
-#[derive(Default)]
-pub(super) struct AddedChanges {
-    pub(super) count: u64,
-    pub(super) position: i64,
-    pub(super) time_ms: Option<i64>,
-    /// Whether the history goes on after the moment.
-    pub(super) is_reached: bool,
-    pub(super) hash_revision: Option<i64>,
-}
-
-enum SegmentPart<'a> {
-    Change(Change<'a>),
-    End(Option<RecordedHash>),
+    pub(super) recipe: &'a Recipe<'a>,
 }
 
 fn describe_damage(why: impl std::fmt::Display) -> Failure {
     Failure::failed(format!("the rebuilt snapshot is damaged: {why}"))
 }
 
-impl AddedChanges {
-    /// Whether it is up to the moment. It is counted then.
-    fn admit(&mut self, change: &Change<'_>, moment: Moment) -> bool {
-        // A clock may go back: no revision is split, and none is taken after one that was left out.
-        self.is_reached |= change.position != self.position
-            && match moment {
-                Moment::Newest => false,
-                Moment::Time(time) => change.time_ms > time.as_millisecond(),
-                Moment::Position(position) => change.position > position,
-            };
-        if !self.is_reached {
-            (self.count, self.position, self.time_ms) =
-                (self.count + 1, change.position, Some(change.time_ms));
-        }
-        !self.is_reached
-    }
-}
-
 impl Rebuild<'_> {
-    /// The changes after the snapshot, in order.
-    fn read_segments(
-        &self,
-        numbers: RangeInclusive<u64>,
-        take: &mut dyn FnMut(SegmentPart<'_>) -> Result<ControlFlow<()>, Failure>,
-    ) -> Result<(), Failure> {
-        let history = self.way.base.history.as_deref().unwrap_or_default();
-        let mut reached = None;
-        for first in numbers.clone().step_by(READS_AT_A_TIME) {
-            let names: Vec<String> = (first..=*numbers.end())
-                .take(READS_AT_A_TIME)
-                .map(|number| name_segment(history, number))
-                .collect();
-            let repository = self.repository;
-            for (name, bytes) in names
-                .iter()
-                .zip(map_in_parallel(&names, |name| repository.read_object(name, MAX_SEGMENT_BYTES)))
-            {
-                let (name, bytes) = (repository.name_file(name), bytes?);
-                let damaged = |error: io::Error| Failure::failed(format!("{name}: {error}"));
-                let (header, packed) = parse_segment(&bytes).map_err(damaged)?;
-                if reached.replace(header.last).is_some_and(|reached| reached != header.after) {
-                    return Err(damaged(io::Error::other("it does not begin where the one before it ends")));
-                }
-                let mut changes = open_changes(&name, &header, packed, self.identities)?;
-                while let Some(change) = changes.next_change().map_err(damaged)? {
-                    let is_new =
-                        change.kind == ChangeKind::Lease || change.position > self.way.base.content.revision;
-                    if is_new && take(SegmentPart::Change(change))?.is_break() {
-                        return Ok(());
-                    }
-                }
-                if take(SegmentPart::End(header.hash))?.is_break() {
-                    return Ok(());
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Says how far one can go without the segment that has failed.
-    fn advise_earlier(&self, failure: Failure, position: i64) -> Failure {
-        match failure.hints.is_empty() {
-            true => failure.hint(format!("the moments before it can be rebuilt: --to-revision {position}")),
-            false => failure,
-        }
-    }
-
     /// The rows after the moment are added too, up to the next hash, and cut off after it was compared.
     pub(super) fn extend_database(
         &self,
         path: &Path,
-        run: RangeInclusive<u64>,
-    ) -> Result<(AddedChanges, SnapshotContent), Failure> {
-        let base = &self.way.base.content;
+    ) -> Result<(AddedChanges, SnapshotContent), RebuildError> {
+        let base = &self.recipe.base.manifest.content;
         let source = FileSource::open(path)?;
         let database = Database::open(&source).map_err(describe_damage)?;
         let mut file = File::options().read(true).write(true).open(path)?;
@@ -135,30 +51,34 @@ impl Rebuild<'_> {
         file.seek(SeekFrom::End(0))?;
         let output = BufWriter::with_capacity(BUFFER_BYTES, &file);
         let mut rows = AppendedRows::new(&database, base.revision, output).map_err(describe_damage)?;
-        let mut added = AddedChanges { position: base.revision, ..AddedChanges::default() };
+        let mut added = AddedChanges::new(self.recipe.base);
         let mut search = HashSearch::default();
         let mut at_moment = None;
         // The leases of the last rows come after the rows that are left out.
         let mut later = Vec::new();
-        let read = self.read_segments(run, &mut |part| {
+        let read = self.repository.read_segments(self.recipe, self.identities, &mut |part| {
             match part {
                 SegmentPart::Change(change)
                     if change.kind != ChangeKind::Lease
-                        && !added.admit(&change, self.moment)
+                        && !added.admit(&change, self.recipe.moment)
                         && at_moment.is_none() =>
                 {
                     change.encode_into(&mut later);
                 }
                 SegmentPart::Change(change) => rows.add_change(&change).map_err(describe_damage)?,
-                SegmentPart::End(hash) => {
+                SegmentPart::End(header) => {
+                    if at_moment.is_none() {
+                        added.end_segment(header, self.recipe);
+                    }
                     if added.is_reached && at_moment.is_none() {
+                        added.keys_with_unknown_ttl = rows.count_keys_with_unknown_ttl();
                         at_moment = Some(rows.commit().map_err(describe_damage)?);
                         let mut changes = crate::format::changes::ChangeReader::new(&later[..]);
                         while let Some(change) = changes.next_change()? {
                             rows.add_change(&change).map_err(describe_damage)?;
                         }
                     }
-                    let hash = hash.filter(|hash| {
+                    let hash = header.hash.filter(|hash| {
                         hash.revision >= base.revision && hash.compacted >= base.compacted.unwrap_or(-1)
                     });
                     return Ok(search.look_at(hash, &added));
@@ -166,11 +86,16 @@ impl Rebuild<'_> {
             }
             Ok(ControlFlow::Continue(()))
         });
-        let is_at_position = self.moment == Moment::Position(added.position);
+        let is_at_position = added.is_at(self.recipe.moment);
         match read {
             // What follows the moment is only needed for the comparison.
-            Err(_) if at_moment.is_some() || is_at_position && search.whole == added.position => {}
-            read => read.map_err(|failure| self.advise_earlier(failure, search.whole.max(base.revision)))?,
+            Err(_)
+                if at_moment.is_some()
+                    || is_at_position && search.whole.max(base.revision) == added.position => {}
+            read => read?,
+        }
+        if at_moment.is_none() {
+            added.keys_with_unknown_ttl = rows.count_keys_with_unknown_ttl();
         }
         let all = rows.commit().map_err(describe_damage)?;
         drop(rows);
@@ -186,7 +111,8 @@ impl Rebuild<'_> {
         match content.revision == added.position {
             true => Ok((added, content)),
             false => {
-                Err(describe_damage(format!("it has revision {}, not {}", content.revision, added.position)))
+                Err(describe_damage(format!("it has revision {}, not {}", content.revision, added.position))
+                    .into())
             }
         }
     }
@@ -195,14 +121,13 @@ impl Rebuild<'_> {
     pub(super) fn extend_directory(
         &self,
         dir: &Path,
-        run: RangeInclusive<u64>,
-    ) -> Result<(AddedChanges, SnapshotContent), Failure> {
-        let base = &self.way.base.content;
+    ) -> Result<(AddedChanges, SnapshotContent), RebuildError> {
+        let base = &self.recipe.base.manifest.content;
         let path = dir.join(format!("version-2/log.{:x}", base.revision + 1));
-        let mut added = AddedChanges { position: base.revision, ..AddedChanges::default() };
+        let mut added = AddedChanges::new(self.recipe.base);
         let mut log: Option<BufWriter<File>> = None;
-        let moment = self.moment;
-        let read = self.read_segments(run, &mut |part| {
+        let moment = self.recipe.moment;
+        let read = self.repository.read_segments(self.recipe, self.identities, &mut |part| {
             let SegmentPart::Change(change) = part else { return Ok(ControlFlow::Continue(())) };
             if change.kind != ChangeKind::Transaction || change.position != added.position + 1 {
                 return Err(describe_damage(format!(
@@ -219,10 +144,10 @@ impl Rebuild<'_> {
                 log.insert(BufWriter::with_capacity(BUFFER_BYTES, file)).write_all(&LOG_HEADER)?;
             }
             log.iter_mut().try_for_each(|log| log.write_all(change.body))?;
-            added.is_reached = moment == Moment::Position(added.position);
+            added.is_reached = added.is_at(moment);
             Ok(if added.is_reached { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         });
-        read.map_err(|failure| self.advise_earlier(failure, added.position))?;
+        read?;
         log.iter_mut().try_for_each(Write::flush)?;
         let files = describe_files(dir)?;
         let size_bytes = files.iter().map(|file| file.size_bytes).sum();
@@ -239,7 +164,7 @@ impl Rebuild<'_> {
             if read.verdict == FilesVerdict::Damaged || last != Some(content.position()) {
                 let why =
                     read.damages.first().map_or("a server would not load all of it", |damage| &damage.what);
-                return Err(describe_damage(why));
+                return Err(describe_damage(why).into());
             }
         }
         Ok((added, content))

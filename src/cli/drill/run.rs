@@ -2,8 +2,8 @@
 
 use super::progress::ProgressDisplay;
 use super::{EvidenceArgs, backends, formats, list_formats};
-use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
-use crate::cli::settings::{find_config_file, parse_backend, read_target};
+use crate::cli::backup_source::{BackupReader, DeclaredCluster, IdentityArgs, MomentArgs};
+use crate::cli::settings::{find_config_file, load_config, parse_backend, read_target};
 use crate::cli::{Context, block_on, files, recover};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
@@ -11,11 +11,11 @@ use crate::drill::evidence::{DrillRecord, Evidence};
 use crate::drill::report::{DrillReport, DrillVerdict};
 use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
 use crate::drill::{self, DrillEnvironment, DrillRequest, RecoveryCommand};
-use crate::facts::{BackendKind, Observed};
+use crate::facts::{BackendKind, Observed, OtherBackup};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
-use crate::offline::ClusterOrigin;
+use crate::offline::{ClusterOrigin, read_manifest};
 use crate::plan::Plan;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::Driver;
@@ -23,8 +23,10 @@ use crate::plan::journal::{self, JOURNAL_FILE};
 use crate::plan::runs::RunDirs;
 use crate::recover::planning::{OperatorInput, plan_recovery};
 use crate::render::{self, Page, Style};
-use crate::repository::{ClusterFilter, is_bucket, needs_fetching, observe_backups};
-use crate::snapshot::{CHANGES_DIR, OpenedBackup, identify_backend};
+use crate::repository::{
+    ClusterFilter, FetchedBackup, Tolerance, is_bucket, needs_fetching, observe_backups,
+};
+use crate::snapshot::{CHANGES_DIR, identify_backend};
 use crate::target::Target;
 use crate::value::format_hex;
 use crate::{interrupt, quote};
@@ -188,7 +190,7 @@ fn exit_code(verdict: DrillVerdict) -> u8 {
 struct GivenSnapshot {
     path: PathBuf,
     /// Set if `path` is a temporary copy.
-    fetched: Option<OpenedBackup>,
+    fetched: Option<FetchedBackup>,
 }
 
 /// A file that needs no key is left to the drill: damage is its result.
@@ -202,9 +204,10 @@ fn fetch_snapshot(
         return Ok(GivenSnapshot { path, fetched: None });
     }
     let mut reader = BackupReader::new(&args.keys, context)?;
-    reader.cluster = cluster;
-    let backup = reader.fetch(&path, args.moment.to_moment(context)?)?.backup;
-    Ok(GivenSnapshot { path: backup.path().to_owned(), fetched: Some(backup) })
+    // A hole is a result of the drill.
+    (reader.cluster, reader.tolerance) = (cluster, Tolerance::Any);
+    let fetched = reader.fetch(&path, args.moment.to_moment(context)?)?;
+    Ok(GivenSnapshot { path: fetched.backup.path().to_owned(), fetched: Some(fetched) })
 }
 
 /// The snapshot to restore; `None` for a scenario that needs none.
@@ -246,9 +249,11 @@ fn find_snapshot(
     let has_moments =
         |place: &&PathBuf| is_bucket(place) || args.moment.is_given() || place.join(CHANGES_DIR).is_dir();
     if let Some(place) = target.snapshots.as_ref().filter(has_moments) {
-        return fetch_snapshot(place.clone(), ClusterFilter::Of(&cluster), args, context).map(Some);
+        let cluster = DeclaredCluster::new(cluster, context)?;
+        return fetch_snapshot(place.clone(), cluster.to_filter(), args, context).map(Some);
     }
-    let backups = match observe_backups(&target, &cluster, &context.repository_access(), context.now()) {
+    let backups = match observe_backups(&target, &cluster, None, &context.repository_access(), context.now())
+    {
         Some(Observed::Known(backups)) => backups,
         Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
         None => {
@@ -258,7 +263,13 @@ fn find_snapshot(
             .hint(format!("add `snapshots = \"/backup/{name}\"` to the cluster, or give --snapshot FILE")));
         }
     };
-    let file = match (backups.newest, backups.doubtful.or(backups.foreign)) {
+    let declared = load_config(context)?.clusters;
+    let may_be_own = |other: &OtherBackup| {
+        let manifest = read_manifest(&context.cwd.join(&backups.dir).join(&other.file)).ok().flatten();
+        manifest.is_none_or(|manifest| manifest.cluster == *name || !declared.contains_key(&manifest.cluster))
+    };
+    let other = backups.doubtful.iter().chain(&backups.foreign).find(|other| may_be_own(other)).cloned();
+    let file = match (backups.newest, other) {
         (Some(newest), _) => newest.file,
         // The config file of a machine for drills need not have the real endpoints.
         (None, Some(other)) => {
@@ -271,7 +282,7 @@ fn find_snapshot(
         }
         (None, None) => {
             let list = quote::command_line("quorate snapshot list", &[&backups.dir]);
-            return Err(Failure::failed(format!("there is no snapshot in {}", backups.dir))
+            return Err(Failure::failed(format!("there is no snapshot of {name} in {}", backups.dir))
                 .hint(format!("`{list}` names the files that are passed over")));
         }
     };
@@ -284,7 +295,9 @@ fn prepare_drill(
     snapshot: Option<&GivenSnapshot>,
     context: &Context,
 ) -> Result<DrillRequest, Failure> {
-    let snapshot_name = snapshot.and_then(|given| given.fetched.as_ref()).map(OpenedBackup::name);
+    let fetched = snapshot.and_then(|given| given.fetched.as_ref());
+    let snapshot_name = fetched.map(|fetched| fetched.backup.name());
+    let rebuilt = fetched.and_then(|fetched| fetched.rebuilt.clone());
     let snapshot = snapshot.map(|given| given.path.clone());
     let given = args.backend.as_deref().map(parse_backend).transpose()?;
     let saved = snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::Etcd));
@@ -314,6 +327,7 @@ fn prepare_drill(
         tls: args.tls || snapshot.is_some(),
         snapshot,
         snapshot_name,
+        rebuilt,
         allow_network: args.allow_network,
         keep: args.keep,
         verify_with: args.verify_with.clone(),

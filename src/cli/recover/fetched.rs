@@ -3,12 +3,12 @@
 use super::PlanningArgs;
 use super::planning::PlanPurpose;
 use crate::cli::Context;
-use crate::cli::backup_source::BackupReader;
+use crate::cli::backup_source::{BackupReader, DeclaredCluster};
 use crate::cli::runs::refuse_unfinished_recovery;
 use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::plan::runs::RunDirs;
-use crate::repository::{ClusterFilter, needs_fetching};
+use crate::repository::{Tolerance, needs_fetching};
 use crate::snapshot::{OpenedBackup, remove_abandoned_files, sanitise_name};
 use crate::target::Target;
 use crate::{private, quote};
@@ -43,9 +43,10 @@ pub(super) fn fetch_backup(
     // That of an unfinished run would count as abandoned there.
     let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));
     dir.iter().try_for_each(|dir| private::create_private_dir(dir))?;
-    let cluster = ClusterOrigin::from_target(target, &context.host_name());
+    let cluster = DeclaredCluster::new(ClusterOrigin::from_target(target, &context.host_name()), context)?;
     let mut reader = BackupReader::new(&args.keys, context)?;
-    (reader.cluster, reader.scratch) = (ClusterFilter::Of(&cluster), dir.as_deref());
+    (reader.cluster, reader.scratch) = (cluster.to_preference(), dir.as_deref());
+    reader.tolerance = if args.allow_inexact { Tolerance::Any } else { Tolerance::Exact };
     Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?.backup))
 }
 

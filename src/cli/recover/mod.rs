@@ -85,6 +85,12 @@ struct PlanningArgs {
     /// start with the data of the snapshot. The plan records this as your statement.
     #[arg(long, requires = "snapshot", hide_short_help = true)]
     replace_data: bool,
+    /// Accept another moment of a repository than the one asked for
+    ///
+    /// Without it, a plan is refused if the repository cannot give back exactly that moment, or if the cluster had lost its data
+    /// by then. With it, the closest moment before is used, and the plan says how much earlier that is.
+    #[arg(long, hide_short_help = true)]
+    allow_inexact: bool,
     /// Do not look whether the repository has newer data than the members
     ///
     /// Without it, a plan uses the repository of `snapshots` in the config file if that is newer than every disk.

@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::offline::{ReadOptions, SnapshotContent};
 use crate::quote;
+use crate::repository::{FetchedBackup, RebuiltMoment};
 use crate::snapshot::{ConsulKeys, EtcdKeys, KeySource, OpenedBackup, ZookeeperNodes};
 use std::path::Path;
 
@@ -19,6 +20,7 @@ pub(super) struct ComparedFile {
     pub(super) position: u64,
     pub(super) keys: u64,
     pub(super) content: ComparedContent,
+    rebuilt: Option<RebuiltMoment>,
     /// Keeps the unpacked files that `content` reads.
     _backup: OpenedBackup,
 }
@@ -51,7 +53,8 @@ impl ComparedContent {
 }
 
 impl ComparedFile {
-    pub(super) fn read(backup: OpenedBackup, context: &Context) -> Result<ComparedFile, Failure> {
+    pub(super) fn read(fetched: FetchedBackup, context: &Context) -> Result<ComparedFile, Failure> {
+        let FetchedBackup { backup, rebuilt } = fetched;
         let name = backup.name();
         let files = backup.read_files(ReadOptions { log_dir: None, now: context.now() })?;
         let verdict = files.verdict();
@@ -66,7 +69,7 @@ impl ComparedFile {
             Failure::failed(format!("{name} is damaged or incomplete"))
                 .hint(format!("see details with `{details}`"))
         })?;
-        Ok(ComparedFile { path: name, position, keys, content, _backup: backup })
+        Ok(ComparedFile { path: name, position, keys, content, rebuilt, _backup: backup })
     }
 
     pub(super) fn backend(&self) -> BackendKind {
@@ -84,6 +87,7 @@ impl ComparedFile {
             revision: content.revision,
             position: content.position(),
             keys: Some(self.keys),
+            rebuilt: self.rebuilt.clone(),
         }
     }
 }

@@ -4,7 +4,7 @@ use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::{
-    BackupReader, GivenTime, IdentityArgs, MomentArgs, choose_moment, parse_position, parse_time,
+    BackupReader, GivenTime, IdentityArgs, MomentArgs, NamedPlace, choose_moment, parse_position, parse_time,
 };
 use crate::cli::settings::{Settings, hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -14,7 +14,7 @@ use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::Database;
 use crate::format::etcd::compute_hash_kv;
 use crate::render::{self, Page};
-use crate::repository::{Moment, needs_fetching};
+use crate::repository::{Moment, RebuiltMoment, needs_fetching};
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
 use crate::suggest::suggest_command;
@@ -57,7 +57,7 @@ pub(in crate::cli) struct DiffArgs {
     #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
     from_time: Option<GivenTime>,
     /// With a repository: the first revision, raft index or zxid
-    #[arg(long, value_name = "N", value_parser = parse_position, conflicts_with = "from_time", hide_short_help = true)]
+    #[arg(long, value_name = "N", value_parser = parse_position, hide_short_help = true)]
     from_revision: Option<i64>,
     #[command(flatten)]
     moment: MomentArgs,
@@ -116,6 +116,9 @@ pub(crate) struct ComparedData {
     pub(crate) position: String,
     /// Keys that exist; `null` for a cluster.
     pub(crate) keys: Option<u64>,
+    /// Which moment it is; absent unless it is from a repository.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) rebuilt: Option<RebuiltMoment>,
 }
 
 /// One member against the file.
@@ -135,19 +138,21 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
     let now = context.now();
     let (from, to) =
         (choose_moment(args.from_time, args.from_revision, now)?, args.moment.to_moment(context)?);
-    let reader = BackupReader::new(&args.keys, context)?;
-    let read = |path: &Path, moment| ComparedFile::read(reader.fetch(path, moment)?.backup, context);
+    let place = NamedPlace::find(&args.file, context);
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    reader.cluster = place.to_filter();
+    let read = |path: &Path, moment| ComparedFile::read(reader.fetch(path, moment)?, context);
     let is_backup = |path: &Path| path.is_file() || is_snapshot_directory(path) || needs_fetching(path, now);
     let other = match args.target.targets.as_slice() {
         [other] if is_path(other) || is_backup(other.as_ref()) => Some(Path::new(other)),
-        [] if from != Moment::Newest && args.target.endpoints.is_empty() => Some(args.file.as_path()),
+        [] if from != Moment::Newest && args.target.endpoints.is_empty() => Some(place.path.as_path()),
         _ if to != Moment::Newest => {
             return Err(Failure::usage("--to-time and --to-revision are the moment of the second side")
                 .hint("give the moment of the first one with --from-time or --from-revision"));
         }
         _ => None,
     };
-    let file = read(&args.file, from)?;
+    let file = read(&place.path, from)?;
     let report = match other {
         Some(other) => compare_files(&file, &read(other, to)?, args)?,
         None => compare_with_cluster(&file, args, context)?,
@@ -252,6 +257,7 @@ fn compare_with_cluster(
         revision: i64::try_from(revision).unwrap_or(i64::MAX),
         position: revision.to_string(),
         keys: None,
+        rebuilt: None,
     };
     let schema = "quorate.snapshot-diff/v1";
     Ok(DiffReport { schema, verdict, a: file.describe(), b, keys: None, besides: Vec::new(), members })
@@ -320,6 +326,9 @@ fn write_report(report: &DiffReport, page: &mut Page) {
     };
     for (name, side) in [("A", &report.a), ("B", &report.b)] {
         page.field(name, &format!("{}  revision {}{}", side.name, side.position, keys(side)));
+        if let Some(rebuilt) = &side.rebuilt {
+            page.field("", &rebuilt.distance);
+        }
     }
     let verdict = match report.verdict {
         DiffVerdict::Equal => "EQUAL".to_owned(),

@@ -1,23 +1,25 @@
 //! `quorate snapshot list`: the snapshots in a directory or a bucket, and the moments that can be rebuilt.
 
-use crate::cli::settings::load_config;
+use crate::cli::backup_source::NamedPlace;
 use crate::cli::{Context, OutputFormat};
 use crate::failure::Failure;
 use crate::render::{self, Page, escape};
-use crate::repository::{Repository, Span};
+use crate::repository::{CoveredSpan, Fall, Repository, Span, SpanKind};
 use crate::snapshot::StoredSnapshot;
 use crate::value::format_rfc3339;
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// List the snapshots in a directory or a bucket
 ///
 /// Recognises snapshots by their first bytes, also in subdirectories and inside gzip, zstd, zip and tar. VERIFIED means that the snapshot was verified when it was saved and
 /// still has the same length. `quorate snapshot verify` reads it again.
 ///
-/// Where `quorate snapshot follow` writes, it also shows the spans in which any moment can be rebuilt, and the gaps between them.
+/// Where `quorate snapshot follow` writes, it also shows what can be rebuilt: any moment; only a revision, because the changes were
+/// shipped late; or nothing but the full snapshots, because of a gap or of an object that is missing or unreadable. With the name of a
+/// cluster, other clusters in the same place are left out.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot list /var/backups/etcd\n  \
@@ -49,25 +51,36 @@ pub(crate) struct ListReport {
     pub(crate) passed_over: Vec<String>,
     /// Times in which any moment can be rebuilt, the oldest first.
     pub(crate) spans: Vec<Span>,
-}
-
-/// A directory wins over a cluster of the same name.
-pub(super) fn find_repository(given: &Path, context: &Context) -> PathBuf {
-    let declared = || load_config(context).ok()?.clusters.remove(given.to_str()?)?.snapshots;
-    (!given.exists()).then(declared).flatten().unwrap_or_else(|| given.to_owned())
+    /// The same times and those between them, each with what can be rebuilt; the oldest first.
+    pub(crate) coverage: Vec<CoveredSpan>,
+    /// Where a cluster has lost its data, the oldest first.
+    pub(crate) falls: Vec<Fall>,
 }
 
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let repository = Repository::open(&find_repository(&args.dir, context), &context.repository_access())?;
+    let place = NamedPlace::find(&args.dir, context);
+    let repository = Repository::open(&place.path, &context.repository_access())?;
     let (store, others) = repository.read_all(context.now())?;
     let others = others?;
+    let coverage = repository.read_coverage(&store, place.to_filter())?;
+    let is_other = |kept: &&StoredSnapshot| {
+        place.is_cluster() && kept.manifest.is_some() && !coverage.files.contains(&kept.file)
+    };
+    let foreign: Vec<&StoredSnapshot> = store.kept.iter().filter(is_other).collect();
+    let mut snapshots = store.list_with(others.snapshots);
+    snapshots.retain(|kept| foreign.iter().all(|other| other.file != kept.file));
+    let foreign = foreign
+        .iter()
+        .filter_map(|kept| Some(format!("{} (of {})", kept.file, kept.manifest.as_ref()?.cluster)));
     let report = ListReport {
         schema: "quorate.snapshot-list/v1",
         dir: store.dir.display().to_string(),
-        spans: repository.list_spans(&store)?,
-        snapshots: store.list_with(others.snapshots),
+        snapshots,
+        passed_over: others.passed_over.into_iter().chain(foreign).collect(),
         orphans: store.orphans,
-        passed_over: others.passed_over,
+        spans: coverage.exact,
+        coverage: coverage.spans,
+        falls: coverage.falls,
     };
     context.answer(args.output, &report, |page| write_list_report(&report, page))
 }
@@ -78,7 +91,7 @@ fn write_list_report(report: &ListReport, page: &mut Page) {
         true => writeln!(page, "There is no snapshot in {}", escape(&report.dir)),
         false => render::write_stored_snapshots(&report.snapshots, page),
     }
-    write_spans(&report.spans, page);
+    write_coverage(report, page);
     let shown = page.visible_rows(report.passed_over.len(), MAX_PASSED_OVER);
     for entry in &report.passed_over[..shown] {
         page.field("passed over", entry);
@@ -86,20 +99,27 @@ fn write_list_report(report: &ListReport, page: &mut Page) {
     page.more_rows(report.passed_over.len() - shown, "files");
 }
 
-fn write_spans(spans: &[Span], page: &mut Page) {
-    if !spans.is_empty() {
+fn write_coverage(report: &ListReport, page: &mut Page) {
+    if !report.coverage.is_empty() || !report.falls.is_empty() {
         writeln!(page);
     }
-    for (at, span) in spans.iter().enumerate() {
+    for span in &report.coverage {
         let (from, to) = (format_rfc3339(span.from.time), format_rfc3339(span.to.time));
-        let before =
-            spans[..at].iter().filter(|other| other.cluster == span.cluster).map(|other| other.to.time).max();
-        if let Some(end) = before.filter(|end| *end < span.from.time) {
-            page.field("gap", &format!("{} to {from}", format_rfc3339(end)));
-        }
-        page.field(
-            "any moment",
-            &format!("{from} to {to}: {}, {} to {}", span.cluster, span.from.position, span.to.position),
-        );
+        let mut text =
+            format!("{from} to {to}: {}, {} to {}", span.cluster, span.from.position, span.to.position);
+        let (label, remark) = match span.kind {
+            SpanKind::Exact => ("any moment", None),
+            SpanKind::CaughtUp => ("caught up", Some("any revision, but no time".to_owned())),
+            SpanKind::Missing => ("MISSING", Some(span.describe_objects())),
+            SpanKind::Unreadable => ("UNREADABLE", Some(span.describe_objects())),
+            SpanKind::NotShipped => ("gap", None),
+        };
+        let fall = span.fall.as_ref().map(|_| "after a loss of data".to_owned());
+        remark.into_iter().chain(fall).for_each(|remark| text = format!("{text}; {remark}"));
+        page.field(label, &text);
+    }
+    for fall in &report.falls {
+        let (from, to) = (format_rfc3339(fall.before.time), format_rfc3339(fall.after.time));
+        page.field("data lost", &format!("between {from} and {to}: {}, {}", fall.cluster, fall.what));
     }
 }

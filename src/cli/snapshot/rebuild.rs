@@ -1,7 +1,6 @@
 //! `quorate snapshot rebuild`: one moment of a repository as an ordinary snapshot.
 
-use super::list::find_repository;
-use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
+use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs, NamedPlace};
 use crate::cli::{Context, OutputFormat, files};
 use crate::failure::Failure;
 use crate::offline::SnapshotManifest;
@@ -21,7 +20,7 @@ use std::path::PathBuf;
 /// hash that the cluster has reported. No server is needed.
 ///
 /// It never goes beyond the moment. If the repository has no changes up to it, the last moment before it is written, with a
-/// warning. `quorate snapshot list` shows what can be rebuilt.
+/// warning that says how much earlier that is. `quorate snapshot list` shows what can be rebuilt.
 #[derive(Debug, Args)]
 #[command(mut_arg("to_time", |arg| arg.hide_short_help(false)), mut_arg("identity", |arg| arg.hide_short_help(false)))]
 #[command(after_long_help = "Examples:\n  \
@@ -74,11 +73,12 @@ pub(super) fn run_rebuild(args: &RebuildArgs, context: &Context) -> Result<u8, F
             .hint("create it first"));
     }
     place.check_writable(false)?;
+    let named = NamedPlace::find(&args.repository, context);
     let mut reader = BackupReader::new(&args.keys, context)?;
-    reader.cluster = args.cluster.as_deref().map_or(ClusterFilter::Any, ClusterFilter::Named);
+    reader.cluster = args.cluster.as_deref().map_or(named.to_filter(), ClusterFilter::Named);
     reader.scratch = Some(place.directory());
-    let repository = find_repository(&args.repository, context);
-    if !crate::repository::needs_fetching(&repository, context.now()) {
+    let repository = &named.path;
+    if !crate::repository::needs_fetching(repository, context.now()) {
         let list = crate::quote::command_line("quorate snapshot list", &[&repository.display().to_string()]);
         return Err(Failure::usage(format!(
             "{} is no repository: it has no snapshot that quorate has saved",
@@ -86,7 +86,7 @@ pub(super) fn run_rebuild(args: &RebuildArgs, context: &Context) -> Result<u8, F
         ))
         .hint(format!("see `{list}`")));
     }
-    let fetched = reader.fetch(&repository, args.moment.to_moment(context)?)?;
+    let fetched = reader.fetch(repository, args.moment.to_moment(context)?)?;
     let manifest = crate::snapshot::place_fetched(&fetched.backup, &args.file, context.now())?;
     let report = RebuildReport {
         schema: "quorate.snapshot-rebuild/v1",
@@ -100,7 +100,7 @@ pub(super) fn run_rebuild(args: &RebuildArgs, context: &Context) -> Result<u8, F
 fn write_report(report: &RebuildReport, page: &mut Page) {
     page.field("written", &format!("{}  {}", report.path, format_bytes(report.manifest.content.size_bytes)));
     if let Some(rebuilt) = &report.rebuilt {
-        page.field("moment", &format_rfc3339(rebuilt.moment.time));
+        page.field("moment", &format!("{}: {}", format_rfc3339(rebuilt.moment.time), rebuilt.distance));
         page.field("made of", &format!("{} and {}", rebuilt.base, format_count(rebuilt.changes, "change")));
         if let Some(revision) = rebuilt.hash_revision {
             page.field("hash", &format!("the same as the cluster had at revision {revision}"));

@@ -1,12 +1,13 @@
 //! `quorate snapshot verify` and `inspect`: files of any system, read completely.
 
-use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs};
+use crate::cli::backup_source::{BackupReader, IdentityArgs, MomentArgs, NamedPlace};
 use crate::cli::inspect::{print_files, read_all_files, verdict_exit_code};
 use crate::cli::{Context, OutputFormat};
 use crate::facts::FileFacts;
 use crate::failure::Failure;
 use crate::offline::{FilesReport, SnapshotReport};
 use crate::render::FilesDetail;
+use crate::repository::{Repository, Tolerance};
 use clap::Args;
 use std::path::PathBuf;
 
@@ -16,7 +17,8 @@ use std::path::PathBuf;
 /// shows what else a restore brings back: alarms, users, leases, and the encryption keys that Kubernetes needs.
 ///
 /// A snapshot inside gzip, zstd, zip or tar is unpacked in $TMPDIR, and removed again. So is one that is encrypted
-/// (--identity) or in a bucket. Of a repository, the newest moment is rebuilt and verified.
+/// (--identity) or in a bucket. Of a repository, the newest moment is rebuilt and verified. It counts as damaged if an
+/// object that it needs is missing or unreadable; such objects of other moments are named in warnings.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate snapshot verify backup.db\n  \
@@ -78,13 +80,35 @@ fn verify_files(
     context: &Context,
 ) -> Result<u8, Failure> {
     let now = context.now();
-    let fetched = BackupReader::new(&args.keys, context)?
-        .fetch(&super::list::find_repository(&args.path, context), args.moment.to_moment(context)?)?;
+    let verifies = matches!(detail, FilesDetail::Summary);
+    let place = NamedPlace::find(&args.path, context);
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    reader.cluster = place.to_filter();
+    if verifies {
+        reader.tolerance = Tolerance::Undamaged;
+    }
+    let fetched = reader.fetch(&place.path, args.moment.to_moment(context)?)?;
     let files = read_all_files(&fetched.backup, args.wal_dir.as_deref(), now)?;
     let document = match &files {
         FileFacts::Etcd(files) => FilesReport::Snapshot(Box::new(SnapshotReport::new(etcd_schema, files))),
         FileFacts::Zookeeper(_) | FileFacts::Consul(_) => FilesReport::new(&files, now),
     };
     print_files(&files, &document, detail, args.output, context)?;
+    if verifies && fetched.rebuilt.is_some() {
+        warn_about_defects(&place, context)?;
+    }
     Ok(verdict_exit_code(files.verdict()))
+}
+
+fn warn_about_defects(place: &NamedPlace, context: &Context) -> Result<(), Failure> {
+    const MOST_NAMED: usize = 5;
+    let repository = Repository::open(&place.path, &context.repository_access())?;
+    let defects =
+        repository.read_coverage(&repository.read_snapshots(context.now())?, place.to_filter())?.defects;
+    defects.iter().take(MOST_NAMED).for_each(|defect| context.notify(&format!("warning: {defect}")));
+    if defects.len() > MOST_NAMED {
+        let list = crate::quote::command_line("quorate snapshot list", &[repository.place()]);
+        context.notify(&format!("hint: `{list}` shows {} more", defects.len() - MOST_NAMED));
+    }
+    Ok(())
 }

@@ -57,6 +57,11 @@ struct SavedData {
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
     let path = drill.request.snapshot.clone();
     let path = path.ok_or_else(|| ScenarioError("no snapshot is given".into()))?;
+    if let Some(rebuilt) = &drill.request.rebuilt {
+        let warnings = rebuilt.list_warnings();
+        let found = if warnings.is_empty() { rebuilt.distance.clone() } else { warnings.join("; ") };
+        drill.expect("the repository has every object that this moment needs", !rebuilt.is_damaged(), found);
+    }
     let now = (drill.environment.now)();
     let read = tokio::task::spawn_blocking(move || read_saved_data(&path, now));
     let saved = match drill.timeline.time_phase("read", read).await?? {

@@ -6,10 +6,10 @@ use crate::format::bbolt::{AppendError, Cursor, Database, GrowingDatabase, TreeB
 use crate::format::changes::{Change, ChangeKind};
 use crate::format::source::{Damage, Location};
 use prost::Message;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 
-/// Of a lease that was gone before the follower asked for it. Its keys must still expire.
+/// Of a lease that was gone before the shipper asked for it. Its keys must still expire, and a rebuild says how many they are.
 const UNKNOWN_TTL_S: i64 = 60;
 
 /// The body of a [`ChangeKind::Lease`].
@@ -25,6 +25,10 @@ pub struct AppendedRows<W> {
     count: i64,
     /// By their key in the bucket: those of the snapshot, and those that new rows use.
     leases: BTreeMap<[u8; 8], Vec<u8>>,
+    /// Those of them that have no recorded TTL yet.
+    unknown_leases: BTreeSet<i64>,
+    /// The keys that were last put with such a lease.
+    waiting_keys: BTreeMap<Vec<u8>, i64>,
 }
 
 impl<W: Write> AppendedRows<W> {
@@ -47,6 +51,8 @@ impl<W: Write> AppendedRows<W> {
             revision,
             count: 0,
             leases,
+            unknown_leases: BTreeSet::new(),
+            waiting_keys: BTreeMap::new(),
         })
     }
 
@@ -60,6 +66,9 @@ impl<W: Write> AppendedRows<W> {
             ChangeKind::Lease => {
                 let lease = Lease::decode(change.body).map_err(|_| damage("a lease cannot be read"))?;
                 self.leases.entry(lease.id.to_be_bytes()).and_modify(|used| *used = change.body.to_vec());
+                if self.unknown_leases.remove(&lease.id) && self.unknown_leases.is_empty() {
+                    self.waiting_keys.clear();
+                }
                 return Ok(());
             }
             ChangeKind::Transaction => return Err(damage("it is no change of etcd").into()),
@@ -71,16 +80,25 @@ impl<W: Write> AppendedRows<W> {
         }
         let key = [&self.revision.to_be_bytes()[..], b"_", &self.count.to_be_bytes(), mark].concat();
         match Row::parse(&key, change.body).map_err(damage)?.change {
-            RowChange::Put(put) if put.lease != 0 => {
-                self.leases
-                    .entry(put.lease.to_be_bytes())
-                    .or_insert_with(|| encode_lease(put.lease, UNKNOWN_TTL_S));
+            RowChange::Put(put) => {
+                if put.lease != 0 && !self.leases.contains_key(&put.lease.to_be_bytes()) {
+                    self.leases.insert(put.lease.to_be_bytes(), encode_lease(put.lease, UNKNOWN_TTL_S));
+                    self.unknown_leases.insert(put.lease);
+                }
+                match self.unknown_leases.contains(&put.lease) {
+                    true => self.waiting_keys.insert(put.key.to_vec(), put.lease),
+                    false => self.waiting_keys.remove(put.key),
+                };
             }
+            RowChange::Delete(key) => drop(self.waiting_keys.remove(key)),
             RowChange::Bump => return Err(damage("it has no key").into()),
-            RowChange::Put(_) | RowChange::Delete(_) => {}
         }
         self.count += 1;
         Ok(self.database.add_record(&mut self.rows, &key, change.body)?)
+    }
+
+    pub fn count_keys_with_unknown_ttl(&self) -> u64 {
+        self.waiting_keys.values().filter(|lease| self.unknown_leases.contains(lease)).count() as u64
     }
 
     /// Returns the meta pages of the database as it is now, and its length. More changes may follow.

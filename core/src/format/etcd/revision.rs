@@ -35,7 +35,7 @@ pub struct KeyValue<'a> {
 }
 
 impl<'a> KeyValue<'a> {
-    fn parse(bytes: &'a [u8]) -> Result<KeyValue<'a>, Malformed> {
+    pub(in crate::format) fn parse(bytes: &'a [u8]) -> Result<KeyValue<'a>, Malformed> {
         let mut kv = KeyValue::default();
         for field in Fields::new(bytes) {
             match field? {

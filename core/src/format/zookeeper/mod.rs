@@ -20,4 +20,5 @@ pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
 pub(crate) use snappy::MAGIC as SNAPPY_MAGIC;
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};
 pub use summary::{TreeSummary, summarize_snapshot};
+pub(super) use txn::decode_txn;
 pub use txn::{Txn, TxnAcl, TxnDigest, TxnHeader, TxnKind, TxnOperation};

@@ -148,7 +148,7 @@ pub(super) fn parse_header(payload: &[u8]) -> Option<TxnHeader> {
 }
 
 /// Decodes a record; `None` if it does not match its type.
-pub(super) fn decode_txn(payload: &[u8]) -> Option<Txn> {
+pub(in crate::format) fn decode_txn(payload: &[u8]) -> Option<Txn> {
     let header = parse_header(payload)?;
     let mut jute = JuteReader::new(payload.get(TXN_HEADER_BYTES..)?);
     let operation = decode_operation(header.kind, &mut jute)?;
