@@ -144,6 +144,23 @@ pub(super) fn find_own_backups<'s>(
     select_clusters(store, ClusterFilter::Declared(&unnamed, &[])).into_iter().next()
 }
 
+/// For `prune`: a name is not enough where the addresses show another cluster.
+pub(super) fn select_own_clusters<'s>(
+    store: &'s SnapshotStore,
+    filter: ClusterFilter<'_>,
+) -> Vec<ClusterBackups<'s>> {
+    let mut clusters = select_clusters(store, filter);
+    if let ClusterFilter::Declared(cluster, _) = filter {
+        let may_be_own = |base: &Base<'_>| {
+            let origin = ClusterOrigin::from_manifest(base.manifest);
+            !matches!(origin.compare(cluster), OriginMatch::Different(_))
+                || !origin.traits.endpoints.is_disjoint(&cluster.traits.endpoints)
+        };
+        clusters.retain(|backups| backups.bases.iter().any(may_be_own));
+    }
+    clusters
+}
+
 /// For a command that needs exactly one.
 pub(super) fn select_cluster<'s>(
     store: &'s SnapshotStore,

@@ -102,7 +102,15 @@ fn group_by_cluster(store: &SnapshotStore) -> Vec<ClusterSnapshots<'_>> {
         let candidate = Candidate { at, file: &kept.file, manifest };
         let origin = ClusterOrigin::from_manifest(manifest);
         let is_same = |other: &ClusterOrigin| origin.compare(other) == OriginMatch::Same;
-        if let Some(cluster) = clusters.iter_mut().find(|cluster| cluster.origins.iter().any(is_same)) {
+        // A recovery gives etcd another id.
+        let continues = |other: &Candidate<'_>| {
+            let lineages = manifest.lineage.as_ref().zip(other.manifest.lineage.as_ref());
+            lineages.is_some_and(|(own, theirs)| own.id == theirs.id)
+        };
+        let is_own = |cluster: &&mut ClusterSnapshots<'_>| {
+            cluster.origins.iter().any(is_same) || cluster.newest_first.iter().any(continues)
+        };
+        if let Some(cluster) = clusters.iter_mut().find(is_own) {
             cluster.newest_first.push(candidate);
             if !cluster.origins.contains(&origin) {
                 cluster.origins.push(origin);

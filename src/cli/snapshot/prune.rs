@@ -1,13 +1,13 @@
 //! `quorate snapshot prune`: which snapshots and changes may be deleted.
 
-use super::list::find_repository;
+use crate::cli::backup_source::NamedPlace;
 use crate::cli::{Context, OutputFormat};
 use crate::consent::{Consent, ConsentRequest};
 use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
 use crate::repository::{ChangesFate, Repository};
-use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot, plan_prune};
-use crate::value::format_count;
+use crate::snapshot::{Retention, RetentionRule, SnapshotStore, StoredSnapshot};
+use crate::value::{format_count, format_rfc3339};
 use clap::Args;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -19,11 +19,13 @@ use std::path::PathBuf;
 /// manifests, and never the newest valid one of a cluster. Rules apply to each cluster; a snapshot is kept if one
 /// of the rules keeps it.
 ///
-/// Clusters are told apart by the ids and addresses in the manifests, not by name. The last snapshot before a fall
+/// With the name of a cluster, other clusters in the same place are left alone. Clusters are told apart by the ids and addresses
+/// in the manifests. The last snapshot before a fall
 /// is kept: the revision went back, or less than half of the keys or bytes are left.
 ///
 /// --keep and --keep-days also keep the changes that were shipped after a snapshot, so each of their moments can be rebuilt. The
-/// other rules keep only the last snapshot of each period, in UTC; periods without one do not count.
+/// other rules keep only the last snapshot of each period, in UTC; periods without one do not count. Before anything is deleted,
+/// quorate proves that those moments can still be rebuilt, and the changes that `snapshot follow` goes on shipping.
 #[derive(Debug, Args)]
 #[command(override_usage = "quorate snapshot prune [OPTIONS] --keep… <DIR>")]
 #[command(group(clap::ArgGroup::new("rule").required(true).multiple(true)))]
@@ -31,7 +33,7 @@ use std::path::PathBuf;
     quorate snapshot prune /var/backups/etcd --keep 7\n  \
     quorate snapshot prune /var/backups/etcd --keep 3 --keep-days 14 --yes\n  \
     quorate snapshot prune s3://backups/prod --keep-days 2 --keep-daily 14 --yes\n\n\
-    Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 64 usage")]
+    Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 4 refused: a moment that is to be kept would be lost · 64 usage")]
 pub(in crate::cli) struct PruneArgs {
     /// Directory, s3://BUCKET/PREFIX, or a cluster
     ///
@@ -59,6 +61,9 @@ pub(in crate::cli) struct PruneArgs {
     /// Delete them; without it, only list them
     #[arg(long)]
     yes: bool,
+    /// Only list them, even with --yes
+    #[arg(long)]
+    dry_run: bool,
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
@@ -71,10 +76,21 @@ pub(crate) struct PruneReport {
     pub(crate) schema: &'static str,
     /// The directory.
     pub(crate) dir: String,
-    /// Whether nothing was deleted because --yes was not given.
+    /// Whether nothing was deleted because of --dry-run, or because --yes was not given.
     pub(crate) dry_run: bool,
     /// What became of each.
     pub(crate) snapshots: Vec<PrunedFile>,
+    /// For each cluster with shipped changes.
+    pub(crate) kept_moments: Vec<KeptMoments>,
+}
+
+/// What was proven before anything was deleted.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct KeptMoments {
+    /// Name of the cluster.
+    pub(crate) cluster: String,
+    /// Every later moment that could be rebuilt still can. RFC 3339 UTC.
+    pub(crate) since: String,
 }
 
 /// What became of one file.
@@ -91,8 +107,8 @@ pub(crate) struct PrunedFile {
 }
 
 pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failure> {
-    let (place, now) = (find_repository(&args.dir, context), context.now());
-    let repository = &Repository::open(&place, &context.repository_access())?;
+    let (place, now) = (NamedPlace::find(&args.dir, context), context.now());
+    let repository = &Repository::open(&place.path, &context.repository_access())?;
     let (store, others) = repository.read_all(now)?;
     // They are only named: an error there must not stop the pruning.
     let others = others.unwrap_or_default();
@@ -100,9 +116,9 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         .map(|count| count.unwrap_or_default() as usize);
     let rule =
         RetentionRule { keep: args.keep.map(|keep| keep as usize), keep_days: args.keep_days, periods };
-    let fates = plan_prune(&store, rule, now, &mut |kept| repository.is_intact(&store, kept));
-    let changes = repository.plan_prune_changes(&store, &fates, now)?;
-    let consent = if args.yes {
+    let plan = repository.plan_prune(&store, place.to_filter(), rule, now)?;
+    let dry_run = args.dry_run || !args.yes;
+    let consent = if !dry_run {
         let question = ConsentRequest { what: "deletes snapshots", word: "", yes: true };
         Some(Consent::obtain(question, |_| Ok(None))?)
     } else {
@@ -112,8 +128,8 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
     let mut snapshots: Vec<PrunedFile> = store
         .kept
         .iter()
-        .zip(fates)
-        .map(|(kept, fate)| prune_snapshot(repository, &store, kept, fate, consent))
+        .zip(plan.snapshots)
+        .filter_map(|(kept, fate)| Some(prune_snapshot(repository, &store, kept, fate?, consent)))
         .collect();
     snapshots.extend(others.snapshots.into_iter().map(|other| PrunedFile {
         file: other.file,
@@ -121,13 +137,16 @@ pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failu
         fate: "keep",
         why: "not a file that quorate saved in this directory".to_owned(),
     }));
-    snapshots.extend(store.orphans.iter().map(|name| prune_orphan(repository, &store, name, consent)));
-    snapshots.extend(changes.iter().flat_map(|fate| prune_changes(repository, fate, consent)));
+    snapshots.extend(plan.orphans.iter().map(|name| prune_orphan(repository, &store, name, consent)));
+    snapshots.extend(plan.changes.iter().flat_map(|fate| prune_changes(repository, fate, consent)));
     let report = PruneReport {
         schema: "quorate.snapshot-prune/v1",
-        dir: place.display().to_string(),
-        dry_run: !args.yes,
+        dir: place.path.display().to_string(),
+        dry_run,
         snapshots,
+        kept_moments: (plan.promises.into_iter())
+            .map(|(cluster, since)| KeptMoments { cluster, since: format_rfc3339(since) })
+            .collect(),
     };
     context.answer(args.output, &report, |page| write_prune_report(&report, page))?;
     let failed = report.snapshots.iter().any(|pruned| pruned.fate == "failed");
@@ -158,8 +177,7 @@ fn prune_changes(
     changes: &ChangesFate,
     consent: Option<&Consent>,
 ) -> Vec<PrunedFile> {
-    let row =
-        |size_bytes, fate, why| PrunedFile { file: format!("{}/", changes.name), size_bytes, fate, why };
+    let row = |size_bytes, fate, why| PrunedFile { file: changes.name_directory(), size_bytes, fate, why };
     let describe = |count: usize, whose| {
         format!("{} of changes that {whose} kept moment needs", format_count(count as u64, "file"))
     };
@@ -167,13 +185,13 @@ fn prune_changes(
     if changes.kept.0 > 0 {
         rows.push(row(changes.kept.1, "keep", describe(changes.kept.0, "a")));
     }
-    if !changes.unused.is_empty() {
+    if changes.unused.0 > 0 {
         let (fate, why) = match consent.map(|consent| repository.delete_changes(consent, changes)) {
-            None => ("delete", describe(changes.unused.len(), "no")),
-            Some(Ok(())) => ("deleted", describe(changes.unused.len(), "no")),
+            None => ("delete", describe(changes.unused.0, "no")),
+            Some(Ok(())) => ("deleted", describe(changes.unused.0, "no")),
             Some(Err(error)) => ("failed", error.to_string()),
         };
-        rows.push(row(changes.unused_bytes, fate, why));
+        rows.push(row(changes.unused.1, fate, why));
     }
     rows
 }
@@ -200,6 +218,9 @@ fn write_prune_report(report: &PruneReport, page: &mut Page) {
     for pruned in &report.snapshots {
         let size = crate::value::format_bytes(pruned.size_bytes);
         page.field(pruned.fate, &format!("{}  {size}  {}", pruned.file, pruned.why));
+    }
+    for kept in &report.kept_moments {
+        page.field("proven", &format!("no moment of {} since {} is lost by this", kept.cluster, kept.since));
     }
     if report.dry_run && report.snapshots.iter().any(|pruned| pruned.fate == "delete") {
         writeln!(page, "\nNothing was deleted. Pass --yes to delete them.");
