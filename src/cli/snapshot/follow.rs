@@ -8,9 +8,8 @@ use crate::config::values::duration;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::interrupt;
-use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
-use crate::lock::{LockRequest, LockService};
-use crate::repository::follow::{FollowEnd, Follower};
+use crate::lock::LockRequest;
+use crate::repository::follow::Follower;
 use crate::repository::{Repository, is_bucket};
 use crate::value::{format_hex, format_rfc3339};
 use clap::Args;
@@ -18,11 +17,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Another follower takes over after it. It loses nothing: it goes on where the repository ends.
+/// Another shipper takes over after it. It loses nothing: it goes on where the repository ends.
 const ELECTION_TTL: Duration = Duration::from_secs(15);
-
-/// For the last changes after a signal.
-const STOP_TIME: Duration = Duration::from_secs(10);
 
 /// Save snapshots, and every change between them
 ///
@@ -30,8 +26,8 @@ const STOP_TIME: Duration = Duration::from_secs(10);
 /// after they are made. `quorate snapshot rebuild` makes a snapshot of any moment from them. Of Consul it saves full snapshots
 /// only, and none while nothing changes.
 ///
-/// Run it on several machines: one is elected with a lock in the cluster, and the others wait. It needs no private key, and
-/// deletes no backup.
+/// Run it on several machines: one is elected with a lock in the cluster, and the others wait. One that makes no progress
+/// for 30 s hands over. It needs no private key, and deletes no backup. The check `recovery-point` reports how far it is behind.
 #[derive(Debug, Args)]
 #[command(mut_arg("all", hide_argument))]
 #[command(
@@ -96,10 +92,12 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     repository.check_access()?;
     let usual = Duration::from_secs(if target.backend == BackendKind::Consul { 300 } else { 3600 });
     let (clock, log) = (context.clone(), context.clone());
+    let (keys, name, own) = (args.recipients.clone(), target.name.clone(), context.clone());
     let follower = Follower {
         target: target.clone(),
         repository: Arc::new(repository),
         recipients: Arc::new(recipients),
+        read_recipients: Arc::new(move || keys.read(&name, &own)),
         every: args.every.unwrap_or(usual),
         hash_every: args.hash_every,
         machine: context.host_name(),
@@ -110,39 +108,9 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     };
     interrupt::catch_ctrl_c_and_term();
     let locks = settings.open_locks(target)?;
-    block_on(follow_when_elected(&follower, locks.as_ref()))?.map(|()| 0)
-}
-
-async fn follow_when_elected(follower: &Follower, locks: &dyn LockService) -> Result<(), Failure> {
-    let notify = |line: &str| (follower.notify)(line);
     // Each repository has its own writer.
     let place = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, follower.repository.place().as_bytes());
     let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place.as_ref()[..4])))?;
     let request = LockRequest { name, holder: make_holder()?, ttl: ELECTION_TTL };
-    let rules = WaitRules { limit: None, for_cluster: true, grace: Duration::ZERO };
-    loop {
-        let mut held =
-            match acquire(locks, &request, rules, interrupt::wait_for_ctrl_c_or_term(), &notify).await {
-                Ok(held) => held,
-                Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => return Ok(()),
-                Err(NotAcquired::Failed(error)) => {
-                    return Err(Failure::failed(format!(
-                        "cannot take part in the election of a follower: {error}"
-                    )));
-                }
-            };
-        notify(&format!("elected: writing to {}", follower.repository.place()));
-        let overdue = async {
-            interrupt::wait_for_ctrl_c_or_term().await;
-            tokio::time::sleep(STOP_TIME).await;
-        };
-        let end = tokio::select! {
-            end = follower.lead() => end.map(|end| matches!(end, FollowEnd::Overlap).then(|| "another follower has written to the repository".to_owned())),
-            why = held.hold_until_lost() => Ok(Some(why)),
-            () = overdue => Err(Failure::failed("stopped before the last changes were shipped").hint("the next follower ships them")),
-        };
-        held.abandon().await;
-        let Some(why) = end? else { return Ok(()) };
-        notify(&format!("warning: no longer writing: {why}"));
-    }
+    block_on(follower.run(locks.as_ref(), &request))?.map(|()| 0)
 }

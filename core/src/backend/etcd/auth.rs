@@ -64,7 +64,7 @@ pub(super) async fn probe_auth(client: &Client, deadline: Deadline) -> Observed<
 
 /// With a client certificate a read may be served as the user its CN names. etcd's JSON gateway never takes the
 /// certificate as a login (auth/store.go `AuthInfoFromTLS`), so a read through it is anonymous.
-async fn probe_auth_through_gateway(
+pub(super) async fn probe_auth_through_gateway(
     url: &str,
     http: Option<&HttpClient>,
     deadline: Deadline,

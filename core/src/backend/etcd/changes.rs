@@ -1,24 +1,28 @@
-//! Every change of one member, by a watch on all keys; and what a watch does not show.
+//! Every change of one member, by a watch on all keys.
 
 use super::Etcd;
-use super::connect::{await_response, classify_client_error};
-use crate::facts::{EtcdStatus, Trouble, TroubleKind};
+use super::connect::{await_response, classify_client_error, is_login_expired};
+use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
-use crate::transport::http::HttpClient;
-use etcd_client::{Client, EventType, GetOptions, WatchOptions, WatchStream};
+use etcd_client::{Client, Error, EventType, GetOptions, WatchOptions, WatchStream};
 use prost::Message;
-use sha2::{Digest, Sha256};
+use tonic::Code;
 
-/// A fragment has one request of the largest size, and half a megabyte.
-const MAX_MESSAGE_BYTES: usize = 64 << 20;
+/// The deletion of about three million keys. The watch asks for no fragments: etcd 3.4 to 3.7 cuts them in quadratic time, and goes on
+/// with that after its client has left (v3rpc/watch.go, `sendFragments`).
+const MAX_MESSAGE_BYTES: usize = 256 << 20;
 
-/// It grows with each change of a user, a password or a role.
-const AUTH_REVISION: &str = "etcd_debugging_auth_revision ";
+/// Any key does for a read that only wants the header.
+const PROBED_KEY: &str = "health";
 
 pub struct ChangeStream {
-    client: Client,
+    pub member: WatchedMember,
     watch: WatchStream,
 }
+
+/// Asks on the connection of a watch, which shows that it still works.
+#[derive(Clone)]
+pub struct WatchedMember(Client);
 
 pub struct WatchedChange {
     pub revision: i64,
@@ -31,10 +35,12 @@ pub struct WatchedChange {
 }
 
 pub enum WatchMessage {
-    /// With `is_fragment`, the next message may have more of the last revision.
-    Changes { changes: Vec<WatchedChange>, is_fragment: bool },
+    /// Whole revisions.
+    Changes(Vec<WatchedChange>),
     /// The watch has ended: the server has compacted up to this revision.
     Compacted(i64),
+    /// The watch has ended: the next revisions have more bytes than this.
+    TooLarge(usize),
 }
 
 /// What a quorum confirms.
@@ -45,60 +51,90 @@ pub struct ClusterPosition {
 }
 
 impl Etcd {
-    pub async fn fetch_position(
+    pub async fn connect_for_changes(
         &self,
         endpoint: &str,
         deadline: Deadline,
-    ) -> Result<ClusterPosition, Trouble> {
-        let mut keys = self.client_for(endpoint, deadline).await?.kv_client();
-        let read =
-            await_response(deadline, keys.get("health", Some(GetOptions::new().with_count_only()))).await?;
+    ) -> Result<WatchedMember, Trouble> {
+        Ok(WatchedMember(self.client_for(endpoint, deadline).await?))
+    }
+}
+
+impl WatchedMember {
+    /// A watch outlives the token with which it began.
+    async fn call<T>(
+        &self,
+        deadline: Deadline,
+        call: impl AsyncFn(&Client) -> Result<T, Error>,
+    ) -> Result<T, Trouble> {
+        match await_response(deadline, call(&self.0)).await {
+            Err(trouble) if is_login_expired(&trouble) => {
+                await_response(deadline, self.0.refresh_token()).await?;
+                await_response(deadline, call(&self.0)).await
+            }
+            answer => answer,
+        }
+    }
+
+    pub async fn fetch_position(&self, deadline: Deadline) -> Result<ClusterPosition, Trouble> {
+        let options = GetOptions::new().with_count_only();
+        let read = async |client: &Client| client.kv_client().get(PROBED_KEY, Some(options.clone())).await;
+        let answer = self.call(deadline, read).await?;
         let header =
-            read.header().ok_or_else(|| Trouble::new(TroubleKind::Garbage, "its answer has no header"))?;
+            answer.header().ok_or_else(|| Trouble::new(TroubleKind::Garbage, "its answer has no header"))?;
         let cluster_id = super::parse::format_id(header.cluster_id());
         Ok(ClusterPosition { cluster_id, revision: header.revision(), term: header.raft_term() })
     }
 
-    /// Beginning with that revision.
-    pub async fn watch_changes(
-        &self,
-        endpoint: &str,
-        revision: i64,
-        deadline: Deadline,
-    ) -> Result<ChangeStream, Trouble> {
-        let client = self.client_for(endpoint, deadline).await?;
-        let options = WatchOptions::new().with_all_keys().with_start_revision(revision).with_fragment();
-        let mut watches = client.watch_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
-        let watch = await_response(deadline, watches.watch("", Some(options))).await?;
-        Ok(ChangeStream { client, watch })
+    /// Seconds; `None` if the lease is gone.
+    pub async fn fetch_granted_ttl(&self, lease: i64, deadline: Deadline) -> Result<Option<i64>, Trouble> {
+        let ask = async |client: &Client| client.lease_client().time_to_live(lease, None).await;
+        Ok(Some(self.call(deadline, ask).await?.granted_ttl()).filter(|ttl| *ttl > 0))
     }
 
-    /// A hash of the members and the users. Without the metrics, it has only the names of users and roles.
-    pub async fn fetch_fingerprint(&self, endpoint: &str, deadline: Deadline) -> Result<[u8; 32], Trouble> {
-        let (_, members) = self.fetch_members(endpoint, deadline).await?;
-        let mut lines: Vec<String> =
-            members.iter().map(|one| format!("{} {:?} {}", one.id, one.peer_urls, one.learner)).collect();
-        let page = HttpClient::with_credentials(&self.connection.credentials)?
-            .get(&format!("{endpoint}/metrics"), deadline)
-            .await;
-        let page = page.map(|page| String::from_utf8_lossy(&page.body).into_owned()).unwrap_or_default();
-        match page.lines().find(|line| line.starts_with(AUTH_REVISION)) {
-            Some(line) => lines.push(line.to_owned()),
-            None => {
-                let mut auth = self.client_for(endpoint, deadline).await?.auth_client();
-                lines.push(format!("{:?}", await_response(deadline, auth.user_list()).await?.users()));
-                lines.push(format!("{:?}", await_response(deadline, auth.role_list()).await?.roles()));
-            }
+    /// The revision of the last compaction, if that is later than `known`. A read fails at once for a compacted revision, and only a
+    /// watch names the compaction. Without that read, the watch would make the server go through its history.
+    pub async fn fetch_compaction(&self, known: i64, deadline: Deadline) -> Result<Option<i64>, Trouble> {
+        let revision = known.max(1);
+        let options = GetOptions::new().with_count_only().with_serializable().with_revision(revision);
+        let read = async |client: &Client| client.kv_client().get(PROBED_KEY, Some(options.clone())).await;
+        match self.call(deadline, read).await {
+            Err(trouble) if trouble.detail.contains("required revision has been compacted") => {}
+            answer => return answer.map(|_| None),
         }
-        lines.sort();
-        Ok(Sha256::digest(lines.join("\n")).into())
+        let options = WatchOptions::new().with_start_revision(revision);
+        await_response(deadline, async {
+            let mut watch = self.0.watch_client().watch(PROBED_KEY, Some(options)).await?;
+            while let Some(message) = watch.message().await? {
+                if message.canceled() {
+                    return Ok(Some(message.compact_revision()).filter(|revision| *revision > known));
+                }
+            }
+            Ok(None)
+        })
+        .await
+    }
+
+    /// Beginning with that revision.
+    pub async fn watch_changes(self, revision: i64, deadline: Deadline) -> Result<ChangeStream, Trouble> {
+        let options = WatchOptions::new().with_all_keys().with_start_revision(revision);
+        let mut watches = self.0.watch_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
+        let watch = await_response(deadline, watches.watch("", Some(options))).await?;
+        Ok(ChangeStream { member: self, watch })
     }
 }
 
 impl ChangeStream {
     /// Nothing is lost if it is cancelled.
     pub async fn next_message(&mut self) -> Result<WatchMessage, Trouble> {
-        let message = self.watch.message().await.map_err(|error| classify_client_error(&error))?;
+        let message = match self.watch.message().await {
+            Err(Error::GRpcStatus(status))
+                if matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted) =>
+            {
+                return Ok(WatchMessage::TooLarge(MAX_MESSAGE_BYTES));
+            }
+            message => message.map_err(|error| classify_client_error(&error))?,
+        };
         let message = message
             .ok_or_else(|| Trouble::new(TroubleKind::ConnectionReset, "the server has ended the watch"))?
             .0;
@@ -121,19 +157,6 @@ impl ChangeStream {
             let end = row.len() - if lease == 0 { 0 } else { prost::encoding::int64::encoded_len(6, &lease) };
             Some(WatchedChange { revision, is_deletion, value: end - pair.value.len()..end, row, lease })
         });
-        Ok(WatchMessage::Changes { changes: changes.collect(), is_fragment: message.fragment })
-    }
-
-    /// On the connection of the watch, which shows that it still works.
-    pub async fn fetch_status(&self, deadline: Deadline) -> Result<EtcdStatus, Trouble> {
-        Ok(super::parse::parse_status(
-            &await_response(deadline, self.client.maintenance_client().status()).await?,
-        ))
-    }
-
-    /// Seconds; `None` if the lease is gone.
-    pub async fn fetch_granted_ttl(&self, lease: i64, deadline: Deadline) -> Result<Option<i64>, Trouble> {
-        let answer = await_response(deadline, self.client.lease_client().time_to_live(lease, None)).await?;
-        Ok(Some(answer.granted_ttl()).filter(|ttl| *ttl > 0))
+        Ok(WatchMessage::Changes(changes.collect()))
     }
 }

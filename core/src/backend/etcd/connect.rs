@@ -158,6 +158,11 @@ pub(super) fn classify_client_error(error: &Error) -> Trouble {
     Trouble::new(kind, message)
 }
 
+/// A token expires after some time, a JWT also when users or roles are changed.
+pub fn is_login_expired(trouble: &Trouble) -> bool {
+    trouble.kind == TroubleKind::Unauthenticated || trouble.detail.contains("revision of auth store is old")
+}
+
 /// Whether the server refused only for lack of a login.
 pub(super) fn is_login_error(message: &str) -> bool {
     message.contains("user name is empty")

@@ -5,6 +5,7 @@ pub mod changes;
 mod commit;
 mod connect;
 mod discover;
+pub mod fingerprint;
 mod hash;
 mod heard_peers;
 mod http_pages;
@@ -27,7 +28,7 @@ mod unlisted;
 pub mod upkeep;
 mod window;
 
-pub use connect::await_response;
+pub use connect::{await_response, is_login_expired};
 pub use leases::list_lock_keys;
 
 use super::commit_probe::CommitProbe;

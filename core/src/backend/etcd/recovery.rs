@@ -244,7 +244,11 @@ impl Etcd {
         }
     }
 
-    async fn client_without_login(&self, endpoint: &str, deadline: Deadline) -> Result<Client, Trouble> {
+    pub(super) async fn client_without_login(
+        &self,
+        endpoint: &str,
+        deadline: Deadline,
+    ) -> Result<Client, Trouble> {
         let address =
             parse_address(endpoint).map_err(|reason| Trouble::new(TroubleKind::DnsFailure, reason))?;
         connect::connect_without_login(&address, &self.connection.credentials, deadline).await

@@ -1,6 +1,7 @@
 //! Sends a request to a member that answers, with a login that is valid.
 
 use super::{EtcdLocks, LockError};
+use crate::backend::etcd::is_login_expired;
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::repeat::{REPEAT_PAUSE, repeat};
 use crate::transport::Deadline;
@@ -31,7 +32,7 @@ impl EtcdLocks {
             if let Err(error) = &answer {
                 // The next request connects again.
                 self.clients.lock().await.remove(&at);
-                if is_login_expired(error) {
+                if matches!(error, LockError::Trouble(trouble) if is_login_expired(trouble)) {
                     return call(self.client_at(at, deadline).await?, deadline).await;
                 }
             }
@@ -61,10 +62,4 @@ impl EtcdLocks {
 fn may_pass(trouble: &Trouble) -> bool {
     trouble.kind == TroubleKind::ServerError
         && PASSING_ERRORS.iter().any(|words| trouble.detail.contains(words))
-}
-
-/// A token expires after some time, a JWT also when users or roles are changed.
-fn is_login_expired(error: &LockError) -> bool {
-    let LockError::Trouble(trouble) = error else { return false };
-    trouble.kind == TroubleKind::Unauthenticated || trouble.detail.contains("revision of auth store is old")
 }

@@ -1,13 +1,12 @@
 //! Collects the changes of one member after the other into segments.
 
+use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
-use crate::interrupt;
 use crate::offline::format_file_timestamp;
-use crate::repository::history::name_segment;
 use crate::repository::seal::make_random_hex;
-use crate::repository::segment::{SegmentHeader, build_segment};
+use crate::repository::segment::{SegmentHeader, pack_changes};
 use crate::snapshot::sanitise_name;
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::transport::Deadline;
@@ -21,16 +20,15 @@ const SEGMENT_TIME: Duration = Duration::from_secs(2);
 /// Before compression. A rebuild has eight segments in memory.
 const SEGMENT_BYTES: usize = 4 << 20;
 
-/// Without a change, a segment says that the follower still runs.
+/// Without a change, a segment says that the shipper still runs.
 const QUIET_SEGMENT_TIME: Duration = Duration::from_secs(60);
-
-/// Of segments that wait for the repository. Then the changes wait in the cluster, until it compacts them.
-const QUEUE_BYTES: usize = 32 << 20;
 
 /// The changes of the next segment, and where they end.
 pub(super) struct Batch {
     pub(super) records: Vec<u8>,
     pub(super) header: SegmentHeader,
+    /// Whether a change may have been made well before the time in its record.
+    pub(super) is_late: bool,
 }
 
 impl Batch {
@@ -49,40 +47,56 @@ pub(super) enum SourceEnd {
 
 #[async_trait(?Send)]
 pub(super) trait ChangeSource {
-    /// Adds whole positions until the deadline, or until the batch is full.
-    async fn collect(&mut self, batch: &mut Batch, deadline: Deadline) -> Result<(), SourceEnd>;
+    /// Adds whole positions until the deadline, or until the batch is full. With `hurries`, only those that the cluster has now.
+    async fn collect(
+        &mut self,
+        batch: &mut Batch,
+        deadline: Deadline,
+        hurries: bool,
+    ) -> Result<(), SourceEnd>;
 
-    /// Adds what the changes of the batch need beside them.
-    async fn complete(&mut self, _: &mut Batch) {}
+    /// Adds what the changes of the batch need beside them. An error says what is still missing.
+    async fn complete(&mut self, _: &mut Batch, _: &Progress) -> Result<(), String> {
+        Ok(())
+    }
 }
 
 /// With the header of an empty segment that ends where the source begins.
 pub(super) type OpenedSource = (Box<dyn ChangeSource>, SegmentHeader);
 
 impl Follower {
-    /// Returns after a signal.
+    /// Returns when the turn ends.
     pub(super) async fn collect_changes(
         &self,
         mut cursor: Option<Cursor>,
         progress: &Progress,
+        outbox: &Outbox,
     ) -> Result<(), Failure> {
         let mut complaint = Complaint::default();
         let mut failed: Option<String> = None;
-        for number in (0..).take_while(|_| !interrupt::is_requested()) {
+        for number in (0..).take_while(|_| !progress.is_ending()) {
             let end = match self.observe().await {
                 Ok(facts) => {
-                    self.follow_member(&facts, number, (&mut cursor, &mut failed), &mut complaint, progress)
-                        .await
+                    self.follow_member(
+                        &facts,
+                        number,
+                        (&mut cursor, &mut failed),
+                        &mut complaint,
+                        (progress, outbox),
+                    )
+                    .await
                 }
                 Err(why) => Err(SourceEnd::Lost(why)),
             };
             progress.connection.replace(None);
+            outbox.source.replace(None);
             match end {
                 Ok(()) => {}
                 Err(SourceEnd::Refused(failure)) => return Err(failure),
                 Err(SourceEnd::Broken(why)) => {
                     (self.notify)(&format!("{why}: beginning again with a full snapshot"));
                     progress.hash.set(None);
+                    progress.leases.take();
                     if cursor.take().is_none_or(|ended| ended.next_number <= 1) {
                         tokio::time::sleep(RETRY_PAUSE).await;
                     }
@@ -103,7 +117,7 @@ impl Follower {
         number: u64,
         (cursor, failed): (&mut Option<Cursor>, &mut Option<String>),
         complaint: &mut Complaint,
-        progress: &Progress,
+        (progress, outbox): (&Progress, &Outbox),
     ) -> Result<(), SourceEnd> {
         let mut members = rank_candidates(facts).map_err(|error| SourceEnd::Lost(error.to_string()))?;
         let backend =
@@ -119,6 +133,10 @@ impl Follower {
         let member = members.first().ok_or_else(|| SourceEnd::Lost("no member answers".into()))?;
         *failed = Some(member.id.clone());
         let last = cursor.as_ref().map(|cursor| &cursor.header);
+        // The users may have changed while no shipper was connected.
+        if let Ok(Some(fingerprint)) = self.fetch_fingerprint(&member.endpoint).await {
+            progress.auth.replace(Some(fingerprint.auth));
+        }
         let opened = match self.target.backend {
             BackendKind::Etcd => Some(etcd::open_source(self, member, last).await?),
             BackendKind::Zookeeper => zookeeper::open_source(self, facts, member, last).await?,
@@ -133,7 +151,10 @@ impl Follower {
                 BackendKind::Etcd | BackendKind::Consul => "saving full snapshots",
             });
             progress.connection.replace(Some(connection));
-            interrupt::wait_for_ctrl_c_or_term().await;
+            while !progress.is_ending() {
+                progress.note_progress();
+                tokio::time::sleep(TICK).await;
+            }
             return Ok(());
         };
         let cursor = match cursor {
@@ -153,7 +174,7 @@ impl Follower {
         connection.history = Some(cursor.history.clone());
         progress.position.set(cursor.header.last);
         progress.connection.replace(Some(connection));
-        self.fill_segments(source.as_mut(), cursor, &member.endpoint, progress).await
+        self.fill_segments(source.as_mut(), cursor, &member.endpoint, progress, outbox).await
     }
 
     async fn fill_segments(
@@ -162,30 +183,37 @@ impl Follower {
         cursor: &mut Cursor,
         endpoint: &str,
         progress: &Progress,
+        outbox: &Outbox,
     ) -> Result<(), SourceEnd> {
         let mut quiet = Deadline::after(Duration::ZERO);
+        let mut written_until = cursor.header.until;
+        let mut complaint = Complaint::default();
         loop {
-            while progress.queue.borrow().iter().map(|(_, bytes)| bytes.len()).sum::<usize>() > QUEUE_BYTES
-                && !interrupt::is_requested()
-            {
+            outbox.source.replace(Some((cursor.history.clone(), cursor.header.compacted.unwrap_or(0))));
+            while outbox.is_full() && !progress.is_ending() {
+                // Nothing shows meanwhile whether the cluster still has what waits.
+                outbox.source.replace(None);
                 tokio::time::sleep(TICK).await;
             }
-            let is_last = interrupt::is_requested();
+            let is_last = progress.is_ending();
             let header = SegmentHeader {
                 after: cursor.header.last,
                 hash: None,
                 encrypted: !self.recipients.is_empty(),
                 ..cursor.header.clone()
             };
-            let mut batch = Batch { records: Vec::new(), header };
-            let is_first = cursor.next_number == 0;
-            let collected = source
-                .collect(
-                    &mut batch,
-                    Deadline::after(if is_last || is_first { TICK * 4 } else { SEGMENT_TIME }),
-                )
-                .await;
-            source.complete(&mut batch).await;
+            let mut batch = Batch { records: Vec::new(), header, is_late: false };
+            let hurries =
+                is_last || cursor.next_number == 0 || cursor.header.stretch.is_some_and(|own| own.is_late);
+            let collected = source.collect(&mut batch, Deadline::after(SEGMENT_TIME), hurries).await;
+            match source.complete(&mut batch, progress).await {
+                Ok(()) => complaint.0 = None,
+                Err(why) => complaint.raise(self, why),
+            }
+            if batch.header.until > cursor.header.until {
+                progress.note_progress();
+            }
+            batch.header.auth.clone_from(&progress.auth.borrow());
             batch.header.hash = progress.hash.take();
             if is_last && collected.is_ok() && self.target.backend == BackendKind::Etcd {
                 let asked = Deadline::after(SEGMENT_TIME)
@@ -193,17 +221,29 @@ impl Follower {
                     .await;
                 batch.header.hash = asked.flatten().or(batch.header.hash);
             }
-            let is_due = collected.is_ok() && (is_last || quiet.remaining().is_zero());
-            if !batch.records.is_empty() || batch.header.hash.is_some() || is_due {
-                let bytes = build_segment(&batch.header, &batch.records, &self.recipients)
+            let stretch = Some(cursor.header.continue_stretch(cursor.next_number, batch.is_late));
+            // A segment without changes tells a reader up to when there were none.
+            let is_due = is_last
+                || collected.is_err()
+                || quiet.remaining().is_zero()
+                || stretch != cursor.header.stretch;
+            let has_news = batch.header.hash.is_some() || batch.header.auth != cursor.header.auth;
+            if !batch.records.is_empty()
+                || has_news
+                || is_due && (batch.header.until > written_until || cursor.next_number == 0)
+            {
+                batch.header.stretch = stretch;
+                let packed = pack_changes(&batch.records, &self.recipients)
                     .map_err(|error| SourceEnd::Refused(error.into()))?;
-                progress
-                    .queue
-                    .borrow_mut()
-                    .push_back((name_segment(&cursor.history, cursor.next_number), Arc::new(bytes)));
+                outbox.push(QueuedSegment {
+                    history: cursor.history.clone(),
+                    number: cursor.next_number,
+                    header: batch.header.clone(),
+                    packed: Arc::new(packed),
+                });
                 progress.position.set(batch.header.last);
                 cursor.next_number += 1;
-                quiet = Deadline::after(QUIET_SEGMENT_TIME);
+                (quiet, written_until) = (Deadline::after(QUIET_SEGMENT_TIME), batch.header.until);
             }
             cursor.header = batch.header;
             if is_last || collected.is_err() {

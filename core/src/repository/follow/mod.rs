@@ -1,14 +1,19 @@
-//! Ships every change of a cluster to a repository, and saves full snapshots beside them. Four tasks share one thread: one collects
-//! changes into segments, one uploads those, one saves snapshots, and one asks for hashes. None waits for another, unless the
+//! Ships every change of a cluster to a repository, and saves full snapshots beside them. Its tasks share one thread: they collect
+//! changes into segments, upload those, save snapshots, ask for hashes, and keep the lock. None waits for another, unless the
 //! segments that are not uploaded fill their memory.
 
+mod arrivals;
 mod collect;
+mod election;
 mod etcd;
+pub(super) mod outbox;
 mod snapshots;
 mod zookeeper;
 
-use super::segment::{RecordedHash, SegmentHeader};
-use super::{Recipients, Repository, StoreErrorKind};
+use super::coverage::Moment;
+use super::history::Window;
+use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
+use super::{Recipients, Repository};
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
@@ -17,8 +22,9 @@ use crate::target::Target;
 use crate::transport::Deadline;
 use crate::{interrupt, quorum};
 use jiff::Timestamp;
+use outbox::Outbox;
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,11 +35,19 @@ const TICK: Duration = Duration::from_millis(50);
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// A shipper that makes no progress for so long gives up the lock. Its successor then has the other half of a minute.
+const STALL_TIME: Duration = Duration::from_secs(30);
+
+/// Between two looks at the files of public keys.
+const KEYS_INTERVAL: Duration = Duration::from_secs(5);
+
 #[derive(Clone)]
 pub struct Follower {
     pub target: Target,
     pub repository: Arc<Repository>,
     pub recipients: Arc<Recipients>,
+    /// Reads them again.
+    pub read_recipients: Arc<dyn Fn() -> Result<Recipients, Failure> + Send + Sync>,
     /// Between two full snapshots.
     pub every: Duration,
     /// Between two hashes of etcd.
@@ -43,14 +57,6 @@ pub struct Follower {
     pub clock: Arc<dyn Fn() -> Timestamp + Send + Sync>,
     /// Gets a line for the log. Text from servers is raw.
     pub notify: Arc<dyn Fn(&str) + Send + Sync>,
-}
-
-#[derive(Debug)]
-pub enum FollowEnd {
-    /// After a signal, with all changes shipped.
-    Stopped,
-    /// Another follower has written to the history.
-    Overlap,
 }
 
 /// Where a history ends.
@@ -71,19 +77,62 @@ struct Connection {
     history: Option<String>,
 }
 
-/// What the tasks share.
-#[derive(Default)]
+/// What the tasks of one turn share.
 struct Progress {
     connection: RefCell<Option<Connection>>,
     /// The last position that is in a segment.
     position: Cell<i64>,
-    /// Names and bytes of segments.
-    queue: RefCell<VecDeque<(String, Arc<Vec<u8>>)>>,
     /// For the next segment.
     hash: Cell<Option<RecordedHash>>,
+    /// The same; see [`SegmentHeader::auth`].
+    auth: RefCell<Option<String>>,
+    /// Leases that shipped keys use, and whose TTL is still to be asked for.
+    leases: RefCell<BTreeSet<i64>>,
     /// Of the last full snapshot.
     saved: RefCell<Option<SnapshotManifest>>,
-    is_collected: Cell<bool>,
+    /// Runs out unless the shipper keeps up with the cluster.
+    stalls_at: Cell<Deadline>,
+    /// Set while a snapshot fails without which nothing new can be rebuilt.
+    snapshot_stalls_at: Cell<Option<Deadline>>,
+    /// The turn ends with the next segment.
+    must_end: Cell<bool>,
+}
+
+impl Progress {
+    fn new() -> Progress {
+        Progress {
+            connection: RefCell::default(),
+            position: Cell::default(),
+            hash: Cell::default(),
+            auth: RefCell::default(),
+            leases: RefCell::default(),
+            saved: RefCell::default(),
+            stalls_at: Cell::new(Deadline::after(STALL_TIME)),
+            snapshot_stalls_at: Cell::default(),
+            must_end: Cell::default(),
+        }
+    }
+
+    fn note_progress(&self) {
+        self.stalls_at.set(Deadline::after(STALL_TIME));
+    }
+
+    fn find_stall(&self) -> Option<&'static str> {
+        if self.snapshot_stalls_at.get().is_some_and(|at| at.remaining().is_zero()) {
+            return Some("no full snapshot could be saved");
+        }
+        self.stalls_at.get().remaining().is_zero().then_some("nothing was shipped")
+    }
+
+    fn is_ending(&self) -> bool {
+        self.must_end.get() || interrupt::is_requested()
+    }
+
+    async fn wait_for_end(&self) {
+        while !self.is_ending() {
+            tokio::time::sleep(TICK).await;
+        }
+    }
 }
 
 /// Says a thing once, until it is over.
@@ -107,28 +156,65 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 }
 
 impl Follower {
-    /// For the one that is elected. An error is one that does not pass by itself.
-    pub async fn lead(&self) -> Result<FollowEnd, Failure> {
-        let progress = &Progress::default();
-        let Some(cursor) = self.find_cursor(progress).await? else { return Ok(FollowEnd::Stopped) };
-        let ship = async {
-            let collect = async {
-                let collected = self.collect_changes(cursor, progress).await;
-                progress.is_collected.set(true);
-                collected
-            };
-            tokio::pin!(collect);
-            let upload = self.upload_segments(progress);
-            tokio::pin!(upload);
-            tokio::select! {
-                end = &mut upload => end,
-                collected = &mut collect => collected.and(upload.await),
-            }
+    /// One turn: it goes on where the repository ends. An error is one that does not pass by itself.
+    async fn lead(&self, progress: &Progress, outbox: &Outbox) -> Result<(), Failure> {
+        let find_cursor = async {
+            outbox.wait_until_empty().await;
+            self.find_cursor(progress).await
         };
-        tokio::select! {
-            end = ship => end,
-            failure = self.save_snapshots(progress) => Err(failure),
+        let cursor = tokio::select! {
+            cursor = find_cursor => cursor?,
+            () = progress.wait_for_end() => return Ok(()),
+        };
+        outbox.is_overtaken.set(false);
+        outbox.is_collecting.set(true);
+        let mut failure = None;
+        let save = async {
+            failure = Some(self.save_snapshots(progress).await);
+            progress.must_end.set(true);
+            std::future::pending().await
+        };
+        let collected = tokio::select! {
+            collected = self.collect_changes(cursor, progress, outbox) => collected,
+            never = save => never,
             never = self.record_hashes(progress) => never,
+            never = self.watch_for_end(progress, outbox) => never,
+        };
+        outbox.is_collecting.set(false);
+        failure.map_or(collected, Err)
+    }
+
+    /// With other keys, no one identity would open both a snapshot and its changes. So new keys begin a new turn, and a new history.
+    async fn watch_for_end<T>(&self, progress: &Progress, outbox: &Outbox) -> T {
+        let mut complaint = Complaint::default();
+        let mut next_look = Deadline::after(KEYS_INTERVAL);
+        while !outbox.is_overtaken.get() {
+            tokio::time::sleep(TICK).await;
+            if !next_look.remaining().is_zero() {
+                continue;
+            }
+            next_look = Deadline::after(KEYS_INTERVAL);
+            match self.find_new_recipients() {
+                Ok(None) => complaint.0 = None,
+                Ok(Some(_)) => {
+                    (self.notify)("the public keys have changed: beginning again with a full snapshot");
+                    break;
+                }
+                Err(failure) => {
+                    complaint.raise(self, format!("the earlier public keys stay in use: {}", failure.message))
+                }
+            }
+        }
+        progress.must_end.set(true);
+        std::future::pending().await
+    }
+
+    fn find_new_recipients(&self) -> Result<Option<Arc<Recipients>>, Failure> {
+        match Some((self.read_recipients)()?).filter(|new| new.names() != self.recipients.names()) {
+            Some(new) if new.is_empty() => {
+                Err(Failure::usage("none is configured now; restart to write in clear text"))
+            }
+            new => Ok(new.map(Arc::new)),
         }
     }
 
@@ -149,10 +235,10 @@ impl Follower {
         if quorum.state.is_serving() { Ok(facts) } else { Err(format!("no quorum is seen: {}", quorum.why)) }
     }
 
-    /// Where the last follower of this cluster has stopped. The outer `None` is a signal.
-    async fn find_cursor(&self, progress: &Progress) -> Result<Option<Option<Cursor>>, Failure> {
+    /// Where the last shipper of this cluster has stopped.
+    async fn find_cursor(&self, progress: &Progress) -> Result<Option<Cursor>, Failure> {
         let mut complaint = Complaint::default();
-        while !interrupt::is_requested() {
+        loop {
             let found = match self.observe().await {
                 Ok(facts) => {
                     let (own, cluster) = (self.clone(), ClusterOrigin::from_facts(&facts, &self.machine));
@@ -163,13 +249,12 @@ impl Follower {
             match found {
                 Ok((saved, cursor)) => {
                     progress.saved.replace(saved);
-                    return Ok(Some(cursor));
+                    return Ok(cursor);
                 }
                 Err(why) => complaint.raise(self, why),
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
-        Ok(None)
     }
 
     fn read_cursor(
@@ -183,7 +268,6 @@ impl Follower {
             (manifest.history.is_some() || manifest.fingerprint.is_some())
                 && ClusterOrigin::from_manifest(manifest).compare(cluster) == OriginMatch::Same
         };
-        // With other keys, no one identity would open both the snapshot and its changes.
         let has_keys = |manifest: &SnapshotManifest| {
             manifest.stored.as_ref().is_some_and(|stored| stored.recipients == self.recipients.names())
         };
@@ -191,41 +275,30 @@ impl Follower {
         let Some(name) = saved.as_ref().and_then(|saved| saved.history.clone()) else {
             return Ok((saved, None));
         };
-        let history = self.repository.open_history(&name)?;
-        let Some(last) = history.last_number() else { return Ok((saved, None)) };
+        let history = self.repository.open_history(&name, Window::END)?;
         // One that is damaged, or newer, ends its history.
-        let bytes = self
-            .repository
-            .read_object(&super::history::name_segment(&name, last), super::segment::MAX_SEGMENT_BYTES)?;
-        let header = super::parse_segment(&bytes).ok().map(|(header, _)| header);
+        let Some((last, _)) = history.find_last() else { return Ok((saved, None)) };
+        let header = match self.repository.read_object(&name_segment(&name, last), MAX_SEGMENT_BYTES) {
+            Err(error) if error.is_of_one_object() => None,
+            bytes => parse_segment(&bytes?).ok().map(|(header, _)| header),
+        };
         Ok((saved, header.map(|header| Cursor { history: name, next_number: last + 1, header })))
     }
 
-    /// In order, so that no segment is missing before another.
-    async fn upload_segments(&self, progress: &Progress) -> Result<FollowEnd, Failure> {
-        let mut complaint = Complaint::default();
-        loop {
-            let Some((name, bytes)) = progress.queue.borrow().front().cloned() else {
-                if progress.is_collected.get() {
-                    return Ok(FollowEnd::Stopped);
-                }
-                tokio::time::sleep(TICK).await;
-                continue;
-            };
-            let repository = self.repository.clone();
-            match run_blocking(move || repository.create_object(&name, &bytes)).await? {
-                Ok(()) => {
-                    progress.queue.borrow_mut().pop_front();
-                    complaint.end(self, "the repository takes changes again");
-                }
-                Err(error) if error.kind == StoreErrorKind::Exists => return Ok(FollowEnd::Overlap),
-                Err(error) if error.kind != StoreErrorKind::Other => return Err(error.into()),
-                Err(error) => {
-                    complaint.raise(self, format!("changes are not shipped: {}", error.failure.message));
-                    tokio::time::sleep(RETRY_PAUSE).await;
-                }
+    /// Why the newest changes cannot be rebuilt from this snapshot any more, as a clause.
+    fn find_damage(&self, saved: &SnapshotManifest) -> Result<Option<String>, Failure> {
+        for name in [saved.file.clone(), format!("{}.json", saved.file)] {
+            match self.repository.read_object(&name, 1) {
+                Ok(bytes) if bytes.is_empty() => return Ok(Some(format!("{name} is empty"))),
+                Err(error) if error.is_of_one_object() => return Ok(Some(error.failure.message)),
+                read => drop(read?),
             }
         }
+        let Some(name) = &saved.history else { return Ok(None) };
+        let position = saved.content.revision;
+        let index = self.repository.open_history(name, Window::Between(position, Moment::Newest))?.index;
+        let is_cut_off = index.list_chains().last().is_some_and(|chain| chain.start.position > position);
+        Ok(is_cut_off.then(|| format!("changes after {} are missing or cannot be read", saved.file)))
     }
 
     /// A member reads its whole database for one.

@@ -1,7 +1,8 @@
-//! The full snapshots of a follower. Each is saved on a thread of its own, so that changes are shipped meanwhile.
+//! The full snapshots of a shipper. Each is saved on a thread of its own, so that changes are shipped meanwhile.
 
-use super::{ASK_TIMEOUT, Complaint, Connection, Follower, Progress, TICK, run_blocking};
+use super::{ASK_TIMEOUT, Complaint, Connection, Follower, Progress, STALL_TIME, TICK, run_blocking};
 use crate::backend::etcd::Etcd;
+use crate::backend::etcd::fingerprint::Fingerprint;
 use crate::backend::open_backend;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
@@ -21,6 +22,9 @@ use std::time::Duration;
 /// Between two looks at the users and members of etcd.
 const FINGERPRINT_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Between two looks at whether the last snapshot and its changes are still in the repository.
+const INSPECTION_INTERVAL: Duration = Duration::from_secs(120);
+
 /// A snapshot is saved although nothing has changed: the check snapshot-age warns after a day.
 const LONGEST_SKIP: Duration = Duration::from_secs(12 * 3600);
 
@@ -28,6 +32,29 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// After a failure. The pause doubles: each attempt loads a member.
 const PAUSES: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+
+/// Why a full snapshot is saved.
+enum Occasion {
+    First,
+    Due,
+    Fingerprint,
+    /// The last one is from a release whose fingerprint lacked whether a login is required.
+    OldFingerprint,
+    /// What is wrong with the last one.
+    Damage(String),
+}
+
+impl std::fmt::Display for Occasion {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Occasion::First => "the first one",
+            Occasion::Due => "it is due",
+            Occasion::Fingerprint => "users or members have changed",
+            Occasion::OldFingerprint => "authentication may have been switched since the last one",
+            Occasion::Damage(why) => why,
+        })
+    }
+}
 
 impl SaveWatcher for Follower {
     fn now(&self) -> Timestamp {
@@ -51,7 +78,9 @@ impl Follower {
         let age = progress.saved.borrow().as_ref().map_or(Duration::MAX, |saved| self.measure_age(saved));
         let mut next = Deadline::after(self.every.saturating_sub(age));
         let mut next_look = Deadline::after(Duration::ZERO);
-        let (mut complaint, mut pause) = (Complaint::default(), PAUSES.0);
+        let mut next_inspection = Deadline::after(Duration::ZERO);
+        let (mut complaint, mut blindness, mut pause) =
+            (Complaint::default(), Complaint::default(), PAUSES.0);
         loop {
             tokio::time::sleep(TICK).await;
             let Some(connection) = progress.connection.borrow().clone() else { continue };
@@ -61,16 +90,23 @@ impl Follower {
                 continue;
             }
             next_look = Deadline::after(FINGERPRINT_INTERVAL.min(self.every));
-            let fingerprint = self.fetch_fingerprint(&connection).await;
-            let why = match &saved {
-                None => "the first one",
-                Some(saved) if fingerprint.is_some() && fingerprint != saved.fingerprint => {
-                    "users or members have changed"
-                }
-                Some(_) if is_due => "it is due",
-                Some(_) => continue,
+            let fingerprint = self.look_at_users(&connection, progress, &mut blindness).await;
+            let damage = match saved.clone().filter(|_| next_inspection.remaining().is_zero()) {
+                Some(saved) => self.inspect_repository(saved, &mut next_inspection).await,
+                None => None,
             };
-            let recent = saved.filter(|saved| why == "it is due" && self.measure_age(saved) < LONGEST_SKIP);
+            let why = match (&saved, damage) {
+                (None, _) => Occasion::First,
+                (_, Some(why)) => Occasion::Damage(why),
+                (Some(saved), _) if fingerprint.is_some() && fingerprint != saved.fingerprint => {
+                    let is_old = saved.fingerprint.as_ref().is_some_and(|text| !text.contains('-'));
+                    if is_old { Occasion::OldFingerprint } else { Occasion::Fingerprint }
+                }
+                _ if is_due => Occasion::Due,
+                _ => continue,
+            };
+            let recent =
+                saved.filter(|saved| matches!(why, Occasion::Due) && self.measure_age(saved) < LONGEST_SKIP);
             let is_unchanged = connection.history.is_some()
                 && recent.as_ref().is_some_and(|saved| saved.content.revision >= progress.position.get());
             let stored = if is_unchanged {
@@ -82,6 +118,10 @@ impl Follower {
                 Ok(stored) => {
                     (next, pause) = (Deadline::after(self.every), PAUSES.0);
                     complaint.0 = None;
+                    progress.snapshot_stalls_at.set(None);
+                    if matches!(why, Occasion::Damage(_)) {
+                        next_inspection = Deadline::after(INSPECTION_INTERVAL.min(self.every));
+                    }
                     let Some(manifest) = stored else { continue };
                     let (name, size) =
                         (self.repository.name_file(&manifest.file), format_bytes(manifest.describe_file().0));
@@ -91,6 +131,10 @@ impl Follower {
                 // Such as a right that is missing.
                 Err(failure) if progress.saved.borrow().is_none() && pause >= PAUSES.1 => return failure,
                 Err(failure) => {
+                    if connection.history.is_none() || matches!(why, Occasion::First | Occasion::Damage(_)) {
+                        let since = progress.snapshot_stalls_at.get();
+                        progress.snapshot_stalls_at.set(since.or(Some(Deadline::after(STALL_TIME))));
+                    }
                     complaint.raise(self, format!("no full snapshot was saved: {failure}"));
                     tokio::time::sleep(pause).await;
                     pause = (pause * 2).min(PAUSES.1);
@@ -99,13 +143,50 @@ impl Follower {
         }
     }
 
-    async fn fetch_fingerprint(&self, connection: &Connection) -> Option<String> {
-        let etcd =
-            Etcd::open(Some(&self.target).filter(|target| target.backend == BackendKind::Etcd)?.clone())
-                .ok()?;
-        Some(format_hex(
-            &etcd.fetch_fingerprint(&connection.endpoint, Deadline::after(ASK_TIMEOUT)).await.ok()?[..8],
-        ))
+    /// `None` for other systems than etcd.
+    pub(super) async fn fetch_fingerprint(&self, endpoint: &str) -> Result<Option<Fingerprint>, String> {
+        if self.target.backend != BackendKind::Etcd {
+            return Ok(None);
+        }
+        let etcd = Etcd::open(self.target.clone()).map_err(|error| error.to_string())?;
+        let fingerprint = etcd.fetch_fingerprint(endpoint, Deadline::after(ASK_TIMEOUT)).await;
+        fingerprint.map(Some).map_err(|trouble| trouble.to_string())
+    }
+
+    /// Returns the fingerprint as a manifest has it: `MEMBERS-AUTH`.
+    async fn look_at_users(
+        &self,
+        connection: &Connection,
+        progress: &Progress,
+        blindness: &mut Complaint,
+    ) -> Option<String> {
+        let fingerprint = match self.fetch_fingerprint(&connection.endpoint).await {
+            Ok(fingerprint) => fingerprint?,
+            Err(why) => {
+                blindness.raise(self, format!("a change of users or members would not be noticed: {why}"));
+                return None;
+            }
+        };
+        match &fingerprint.blind_because {
+            Some(why) => blindness
+                .raise(self, format!("a changed password is saved only with the next full snapshot: {why}")),
+            None => blindness.0 = None,
+        }
+        progress.auth.replace(Some(fingerprint.auth.clone()));
+        Some(format!("{}-{}", fingerprint.members, fingerprint.auth))
+    }
+
+    /// Damage is looked for again at once, until a new snapshot is saved. A store that does not answer is reported by the uploads.
+    async fn inspect_repository(&self, saved: SnapshotManifest, next: &mut Deadline) -> Option<String> {
+        let own = self.clone();
+        let found =
+            Deadline::after(FINGERPRINT_INTERVAL).run(run_blocking(move || own.find_damage(&saved))).await;
+        let damage = found.and_then(|found| found.flatten().ok()).flatten();
+        match &damage {
+            Some(why) => (self.notify)(&format!("warning: the repository is damaged: {why}")),
+            None => *next = Deadline::after(INSPECTION_INTERVAL.min(self.every)),
+        }
+        damage
     }
 
     /// `None` if it has the same data as the `recent` one.

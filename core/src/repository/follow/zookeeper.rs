@@ -52,21 +52,13 @@ pub(super) async fn open_source(
     let config = HostDisk(host.as_ref()).find_config(&files, Deadline::after(HOST_TIMEOUT)).await;
     let dir = files.find_log_dir(config.map_err(|error| lost(error.to_string()))?.as_ref()).join("version-2");
     let server = Zookeeper::open(follower.target.clone()).map_err(|error| lost(error.to_string()))?;
+    let asked_at = (follower.clock)();
     let applied = server
         .fetch_applied_zxid(&member.endpoint, Deadline::after(ASK_TIMEOUT))
         .await
         .map_err(lost)?
         .cast_signed();
-    let header = last.cloned().unwrap_or_else(|| SegmentHeader {
-        cluster_id: String::new(),
-        term: 0,
-        after: applied,
-        last: applied,
-        until: (follower.clock)(),
-        tail: None,
-        hash: None,
-        encrypted: false,
-    });
+    let header = last.cloned().unwrap_or_else(|| SegmentHeader::begin_at(applied, asked_at));
     let source = ServerLog {
         server,
         member: member.clone(),
@@ -204,8 +196,13 @@ impl ServerLog {
 
 #[async_trait(?Send)]
 impl ChangeSource for ServerLog {
-    async fn collect(&mut self, batch: &mut Batch, deadline: Deadline) -> Result<(), SourceEnd> {
-        if !self.is_behind {
+    async fn collect(
+        &mut self,
+        batch: &mut Batch,
+        deadline: Deadline,
+        hurries: bool,
+    ) -> Result<(), SourceEnd> {
+        if !self.is_behind && !hurries {
             tokio::time::sleep(deadline.remaining()).await;
         }
         let asked_at = (self.clock)();
@@ -223,7 +220,7 @@ impl ChangeSource for ServerLog {
         }
         self.is_behind = batch.is_full();
         if batch.header.last == applied {
-            batch.header.until = asked_at;
+            batch.header.until = batch.header.until.max(asked_at);
             self.patience = Deadline::after(STALL_TIMEOUT);
         } else if self.patience.remaining().is_zero() {
             return Err(SourceEnd::Broken(format!(

@@ -1,0 +1,196 @@
+//! Which of several shippers writes. The lock only spares the cluster and the store the same work twice: two writers cannot harm a
+//! history. So a shipper goes on without it until another one has it, and gives it up when it makes no progress.
+
+use super::outbox::Outbox;
+use super::{Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
+use crate::facts::BackendKind;
+use crate::failure::Failure;
+use crate::interrupt;
+use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
+use crate::lock::held::HeldLock;
+use crate::lock::{LockError, LockRequest, LockService};
+use crate::transport::Deadline;
+use std::future::pending;
+use std::time::Duration;
+
+const RULES: WaitRules = WaitRules { limit: None, for_cluster: true, grace: Duration::ZERO };
+
+/// For the last changes after a signal.
+const STOP_TIME: Duration = Duration::from_secs(10);
+
+/// So long a free lock is waited for in vain. It doubles while shippers without the lock meet at one history.
+const PATIENCE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(60));
+
+struct Election<'a> {
+    follower: &'a Follower,
+    locks: &'a dyn LockService,
+    request: &'a LockRequest,
+    outbox: &'a Outbox,
+}
+
+fn explain_lock_error(error: &LockError) -> Failure {
+    Failure::failed(format!("cannot take part in the election of a shipper: {error}"))
+}
+
+impl Follower {
+    /// Returns after a signal, or with a failure that does not pass by itself.
+    pub async fn run(&self, locks: &dyn LockService, request: &LockRequest) -> Result<(), Failure> {
+        let outbox = &Outbox::default();
+        let work = async {
+            let ended = Election { follower: self, locks, request, outbox }.take_turns().await;
+            outbox.wait_until_empty().await;
+            ended
+        };
+        let overdue = async {
+            interrupt::wait_for_ctrl_c_or_term().await;
+            tokio::time::sleep(STOP_TIME).await;
+        };
+        tokio::select! {
+            ended = work => ended,
+            failure = self.upload_segments(outbox) => Err(failure),
+            () = overdue => Err(Failure::failed("stopped before the last changes were shipped")
+                .hint("the next shipper ships them, if the cluster still has them")),
+        }
+    }
+}
+
+impl<'a> Election<'a> {
+    fn notify(&self, line: &str) {
+        (self.follower.notify)(line);
+    }
+
+    async fn take_turns(&self) -> Result<(), Failure> {
+        let mut follower = self.follower.clone();
+        let mut patience = PATIENCE.0;
+        while !interrupt::is_requested() {
+            let give_up = async {
+                tokio::select! {
+                    () = interrupt::wait_for_ctrl_c_or_term() => {}
+                    () = self.wait_for_vacancy(patience) => {}
+                }
+            };
+            let mut held =
+                match acquire(self.locks, self.request, RULES, give_up, &|line| self.notify(line)).await {
+                    Ok(held) => Some(held),
+                    Err(NotAcquired::Failed(error)) => return Err(explain_lock_error(&error)),
+                    Err(_) if interrupt::is_requested() => break,
+                    Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => None,
+                };
+            let place = follower.repository.place();
+            self.notify(&match held {
+                Some(_) => format!("elected: writing to {place}"),
+                None => {
+                    format!("warning: the lock is free and cannot be taken: writing to {place} without it")
+                }
+            });
+            patience = if held.is_some() { PATIENCE.0 } else { (patience * 2).min(PATIENCE.1) };
+            let ended = self.lead_while_elected(&mut follower, &mut held).await;
+            self.outbox.is_collecting.set(false);
+            if let Some(held) = held {
+                held.abandon().await;
+            }
+            ended?;
+        }
+        Ok(())
+    }
+
+    /// Under NOSPACE, etcd serves reads, watches and snapshots, but grants no lease.
+    async fn wait_for_vacancy(&self, patience: Duration) {
+        if self.follower.target.backend != BackendKind::Etcd {
+            return pending().await;
+        }
+        loop {
+            tokio::time::sleep(patience).await;
+            if self.find_holder().await.is_ok_and(|holder| holder.is_none()) {
+                return;
+            }
+        }
+    }
+
+    async fn find_holder(&self) -> Result<Option<String>, LockError> {
+        let queue = self.locks.list_queue(&self.request.name, Deadline::after(super::ASK_TIMEOUT)).await?;
+        Ok(queue.into_iter().next().map(|entry| entry.holder))
+    }
+
+    /// The holder of the lock begins again where the repository ends: after another writer, and with new keys.
+    async fn lead_while_elected(
+        &self,
+        follower: &mut Follower,
+        held: &mut Option<HeldLock<'a>>,
+    ) -> Result<(), Failure> {
+        loop {
+            if let Ok(Some(recipients)) = follower.find_new_recipients() {
+                follower.recipients = recipients;
+            }
+            let progress = &Progress::new();
+            tokio::select! {
+                ended = follower.lead(progress, self.outbox) => ended?,
+                failure = self.tend_lock(held, progress) => return Err(failure),
+            }
+            if interrupt::is_requested() {
+                self.outbox.wait_until_empty().await;
+            }
+            if interrupt::is_requested() || held.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn tend_lock(&self, held: &mut Option<HeldLock<'a>>, progress: &Progress) -> Failure {
+        let find_stall = || self.outbox.find_stall().or_else(|| progress.find_stall());
+        loop {
+            self.outbox.has_lock.set(held.is_some());
+            if let Some(lock) = held {
+                let stalled = async {
+                    loop {
+                        match find_stall() {
+                            Some(what) => break format!("{what} for {} s", STALL_TIME.as_secs()),
+                            None => tokio::time::sleep(TICK).await,
+                        }
+                    }
+                };
+                let why = tokio::select! { why = lock.hold_until_lost() => why, why = stalled => why };
+                self.notify(&format!(
+                    "warning: {why}: giving up the lock, and going on until another shipper has it"
+                ));
+                self.outbox.has_lock.set(false);
+            }
+            if let Some(lock) = held.take() {
+                lock.abandon().await;
+            }
+            let mut successor = std::pin::pin!(self.wait_for_successor());
+            let recovered = async {
+                while find_stall().is_some() {
+                    tokio::time::sleep(TICK).await;
+                }
+            };
+            let acquired = tokio::select! {
+                () = recovered => acquire(self.locks, self.request, RULES, &mut successor, &|_| {}).await,
+                () = &mut successor => Err(NotAcquired::GivenUp(())),
+            };
+            match acquired {
+                Ok(lock) => *held = Some(lock),
+                Err(NotAcquired::Failed(error)) => return explain_lock_error(&error),
+                Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => {
+                    self.notify("no longer writing: another shipper has the lock");
+                    progress.must_end.set(true);
+                    return pending().await;
+                }
+            }
+            self.notify("this shipper has the lock again");
+        }
+    }
+
+    /// While changes wait for the store, this shipper goes on: it may have their only copy, and its successor may not reach the store
+    /// either.
+    async fn wait_for_successor(&self) {
+        loop {
+            tokio::time::sleep(RETRY_PAUSE * 2).await;
+            let is_other =
+                |holder: Option<String>| holder.is_some_and(|holder| holder != self.request.holder);
+            if self.outbox.find_stall().is_none() && self.find_holder().await.is_ok_and(is_other) {
+                return;
+            }
+        }
+    }
+}
