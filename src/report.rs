@@ -69,6 +69,17 @@ pub struct LastDrillReport {
     pub passed: bool,
 }
 
+/// The newest moment of a cluster's backups.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct RecoveryPointReport {
+    /// It has every change from before this time, RFC 3339 UTC.
+    pub time: String,
+    /// For how long the cluster may have had changes that it lacks; 0 if it lacks none.
+    pub seconds_behind: u64,
+    /// Revisions, raft entries or transactions that it lacks; `null` if they cannot be counted.
+    pub changes_behind: Option<u64>,
+}
+
 /// One cluster.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterReport {
@@ -87,6 +98,9 @@ pub struct ClusterReport {
     pub fail_on: Word,
     /// When its newest snapshot was taken, RFC 3339 UTC; `null` if none is known.
     pub last_backup_at: Option<String>,
+    /// What a loss of all members would cost; absent unless quorate has saved a snapshot of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recovery_point: Option<RecoveryPointReport>,
     /// `null` if none is known.
     pub last_drill: Option<LastDrillReport>,
     /// Where the config file declares it; `null` for an ad-hoc target.
@@ -327,8 +341,9 @@ impl ClusterReport {
         let JudgedCluster { facts, findings, declared_at } = judged;
         let common = &facts.common;
         let worst = checks::cluster_verdict(findings, fail_on.severity());
-        let backup =
-            common.backups.as_ref().and_then(Observed::known).and_then(|backups| backups.newest.as_ref());
+        let backups = common.backups.as_ref().and_then(Observed::known);
+        let backup = backups.and_then(|backups| backups.newest.as_ref());
+        let point = backups.and_then(|backups| backups.recovery_point.as_ref()?.known());
         let drills =
             common.drills.as_ref().and_then(Observed::known).filter(|drills| drills.broken.is_none());
         let drill = drills.and_then(|drills| drills.last.as_ref());
@@ -339,6 +354,11 @@ impl ClusterReport {
             verdict: worst.name(),
             fail_on: fail_on.name(),
             last_backup_at: backup.map(|backup| format_rfc3339(backup.taken_at)),
+            recovery_point: point.map(|point| RecoveryPointReport {
+                time: format_rfc3339(point.time),
+                seconds_behind: point.count_seconds_behind(),
+                changes_behind: point.changes_behind,
+            }),
             last_drill: drill
                 .map(|last| LastDrillReport { began_at: format_rfc3339(last.began_at), passed: last.passed }),
             declared_at: declared_at.clone(),

@@ -14,10 +14,11 @@ use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
-use crate::repository::{Access, observe_backups};
+use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, list_silent_machines, look_at_machines,
 };
+use crate::snapshot::save::rank_candidates;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::trust;
@@ -47,8 +48,11 @@ impl FileSurvey {
     pub fn add_files(&self, target: &Target, facts: &mut Facts, now: Timestamp) {
         observe_data_dirs(target, facts);
         if let Some(access) = self.access.as_ref().filter(|_| target.snapshots.is_some()) {
-            facts.common.backups =
-                observe_backups(target, &ClusterOrigin::from_facts(facts, &self.machine), access, now);
+            let members = rank_candidates(facts).unwrap_or_default();
+            let position =
+                members.iter().map(|member| member.revision.cast_signed()).filter(|at| *at > 0).max();
+            let cluster = ClusterOrigin::from_facts(facts, &self.machine);
+            facts.common.backups = observe_backups(target, &cluster, position, access, now);
         }
     }
 }
@@ -109,6 +113,20 @@ pub fn read_baseline(path: &Path, backend: BackendKind, sudo_uid: Option<u32>) -
 pub fn observe_baseline(config: &Config, cluster: &str, sudo_uid: Option<u32>) -> Option<Observed<Baseline>> {
     let cluster = config.clusters.get(cluster)?;
     Some(Observed::from_result(read_baseline(cluster.baseline.as_deref()?, cluster.backend, sudo_uid)))
+}
+
+/// The public keys to which the config file has the backups of this cluster encrypted.
+pub fn add_configured_keys(config: &Config, facts: &mut Facts) {
+    let given = config
+        .clusters
+        .get(&facts.cluster)
+        .map(|cluster| &cluster.encrypt_to)
+        .filter(|given| !given.is_empty());
+    if let (Some(given), Some(Observed::Known(backups))) = (given, &mut facts.common.backups) {
+        let keys =
+            Recipients::parse(given).map(|keys| keys.names().to_vec()).map_err(|failure| failure.message);
+        backups.configured_keys = Some(Observed::from_result(keys));
+    }
 }
 
 /// Of a fleet, only the machines in the config file count.

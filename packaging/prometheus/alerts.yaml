@@ -99,6 +99,22 @@ groups:
     annotations:
       summary: '{{ $labels.cluster }} has no recent, valid backup.'
       runbook_url: 'http://127.0.0.1:9479/runbooks/take-snapshots'
+  - alert: QuorateRecoveryPointAtRisk
+    expr: max by (cluster, backend) (quorate_check_status{check="recovery-point"} > 0 < 3)
+    for: 3m
+    labels:
+      severity: '{{ if eq $value 2.0 }}critical{{ else }}warning{{ end }}'
+    annotations:
+      summary: 'The backups of {{ $labels.cluster }} lag behind, have a hole, or do not fit their key.'
+      runbook_url: 'http://127.0.0.1:9479/runbooks/take-snapshots'
+  - alert: QuorateBackupUnknown
+    expr: max by (cluster, backend) (quorate_check_status{check=~"snapshot-age|recovery-point"} == 3)
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: 'The backups of {{ $labels.cluster }} cannot be read. There may be none.'
+      runbook_url: 'http://127.0.0.1:9479/runbooks/take-snapshots'
   - alert: QuorateDrillOverdue
     expr: max by (backend) (quorate_check_status{check="drill-overdue"} > 0 < 3)
     for: 1h
@@ -118,7 +134,7 @@ groups:
   # All checks without an alert of their own. Without a quorum, they are mostly its consequences.
   - alert: QuorateCriticalFinding
     expr: |
-      max by (cluster, backend, check) (quorate_check_status{check!~"wal-fsync|certificate-expiry|certificate-age|snapshot-age|drill-overdue|baseline-members|quorum-lost|quorum-margin|start-failure"} == 2)
+      max by (cluster, backend, check) (quorate_check_status{check!~"wal-fsync|certificate-expiry|certificate-age|snapshot-age|recovery-point|drill-overdue|baseline-members|quorum-lost|quorum-margin|start-failure"} == 2)
       and on (cluster, backend) quorate_quorum_state{state=~"healthy|degraded|at-risk"} == 1
       unless on (cluster, backend) max_over_time(quorate_upkeep_running[2m])
     for: 5m
@@ -129,7 +145,7 @@ groups:
       runbook_url: 'http://127.0.0.1:9479/runbooks/{{ $labels.check }}?backend={{ $labels.backend }}'
   - alert: QuorateWarningFinding
     expr: |
-      max by (cluster, backend, check) (quorate_check_status{check!~"wal-fsync|certificate-expiry|certificate-age|snapshot-age|drill-overdue|baseline-members|quorum-lost|quorum-margin|start-failure"} == 1)
+      max by (cluster, backend, check) (quorate_check_status{check!~"wal-fsync|certificate-expiry|certificate-age|snapshot-age|recovery-point|drill-overdue|baseline-members|quorum-lost|quorum-margin|start-failure"} == 1)
       and on (cluster, backend) quorate_quorum_state{state=~"healthy|degraded|at-risk"} == 1
       unless on (cluster, backend) max_over_time(quorate_upkeep_running[2m])
     for: 30m

@@ -99,8 +99,15 @@ fn a_run_that_judges_nothing_is_unknown_and_says_why() {
 }
 
 /// Checks in runbooks that need something of this machine or of the config file: they say what.
-const NEED_PREPARATION: [&str; 6] =
-    ["disk-space", "snapshot-age", "zone-spread", "tls-files", "data-dir-permissions", "recovery-file"];
+const NEED_PREPARATION: [&str; 7] = [
+    "disk-space",
+    "snapshot-age",
+    "recovery-point",
+    "zone-spread",
+    "tls-files",
+    "data-dir-permissions",
+    "recovery-file",
+];
 
 #[test]
 fn every_check_that_a_runbook_runs_is_evaluated_on_a_healthy_cluster() {

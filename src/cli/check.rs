@@ -219,6 +219,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
         survey.complete(target, &mut facts);
+        survey::add_configured_keys(&config, &mut facts);
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());
         let selection = Gate::new(args, &config, Some(&target.name))?.selection;
         if args.before_restart.is_none()

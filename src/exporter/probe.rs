@@ -145,8 +145,7 @@ impl ProbeState {
         let is_restarting =
             has_current_mark(open.backend.as_ref(), &facts, deadline.limited_to(MARK_TIMEOUT)).await;
         let selection = open.declared().map(|cluster| cluster.gate.selection.clone()).unwrap_or_default();
-        self.add_files(&open.target, &mut facts, exporter, deadline.limited_to(deadline.remaining() / 2))
-            .await;
+        self.add_files(&open, &mut facts, exporter, deadline.limited_to(deadline.remaining() / 2)).await;
         self.add_machines(&open, &selection, &mut facts, exporter, deadline).await;
         exporter.survey(&facts).add_shared(&mut facts);
         facts.common.baseline.clone_from(&open.baseline);
@@ -180,7 +179,7 @@ impl ProbeState {
 
     async fn add_files(
         &mut self,
-        target: &Target,
+        OpenCluster { target, config, .. }: &OpenCluster,
         facts: &mut Facts,
         exporter: &Exporter,
         deadline: Deadline,
@@ -192,9 +191,11 @@ impl ProbeState {
         let prepare = || {
             let (files, target, mut facts) =
                 (exporter.survey(facts).files.clone(), target.clone(), facts.clone());
+            let config = config.clone();
             move || {
                 let now = facts.taken_at;
                 files.add_files(&target, &mut facts, now);
+                survey::add_configured_keys(&config, &mut facts);
                 (facts.common.data_dirs, facts.common.backups)
             }
         };

@@ -51,6 +51,18 @@ fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
     write_gauge("quorate_cluster_status", "Verdict: 0 ok, 1 warning, 2 critical, 3 unknown.", verdicts, page);
     let backups = each(|cluster| parse_seconds(cluster.last_backup_at.as_ref()?));
     write_gauge("quorate_backup_timestamp_seconds", "Time of the newest snapshot.", backups, page);
+    write_gauge(
+        "quorate_recovery_point_seconds",
+        "For how long the cluster may have had changes that its backups lack.",
+        each(|cluster| Some(cluster.recovery_point.as_ref()?.seconds_behind as f64)),
+        page,
+    );
+    write_gauge(
+        "quorate_recovery_point_changes",
+        "Changes of the cluster that its backups lack.",
+        each(|cluster| Some(cluster.recovery_point.as_ref()?.changes_behind? as f64)),
+        page,
+    );
     let drills =
         each(|cluster| parse_seconds(&cluster.last_drill.as_ref().filter(|drill| drill.passed)?.began_at));
     write_gauge(

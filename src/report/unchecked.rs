@@ -40,6 +40,7 @@ impl ClusterReport {
             verdict: ClusterVerdict::Unknown.name(),
             fail_on: fail_on.name(),
             last_backup_at: None,
+            recovery_point: None,
             last_drill: None,
             declared_at: None,
             quorum: QuorumReport {

@@ -130,6 +130,29 @@ tests:
         summary: 'Voters of a that do not serve: 1.'
         runbook_url: http://127.0.0.1:9479/runbooks/member-does-not-start
 
+- name: backups that lag behind, and backups that cannot be read
+  interval: 1m
+  input_series:
+  - {series: 'quorate_quorum_state{cluster="a", backend="etcd", state="healthy"}', values: 1x40}
+  - {series: 'quorate_check_status{cluster="a", backend="etcd", check="recovery-point"}', values: 1x40}
+  - {series: 'quorate_check_status{cluster="b", backend="etcd", check="snapshot-age"}', values: 3x40}
+  alert_rule_test:
+  - alertname: QuorateRecoveryPointAtRisk
+    eval_time: 3m
+    exp_alerts:
+    - exp_labels: {cluster: a, backend: etcd, severity: warning}
+      exp_annotations:
+        summary: 'The backups of a lag behind, have a hole, or do not fit their key.'
+        runbook_url: http://127.0.0.1:9479/runbooks/take-snapshots
+  - alertname: QuorateBackupUnknown
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {cluster: b, backend: etcd, severity: warning}
+      exp_annotations:
+        summary: 'The backups of b cannot be read. There may be none.'
+        runbook_url: http://127.0.0.1:9479/runbooks/take-snapshots
+  - {alertname: QuorateWarningFinding, eval_time: 40m, exp_alerts: []}
+
 - name: findings have the severity of their check, and unknown is none
   interval: 1m
   input_series:

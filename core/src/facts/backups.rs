@@ -1,5 +1,6 @@
 //! Snapshots that are kept for a cluster, as the directory shows them.
 
+use super::Observed;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +27,45 @@ pub struct Backups {
     /// The newest few of this cluster that are not encrypted; `None` in older facts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_clear_text: Option<Vec<String>>,
+    /// `None` without a snapshot of this cluster that quorate has saved, and in older facts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery_point: Option<Observed<RecoveryPoint>>,
+    /// The public keys of `encrypt_to` in the config file; `None` without any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub configured_keys: Option<Observed<Vec<String>>>,
+}
+
+/// The newest moment that a repository can give back.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RecoveryPoint {
+    /// When the repository was read and compared with the cluster.
+    pub observed_at: Timestamp,
+    /// The moment has every change that was made before this time.
+    pub time: Timestamp,
+    /// Its revision, raft index or zxid.
+    pub position: i64,
+    /// How many more the cluster had; `None` if they cannot be compared.
+    pub changes_behind: Option<u64>,
+    /// The last sign of a shipper; `None` if no changes were shipped.
+    pub shipped_until: Option<Timestamp>,
+    /// The newest few, each as a clause.
+    pub holes: Vec<String>,
+    /// Older holes were not looked for.
+    pub searched_from: Timestamp,
+    /// What the cluster had lost before that moment, as a phrase.
+    pub fall: Option<String>,
+    /// The public keys to which it is encrypted.
+    pub recipients: Vec<String>,
+}
+
+impl RecoveryPoint {
+    /// For how long the cluster may have had changes that the repository lacks.
+    pub fn count_seconds_behind(&self) -> u64 {
+        match self.changes_behind {
+            Some(0) => 0,
+            _ => self.observed_at.duration_since(self.time).as_secs().max(0).cast_unsigned(),
+        }
+    }
 }
 
 /// One snapshot.

@@ -1,5 +1,6 @@
 //! The snapshots of a repository, by their manifests: no private key is needed.
 
+use super::clusters::find_own_backups;
 use super::{
     Access, HashingWriter, ObjectEntry, Repository, StoreError, StoreErrorKind, is_bucket, map_in_parallel,
 };
@@ -19,21 +20,31 @@ use std::io;
 /// Of a bucket, where only the newest snapshots matter. Each is a request.
 const RECENT_MANIFESTS: usize = 48;
 
-/// Looks through the place that the config file names; `None` where it names none.
+/// Looks through the place that the config file names; `None` where it names none. `position` is that of the cluster.
 pub fn observe_backups(
     target: &Target,
     cluster: &ClusterOrigin,
+    position: Option<i64>,
     access: &Access,
     now: Timestamp,
 ) -> Option<Observed<Backups>> {
     let place = target.snapshots.as_deref()?;
-    let found = match is_bucket(place) {
-        true => Repository::open(place, access)
-            .and_then(|bucket| bucket.find_backups(cluster, now))
-            .map_err(|failure| failure.message),
-        false => scan_backups(place, cluster, now).map_err(|error| format!("{}: {error}", place.display())),
+    let observe = || {
+        let repository = Repository::open(place, access)?;
+        let (mut backups, store) = match is_bucket(place) {
+            true => repository.find_backups(cluster, now)?,
+            false => {
+                let backups = scan_backups(place, cluster, now)
+                    .map_err(|error| Failure::failed(format!("{}: {error}", place.display())))?;
+                (backups, repository.read_snapshots(now)?)
+            }
+        };
+        let point = repository.read_recovery_point(&store, cluster, position, now);
+        backups.recovery_point =
+            point.map_err(|failure| failure.message).transpose().map(Observed::from_result);
+        Ok::<_, Failure>(backups)
     };
-    Some(Observed::from_result(found))
+    Some(Observed::from_result(observe().map_err(|failure| failure.message)))
 }
 
 impl Repository {
@@ -69,13 +80,14 @@ impl Repository {
         Failure::failed(format!("cannot read {}: {error}", self.place))
     }
 
-    /// The inner error is a file that is no manifest, or a newer one.
+    /// The inner error is a file that is no manifest, a newer one, or one that is archived.
     pub(super) fn read_manifest(
         &self,
         name: &str,
     ) -> Result<io::Result<Option<SnapshotManifest>>, StoreError> {
         match self.read_object(&format!("{name}.json"), MAX_MANIFEST_BYTES) {
             Err(error) if error.kind == StoreErrorKind::Absent => Ok(Ok(None)),
+            Err(error) if error.is_of_one_object() => Ok(Err(io::Error::other(error.failure.message))),
             bytes => Ok(SnapshotManifest::parse(&bytes?).map(Some)),
         }
     }
@@ -113,11 +125,24 @@ impl Repository {
         Ok((store, others))
     }
 
-    /// In a bucket.
-    fn find_backups(&self, cluster: &ClusterOrigin, now: Timestamp) -> Result<Backups, Failure> {
-        let backups = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
-        // Other clusters may share the prefix.
-        if backups.newest.is_none() { self.summarise_backups(usize::MAX, cluster, now) } else { Ok(backups) }
+    /// In a bucket; with the manifests that were read.
+    fn find_backups(
+        &self,
+        cluster: &ClusterOrigin,
+        now: Timestamp,
+    ) -> Result<(Backups, SnapshotStore), Failure> {
+        let (backups, store) = self.summarise_backups(RECENT_MANIFESTS, cluster, now)?;
+        // Other clusters may share the prefix, and `snapshot save` may run far more often than a shipper saves.
+        let is_enough = store.kept.len() < RECENT_MANIFESTS
+            || backups.newest.is_some() && !self.may_have_older_base(&store, cluster)?;
+        if is_enough { Ok((backups, store)) } else { self.summarise_backups(usize::MAX, cluster, now) }
+    }
+
+    fn may_have_older_base(&self, store: &SnapshotStore, cluster: &ClusterOrigin) -> Result<bool, Failure> {
+        match find_own_backups(store, cluster) {
+            Some(backups) => Ok(self.find_history_without_base(store, &backups)?.is_some()),
+            None => Ok(true),
+        }
     }
 
     fn summarise_backups(
@@ -125,12 +150,12 @@ impl Repository {
         most: usize,
         cluster: &ClusterOrigin,
         now: Timestamp,
-    ) -> Result<Backups, Failure> {
+    ) -> Result<(Backups, SnapshotStore), Failure> {
         let (store, others) = self.read_bucket(most, now)?;
         let mut backups =
             Backups { dir: self.place.clone(), passed_over: others.passed_over, ..Backups::default() };
         let mut found = Vec::new();
-        for StoredSnapshot { file, size_bytes, manifest, trouble, .. } in store.kept {
+        for StoredSnapshot { file, size_bytes, manifest, trouble, .. } in store.kept.clone() {
             match (manifest, trouble) {
                 (Some(manifest), _) if manifest.content.backend != cluster.backend => {}
                 (Some(manifest), None) => {
@@ -147,7 +172,7 @@ impl Repository {
             }
         }
         sort_into(&mut backups, found, cluster);
-        Ok(backups)
+        Ok((backups, store))
     }
 
     /// Whether a snapshot is still byte for byte what was saved. It is read whole.

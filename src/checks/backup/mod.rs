@@ -1,6 +1,7 @@
 //! Backups, and whether a restore was tested.
 
 mod drill_overdue;
+mod recovery_point;
 mod snapshot_age;
 mod snapshot_encryption;
 mod snapshot_restorable;
@@ -10,6 +11,7 @@ use crate::finding::Check;
 
 pub(super) const CHECKS: &[&Check] = &[
     &snapshot_age::CHECK,
+    &recovery_point::CHECK,
     &snapshot_encryption::CHECK,
     &snapshot_restorable::CHECK,
     &vault_storage::CHECK,
