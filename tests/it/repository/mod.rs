@@ -1,8 +1,10 @@
 //! Backups in a real S3 server on loopback, with static keys, encrypted to a key of the real `age-keygen`.
 
 mod etcd_moments;
+mod holes;
 mod other_moments;
 mod saved;
+mod shippers;
 mod stale_survivors;
 
 use crate::cluster::{Cluster, CommandResult, Home, free_address, server_dir, wait};
@@ -134,11 +136,15 @@ impl Vault {
     }
 
     fn follow(&self, cluster: &Cluster, options: &[&str]) -> Follower {
-        let (file, log) =
-            tempfile::NamedTempFile::new_in(self.home.path("")).expect("a file").keep().expect("kept");
         let mut command =
             self.on(cluster, &["snapshot", "follow", REPOSITORY, "--encrypt-to", &self.recipient]);
-        Follower { process: Running(command.args(options).stderr(file).spawn().expect("it starts")), log }
+        self.start_follower(command.args(options))
+    }
+
+    fn start_follower(&self, command: &mut Command) -> Follower {
+        let (file, log) =
+            tempfile::NamedTempFile::new_in(self.home.path("")).expect("a file").keep().expect("kept");
+        Follower { process: Running(command.stderr(file).spawn().expect("it starts")), log }
     }
 
     fn list(&self) -> Value {
