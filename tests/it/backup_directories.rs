@@ -54,6 +54,34 @@ fn a_fresh_backup_counts_under_any_name() {
 }
 
 #[test]
+fn a_snapshot_of_vault_or_nomad_is_no_backup_of_consul() {
+    for (file, product) in [("vault", "Vault"), ("nomad", "Nomad")] {
+        for (name, pack) in [
+            ("a.snap", "cp f $to"),
+            ("a.db", "cp f $to"),
+            ("a.snap.gz", "gzip -c f > $to"),
+            ("a.tar.zst", "gzip -dc < f | zstd -q > $to"),
+            ("a.zip", "zip -q $to f"),
+            ("a.tgz", "tar -czf $to f"),
+        ] {
+            let home = Home::new();
+            shell(&home, &format!("mkdir b; to=b/{name}; cp $DATA/consul/{file}.snap f; {pack}"));
+            let (path, what) = (format!("b/{name}"), format!("a snapshot of {product}"));
+            let findings = list_findings(&home, "consul", "b");
+            assert_eq!(findings.as_array().map(Vec::len), Some(1), "{findings:#}");
+            assert!(
+                findings[0]["severity"] == "critical" && findings.to_string().contains(&what),
+                "{findings:#}"
+            );
+            assert_eq!(list(&home, "b"), [""; 0]);
+            home.run(&["snapshot", "verify", &path]).exits(64).says(&[&what]);
+            home.run(&["inspect", &path]).exits(64).says(&[&what]);
+            home.run(&["recover", "plan", "p", "--snapshot", &path]).exits(4).says(&[&what]);
+        }
+    }
+}
+
+#[test]
 fn what_does_not_count_is_named() {
     for (make, words) in [
         ("cp $DATA/etcd/saved.db b/a.db.part", "a.db.part (unfinished)"),

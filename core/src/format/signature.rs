@@ -1,13 +1,15 @@
 //! What a file is, by its first bytes. All magic numbers of backups and of their wrappings are here.
 
-use super::consul::is_snapshot_file;
+use super::consul::{RaftProduct, identify_archive, is_snapshot_file};
 use super::zookeeper::SNAPPY_MAGIC;
 use crate::facts::ZookeeperCompression;
 use flate2::bufread::MultiGzDecoder;
 use std::fmt;
 use std::io::Read;
 
-const TAR_BLOCK_BYTES: usize = 512;
+const TAR_BLOCK_BYTES: u64 = 512;
+/// Enough for the `meta.json` of a hundred servers, and the beginning of the state after it.
+const RAFT_HEAD_BYTES: u64 = 16 << 10;
 const TAR_NAME_BYTES: usize = 100;
 
 /// A wrapping that quorate removes.
@@ -34,10 +36,10 @@ impl Packing {
 pub enum Signature {
     /// A snapshot or database of etcd, or a database of another program.
     Bbolt,
-    /// A tar archive with gzip, as the server writes and reads it.
-    ConsulSnapshot,
+    /// A tar archive with gzip, as Consul, Vault and Nomad write and read it.
+    RaftSnapshot(RaftProduct),
     /// The same without gzip, which a server refuses.
-    ConsulTar,
+    RaftTar(RaftProduct),
     ZookeeperSnapshot(ZookeeperCompression),
     ZookeeperLog,
     Packed(Packing),
@@ -62,14 +64,24 @@ impl Signature {
             _ => detect_uncompressed(head),
         }
     }
+
+    /// Whether it is a snapshot of Vault or Nomad.
+    pub fn is_other_product(self) -> bool {
+        matches!(self, Signature::RaftSnapshot(product) | Signature::RaftTar(product) if product.other_name().is_some())
+    }
 }
 
 /// Consul and ZooKeeper use gzip themselves: their files are not wrapped.
 fn detect_gzip_content(head: &[u8]) -> Signature {
     let mut content = Vec::new();
-    let read = MultiGzDecoder::new(head).take(TAR_BLOCK_BYTES as u64).read_to_end(&mut content);
+    let mut decoder = MultiGzDecoder::new(head);
+    let read = (&mut decoder).take(TAR_BLOCK_BYTES).read_to_end(&mut content);
     match detect_uncompressed(&content) {
-        Signature::ConsulTar => Signature::ConsulSnapshot,
+        Signature::RaftTar(_) => {
+            // The head ends anywhere, which is an error to the decoder. What came before it is kept.
+            let _ = decoder.take(RAFT_HEAD_BYTES).read_to_end(&mut content);
+            Signature::RaftSnapshot(identify_archive(&content))
+        }
         Signature::ZookeeperSnapshot(ZookeeperCompression::Plain) => {
             Signature::ZookeeperSnapshot(ZookeeperCompression::Gz)
         }
@@ -98,7 +110,7 @@ fn detect_uncompressed(head: &[u8]) -> Signature {
         _ if head.get(257..262) == Some(b"ustar") => {
             let name = head[..TAR_NAME_BYTES].split(|byte| *byte == 0).next().unwrap_or_default();
             match is_snapshot_file(&String::from_utf8_lossy(name)) {
-                true => Signature::ConsulTar,
+                true => Signature::RaftTar(identify_archive(head)),
                 false => Signature::Packed(Packing::Tar),
             }
         }
@@ -111,8 +123,17 @@ impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Signature::Bbolt => "a bbolt database",
-            Signature::ConsulSnapshot => "a Consul snapshot",
-            Signature::ConsulTar => "an unpacked Consul snapshot (a tar archive with meta.json)",
+            Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
+                "a snapshot of Vault, not of Consul"
+            }
+            Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad) => {
+                "a snapshot of Nomad, not of Consul"
+            }
+            Signature::RaftSnapshot(RaftProduct::Consul) => "a Consul snapshot",
+            Signature::RaftSnapshot(RaftProduct::Unknown) => {
+                "a Raft snapshot that is damaged, or of an unknown program"
+            }
+            Signature::RaftTar(_) => "an unpacked Consul snapshot (a tar archive with meta.json)",
             Signature::ZookeeperSnapshot(_) => "a ZooKeeper snapshot",
             Signature::ZookeeperLog => "a ZooKeeper transaction log",
             Signature::Packed(packing) => return write!(f, "a {} file", packing.name()),
@@ -143,10 +164,30 @@ mod tests {
 
     #[test]
     fn gzip_is_a_wrapping_unless_a_server_wrote_it() {
-        assert_eq!(Signature::detect(&CONSUL[..Signature::HEAD_BYTES]), Signature::ConsulSnapshot);
+        assert_eq!(
+            Signature::detect(&CONSUL[..Signature::HEAD_BYTES]),
+            Signature::RaftSnapshot(RaftProduct::Consul)
+        );
         assert_eq!(detect_gzipped(ZOOKEEPER), Signature::ZookeeperSnapshot(ZookeeperCompression::Gz));
         for content in [ETCD, CONSUL, b""] {
             assert_eq!(detect_gzipped(content), Signature::Packed(Packing::Gzip));
+        }
+    }
+
+    #[test]
+    fn the_head_and_the_whole_archive_name_the_same_product() {
+        let vault: &[u8] = include_bytes!("../../../tests/data/consul/vault.snap");
+        let nomad: &[u8] = include_bytes!("../../../tests/data/consul/nomad.snap");
+        for (file, product) in
+            [(CONSUL, RaftProduct::Consul), (vault, RaftProduct::Vault), (nomad, RaftProduct::Nomad)]
+        {
+            let head = |bytes: &[u8]| Signature::detect(&bytes[..bytes.len().min(Signature::HEAD_BYTES)]);
+            assert_eq!(head(file), Signature::RaftSnapshot(product));
+            let mut tar = Vec::new();
+            MultiGzDecoder::new(file).read_to_end(&mut tar).expect("gzip");
+            assert_eq!(head(&tar), Signature::RaftTar(product));
+            let whole = crate::format::consul::read_archive(&file).expect("an archive");
+            assert_eq!(whole.other_product, product.other_name());
         }
     }
 
@@ -160,7 +201,14 @@ mod tests {
     fn a_short_head_is_never_taken_for_another_system() {
         for length in 2..1024 {
             let found = Signature::detect(&CONSUL[..length]);
-            assert!(matches!(found, Signature::DamagedGzip | Signature::ConsulSnapshot), "{length}");
+            assert!(
+                matches!(
+                    found,
+                    Signature::DamagedGzip
+                        | Signature::RaftSnapshot(RaftProduct::Consul | RaftProduct::Unknown)
+                ),
+                "{length}"
+            );
             assert!(matches!(Signature::detect(&ETCD[..length]), Signature::Unknown | Signature::Bbolt));
         }
     }

@@ -61,7 +61,8 @@ pub fn detect_backend(path: &Path) -> Option<BackendKind> {
         // Before the names: `snapshot.db` is also the name of a ZooKeeper snapshot, at zxid 0xdb.
         Signature::Bbolt => (name == "raft.db" || is_wal_file(name) || is_raft_log_store(&source))
             .then_some(BackendKind::Consul),
-        Signature::ConsulSnapshot | Signature::ConsulTar => Some(BackendKind::Consul),
+        signature if signature.is_other_product() => None,
+        Signature::RaftSnapshot(_) | Signature::RaftTar(_) => Some(BackendKind::Consul),
         _ if matches!(FileName::parse(name), Some(FileName::Snapshot(..))) => Some(BackendKind::Zookeeper),
         Signature::Packed(Packing::Gzip) | Signature::DamagedGzip => Some(BackendKind::Consul),
         _ if looks_like_text(&head) && zookeeper::read_config_text(path).is_some() => {

@@ -4,6 +4,7 @@
 use super::packed::MAX_NESTING;
 use super::packed::walk::{Budget, Entry, EntryKind, Walk, WalkError, describe_input_error};
 use crate::facts::BackendKind;
+use crate::format::consul::RaftProduct;
 use crate::format::signature::{Packing, Signature};
 use crate::offline::{Unrecognised, detect_backend, read_manifest, read_signature, recognise_etcd_path};
 use crate::trust;
@@ -112,6 +113,10 @@ fn search_entry(
                 *found = backup;
                 Err(WalkError::Stopped)
             }
+            other if signature.is_other_product() => {
+                *found = other;
+                Ok(())
+            }
             _ if entry.path.is_none() && level == 1 => {
                 *found = Content::Other(format!("{signature}, compressed"));
                 Ok(())
@@ -134,7 +139,13 @@ fn identify_encrypted(path: &Path) -> Content {
 fn identify_plain(signature: Signature) -> Content {
     match signature {
         Signature::Bbolt => Content::Backup(BackendKind::Etcd),
-        Signature::ConsulSnapshot => Content::Backup(BackendKind::Consul),
+        Signature::RaftSnapshot(RaftProduct::Consul) => Content::Backup(BackendKind::Consul),
+        Signature::RaftSnapshot(RaftProduct::Vault) | Signature::RaftTar(RaftProduct::Vault) => {
+            Content::Excluded("a snapshot of Vault")
+        }
+        Signature::RaftSnapshot(RaftProduct::Nomad) | Signature::RaftTar(RaftProduct::Nomad) => {
+            Content::Excluded("a snapshot of Nomad")
+        }
         Signature::ZookeeperSnapshot(_) => Content::Backup(BackendKind::Zookeeper),
         Signature::Unsupported(what) => Content::Other(format!("{what}, which quorate does not read")),
         other => Content::Other(other.to_string()),

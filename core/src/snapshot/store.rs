@@ -9,7 +9,8 @@ use super::temporary::{TemporaryDirectory, sync_directory};
 use crate::consent::Consent;
 use crate::files::FileSource;
 use crate::format::etcd::read_digest;
-use crate::offline::{MANIFEST_SCHEMA, SnapshotManifest, manifest_path, read_manifest};
+use crate::format::signature::Signature;
+use crate::offline::{MANIFEST_SCHEMA, SnapshotManifest, manifest_path, read_manifest, read_signature};
 use crate::stored::NewerFormat;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -98,7 +99,11 @@ fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Op
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     };
-    Ok(StoredSnapshot::new(name, size_bytes, read_manifest(&path), now))
+    let manifest = read_manifest(&path);
+    if matches!(manifest, Ok(None)) && read_signature(&path).is_ok_and(Signature::is_other_product) {
+        return Ok(None);
+    }
+    Ok(StoredSnapshot::new(name, size_bytes, manifest, now))
 }
 
 impl StoredSnapshot {

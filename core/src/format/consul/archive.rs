@@ -2,6 +2,7 @@
 //! state is read once, in pieces, and never unpacked.
 
 use super::msgpack::MsgpackError;
+use super::product::{ProductSigns, STATE_HEAD_BYTES};
 use super::snapshot::{Crc64, SnapshotMeta, parse_meta};
 use super::state::{self, StateSummary};
 use super::streams::{CountingReader, HashingReader};
@@ -20,7 +21,7 @@ pub const STATE_FILE: &str = "state.bin";
 /// The SHA-256 of the other two files.
 pub const SUMS_FILE: &str = "SHA256SUMS";
 /// Only in snapshots of Vault.
-const SEALED_SUMS_FILE: &str = "SHA256SUMS.sealed";
+pub(super) const SEALED_SUMS_FILE: &str = "SHA256SUMS.sealed";
 
 /// Much longer than both small files can be: a meta.json has some 120 bytes for each server.
 const MAX_SMALL_FILE_BYTES: u64 = 4 << 20;
@@ -200,7 +201,7 @@ struct ArchiveParts {
     crc: Option<u64>,
     checksum: ConsulChecksum,
     damages: Damages,
-    other_product: Option<&'static str>,
+    signs: ProductSigns,
 }
 
 impl ArchiveParts {
@@ -234,7 +235,7 @@ impl ArchiveParts {
                 match file.name.as_str() {
                     META_FILE => self.read_meta(&content),
                     SUMS_FILE => self.sums = Some(content),
-                    _ => self.other_product = Some("Vault"),
+                    _ => self.signs.has_sealed_sums = true,
                 }
             }
         }
@@ -263,7 +264,10 @@ impl ArchiveParts {
     fn read_meta(&mut self, bytes: &[u8]) {
         self.meta_sha256 = Some(format_hex(&Sha256::digest(bytes)));
         match parse_meta(bytes) {
-            Ok(meta) => self.meta = Some(meta),
+            Ok(meta) => {
+                self.signs.id.clone_from(&meta.id);
+                self.meta = Some(meta);
+            }
             Err(why) => self.add_damage_in(META_FILE, 0, format!("invalid: {why}")),
         }
     }
@@ -273,16 +277,16 @@ impl ArchiveParts {
         // an archive's meta.json has no CRC-64
         let crc = self.meta.as_ref().is_none_or(|meta| meta.crc.is_some());
         let mut hashing = HashingReader::new(input, crc.then(Crc64::default));
-        let mut buffered = BufReader::with_capacity(CHUNK, &mut hashing);
+        let head = (&mut hashing).take(STATE_HEAD_BYTES).read_to_end(&mut self.signs.state_head);
+        let mut buffered =
+            BufReader::with_capacity(CHUNK, self.signs.state_head.as_slice().chain(&mut hashing));
         let (state, read) = state::read_state(&mut buffered);
         let rest = io::copy(&mut buffered, &mut io::sink());
         self.state_bytes = hashing.bytes;
         self.state_sha256 = format_hex(&hashing.sha256.finalize());
         self.crc = hashing.crc.map(Crc64::sum);
-        if state.is_nomad {
-            self.other_product = Some("Nomad");
-        }
         self.state = Some(state);
+        head.map_err(ReadStop::Input)?;
         match read {
             Err(MsgpackError::Input(error)) => return Err(ReadStop::Input(error)),
             Err(MsgpackError::Form(Damage { at: Location::Offset(offset), what })) => {
@@ -362,7 +366,11 @@ impl ArchiveParts {
         if let Some(state) = self.state {
             state.fill_snapshot(&mut facts);
         }
-        SnapshotContents { facts, damages: self.damages, other_product: self.other_product }
+        SnapshotContents {
+            facts,
+            damages: self.damages,
+            other_product: self.signs.identify_product().other_name(),
+        }
     }
 }
 

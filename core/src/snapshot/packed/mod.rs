@@ -220,6 +220,10 @@ fn unpack_backup(given: &Path, scratch: &Path, limit: u64) -> Result<OpenedBacku
             extracted => extracted?,
         };
         let located = locate::locate_backup(&root, &extracted)?.ok_or_else(|| {
+            let mut signatures = extracted.files.iter().filter_map(|file| read_signature(file).ok());
+            if let Some(other) = signatures.find(|signature| signature.is_other_product()) {
+                return UnpackError::NoBackup(format!("an archive with {other}"));
+            }
             let names = locate::list_names(&root, extracted.files.iter().chain(&extracted.skipped));
             let has = if names.is_empty() { "no files" } else { &names };
             UnpackError::NoBackup(format!("an archive without a backup in it; it has {has}"))
