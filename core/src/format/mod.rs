@@ -5,6 +5,7 @@ pub mod changes;
 pub mod consul;
 pub mod java;
 pub mod kubernetes;
+pub mod landmarks;
 pub mod probes;
 pub mod prometheus;
 pub mod source;

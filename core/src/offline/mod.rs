@@ -1,6 +1,7 @@
 //! Files of a cluster on disk, read without a server and without disturbing one: what is at a path, and its content as
 //! plain facts. Nothing is written or locked.
 
+mod ancestry;
 mod as_saved;
 mod etcd;
 mod lock_holder;
@@ -14,12 +15,13 @@ mod snapshot_report;
 pub mod consul;
 pub mod zookeeper;
 
+pub use ancestry::{Ancestry, SharedPast, judge_ancestry};
 pub use etcd::{
     ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, Playback, PossibleLoss, RankError, RankedCopy,
     Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,
     verify_open_snapshot, writes_prefix,
 };
-pub use lineage::Lineage;
+pub use lineage::{Lineage, StoredLandmarks};
 pub use manifest::{
     MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
     StoredFile, find_newer_manifest, format_file_timestamp, hash_listing, manifest_path, read_manifest,

@@ -156,6 +156,27 @@ impl ClusterOrigin {
         shared.any(|endpoint| is_one_machine || classify_address(endpoint) != Some(AddressKind::Loopback))
     }
 
+    /// Whether the other one is at the addresses of this one, or is the same.
+    pub fn is_same_or_successor(&self, other: &ClusterOrigin) -> bool {
+        self.backend == other.backend
+            && (self.shares_endpoint(other) || self.compare(other) == OriginMatch::Same)
+    }
+
+    /// The same comparison for a cluster whose id may have changed, as that of etcd does in a recovery.
+    pub fn compare_without_id(&self, other: &ClusterOrigin) -> OriginMatch {
+        ClusterOrigin { id: None, ..self.clone() }.compare(other)
+    }
+
+    /// Two clusters never have all of these in common, unless they cannot be told apart.
+    pub fn list_identifiers(&self) -> Vec<String> {
+        let traits = &self.traits;
+        let is_local = traits.endpoint_kinds().contains(&AddressKind::Loopback);
+        let machine = traits.machine.iter().filter(|machine| is_local || machine.contains("://"));
+        let names = [&self.name].into_iter().chain(&self.id).chain(&traits.datacenter).chain(machine);
+        let all = names.chain(&traits.node_ids).chain(&traits.peers).chain(&traits.endpoints);
+        all.cloned().chain([self.backend.name().to_owned()]).collect()
+    }
+
     /// One line, such as `prod (consul, datacenter dc1, at 10.0.0.1:8500, 10.0.0.2:8500)`.
     pub fn describe(&self) -> String {
         let mut parts = vec![self.backend.name().to_owned()];

@@ -111,6 +111,7 @@ impl FileReader {
                 }
                 snapshots::add_snapshot_notes(&read, true, self);
                 self.facts.tree = Some(snapshots::describe_tree(&read));
+                self.facts.landmarks = read.summary.sampler.into_landmarks(read.zxid.unwrap_or_default().0);
                 self.facts.snapshots.push(read.facts);
             }
         }

@@ -1,6 +1,7 @@
 //! Age of the newest snapshot in a directory, whatever program wrote it. Reads only enough of each file to recognise it: that a file
 //! can be restored is what `snapshot verify` and a drill tell.
 
+use super::descent::has_other_lineage;
 use super::fall::describe_fall;
 use super::identify::Content;
 use super::packed::{find_saved_name, strip_packing_suffixes};
@@ -64,10 +65,18 @@ pub(crate) fn sort_into(
         backups.passed_over.push(format!("{more} more"));
     }
     found.sort_by_key(|(backup, manifest)| (backup.taken_at, manifest.as_ref().map(|m| m.content.revision)));
+    let at_its_address: Vec<&SnapshotManifest> = (found.iter())
+        .filter_map(|(_, manifest)| manifest.as_ref())
+        .filter(|manifest| ClusterOrigin::from_manifest(manifest).is_same_or_successor(cluster))
+        .collect();
+    let is_own = |manifest: &&&SnapshotManifest| {
+        ClusterOrigin::from_manifest(manifest).compare(cluster) == OriginMatch::Same
+    };
+    let newest_own = at_its_address.iter().rfind(is_own).copied();
     let mut own = Vec::new();
-    for (backup, manifest) in found {
+    for (backup, manifest) in &found {
         let origin = manifest.as_ref().map(ClusterOrigin::from_manifest);
-        let (slot, why) = match origin.as_ref().map(|origin| origin.compare(cluster)) {
+        let (slot, why) = match manifest.as_ref().map(|manifest| judge_owner(manifest, cluster, newest_own)) {
             Some(OriginMatch::Different(why)) => (&mut backups.foreign, why),
             Some(OriginMatch::Unknown(why)) => (&mut backups.doubtful, why),
             Some(OriginMatch::Same) | None => {
@@ -75,7 +84,7 @@ pub(crate) fn sort_into(
                 continue;
             }
         };
-        let Backup { file, taken_at, .. } = backup;
+        let Backup { file, taken_at, .. } = backup.clone();
         *slot = origin.map(|origin| OtherBackup { file, taken_at, cluster: origin.describe(), why });
     }
     backups.snapshots = own.len() as u64;
@@ -84,14 +93,46 @@ pub(crate) fn sort_into(
         .rev()
         .filter(|(_, manifest)| !manifest.as_ref().is_some_and(SnapshotManifest::is_encrypted));
     backups.in_clear_text = Some(clear.take(MAX_NAMES).map(|(backup, _)| backup.file.clone()).collect());
-    let Some((mut newest, manifest)) = own.pop() else { return };
+    let Some((newest, manifest)) = own.pop() else { return };
+    let mut newest = newest.clone();
+    let mut older = None;
     if let Some((before, manifest_before)) = own.pop() {
         // A compressed file is smaller without having less.
         let suffixes = |file: &str| file[strip_packing_suffixes(file).len()..].to_owned();
         newest.bytes_before = (suffixes(&before.file) == suffixes(&newest.file)).then_some(before.bytes);
-        newest.fall = manifest_before.zip(manifest).and_then(|(older, newer)| describe_fall(&older, &newer));
+        older = manifest_before.as_ref();
+    }
+    if let Some(newer) = manifest {
+        // A wipe can also change the cluster id.
+        let previous =
+            at_its_address.windows(2).find(|pair| std::ptr::eq(pair[1], newer)).map(|pair| pair[0]);
+        let older = previous.filter(|previous| has_other_lineage(previous, newer)).or(older);
+        newest.fall = older.and_then(|older| describe_fall(older, newer));
     }
     backups.newest = Some(newest);
+}
+
+/// A recovery gives etcd another id. So can a wipe, and only a snapshot with the present id shows which it was.
+fn judge_owner(
+    manifest: &SnapshotManifest,
+    cluster: &ClusterOrigin,
+    newest_own: Option<&SnapshotManifest>,
+) -> OriginMatch {
+    let origin = ClusterOrigin::from_manifest(manifest);
+    let verdict = origin.compare(cluster);
+    let OriginMatch::Different(why) = &verdict else { return verdict };
+    if cluster.backend != BackendKind::Etcd || origin.compare_without_id(cluster) != OriginMatch::Same {
+        return verdict;
+    }
+    match newest_own {
+        None => OriginMatch::Unknown(format!("{why}, as after a recovery")),
+        Some(own)
+            if own.lineage.is_some() && manifest.lineage.is_some() && !has_other_lineage(manifest, own) =>
+        {
+            OriginMatch::Same
+        }
+        Some(_) => verdict,
+    }
 }
 
 /// By what people and tools call the files: `quorate snapshot save` and etcdctl write `.db`, `consul snapshot save` and its
@@ -126,6 +167,30 @@ mod tests {
 
     fn any_cluster(backend: BackendKind) -> ClusterOrigin {
         ClusterOrigin { backend, name: String::new(), id: None, traits: Default::default() }
+    }
+
+    #[test]
+    fn a_backup_from_before_a_recovery_counts_once_a_later_one_has_its_lineage() {
+        let saved = |cluster_id: &str, lineage: &str, second: i64| {
+            let mut manifest = super::super::store::testing::sample_manifest(second, 5);
+            manifest.cluster_id = cluster_id.into();
+            manifest.lineage = Some(crate::offline::Lineage { id: lineage.into(), ..Default::default() });
+            let taken_at = Timestamp::from_second(second).expect("a time");
+            (
+                Backup { file: cluster_id.into(), taken_at, bytes: 10, bytes_before: None, fall: None },
+                Some(manifest),
+            )
+        };
+        let cluster = ClusterOrigin::from_manifest(&saved("new", "", 0).1.expect("a manifest"));
+        let sort = |found| {
+            let mut backups = Backups::default();
+            sort_into(&mut backups, found, &cluster);
+            let fall = backups.newest.and_then(|newest| newest.fall);
+            (backups.snapshots, backups.doubtful.is_some(), backups.foreign.is_some(), fall.is_some())
+        };
+        assert_eq!(sort(vec![saved("old", "x", 1)]), (0, true, false, false));
+        assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "x", 2)]), (2, false, false, false));
+        assert_eq!(sort(vec![saved("old", "x", 1), saved("new", "y", 2)]), (1, false, true, true));
     }
 
     #[test]

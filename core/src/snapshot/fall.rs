@@ -1,8 +1,9 @@
 //! Whether a snapshot has much less than an earlier one: the cluster came back empty, was restored, or lost many keys.
 
+use super::descent::has_other_lineage;
 use super::store::StoredSnapshot;
 use crate::facts::BackendKind;
-use crate::offline::{ClusterOrigin, OriginMatch, SnapshotContent, SnapshotManifest};
+use crate::offline::{ClusterOrigin, SnapshotContent, SnapshotManifest};
 use crate::value::format_bytes;
 
 /// The root, which `srvr` counts twice, and `/zookeeper` with its two children.
@@ -10,7 +11,7 @@ const BUILT_IN_ZNODES: u64 = 5;
 
 /// What fell, as a phrase; `None` if nothing did. A size falls if less than half is left.
 pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Option<String> {
-    if has_gone_back(older, newer) {
+    if has_lower_position(older, newer) {
         let name = match newer.content.backend {
             BackendKind::Etcd => "revision",
             BackendKind::Zookeeper => "zxid",
@@ -21,6 +22,9 @@ pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Opti
             older.content.position(),
             newer.content.position()
         ));
+    }
+    if has_other_lineage(older, newer) {
+        return Some("the lineage changed (a wipe, or a restore of other data)".to_owned());
     }
     let (what, keys, bytes) = match older.znodes.zip(newer.znodes) {
         // The logs of ZooKeeper grow until its next snapshot, and then start again.
@@ -42,8 +46,13 @@ pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Opti
         .then(|| format!("the size fell from {} to {}", format_bytes(bytes[0]), format_bytes(bytes[1])))
 }
 
-/// Whether the whole cluster is behind the older snapshot. A snapshot of a member that lags does not show that.
+/// Whether the newer snapshot begins another history, which never has the data of the older one.
 pub(super) fn has_gone_back(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+    has_lower_position(older, newer) || has_other_lineage(older, newer)
+}
+
+/// Whether the whole cluster is behind the older snapshot. A snapshot of a member that lags does not show that.
+pub(super) fn has_lower_position(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
     let own = |manifest: &SnapshotManifest| manifest.content.revision.cast_unsigned();
     // A ZooKeeper server that does not serve reports no zxid.
     let others = |manifest: &SnapshotManifest| {
@@ -59,12 +68,18 @@ pub fn find_previous<'a>(
     newest_first: &'a [StoredSnapshot],
     cluster: &ClusterOrigin,
 ) -> Option<(&'a str, &'a SnapshotManifest)> {
-    newest_first.iter().find_map(|kept| {
-        let manifest = kept.manifest.as_ref()?;
-        let origin = ClusterOrigin::from_manifest(manifest);
-        let is_at_its_address = origin.backend == cluster.backend && origin.shares_endpoint(cluster);
-        (is_at_its_address || origin.compare(cluster) == OriginMatch::Same).then_some((&*kept.file, manifest))
-    })
+    list_earlier(newest_first, cluster).next()
+}
+
+/// All such snapshots.
+pub(super) fn list_earlier<'a>(
+    newest_first: &'a [StoredSnapshot],
+    cluster: &ClusterOrigin,
+) -> impl Iterator<Item = (&'a str, &'a SnapshotManifest)> {
+    let described =
+        newest_first.iter().filter_map(|kept| Some((kept.file.as_str(), kept.manifest.as_ref()?)));
+    described
+        .filter(move |(_, manifest)| ClusterOrigin::from_manifest(manifest).is_same_or_successor(cluster))
 }
 
 fn is_halved([before, now]: [u64; 2]) -> bool {

@@ -3,6 +3,7 @@
 pub mod backups;
 mod clear_text;
 mod compare;
+mod descent;
 mod error;
 mod fall;
 mod growing_file;
@@ -26,6 +27,7 @@ pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys, count_keys,
 };
+pub use descent::has_other_lineage;
 pub use error::SaveError;
 pub use fall::{describe_fall, find_previous};
 pub use identify::identify_backend;

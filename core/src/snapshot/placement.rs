@@ -3,7 +3,7 @@
 use super::OpenedBackup;
 use super::error::{SaveError, file_error};
 use super::temporary::{Placement, TemporaryFile, TemporaryItem, sync_directory};
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, Landmarks};
 use crate::failure::Failure;
 use crate::offline::{
     SnapshotContent, SnapshotManifest, find_newer_manifest, format_file_timestamp, manifest_path,
@@ -19,6 +19,7 @@ use std::path::{Path, PathBuf};
 pub struct UnnamedSnapshot {
     pub(super) temporary: TemporaryItem,
     pub content: SnapshotContent,
+    pub(super) landmarks: Landmarks,
 }
 
 /// Where it goes.

@@ -72,7 +72,7 @@ pub async fn receive_archive(
     let snapshot = snapshot.map_err(SaveError::Incomplete)?;
     let size_bytes = receiver.temporary.file().metadata().map_err(|error| receiver.disk_error(error))?.len();
     let content = SnapshotContent { size_bytes, sha256, ..describe_archive(&snapshot) };
-    Ok(UnnamedSnapshot { temporary: receiver.temporary.into(), content })
+    Ok(UnnamedSnapshot { temporary: receiver.temporary.into(), content, landmarks: snapshot.landmarks })
 }
 
 fn describe_archive(snapshot: &ConsulSnapshot) -> SnapshotContent {
@@ -146,7 +146,11 @@ impl ReceivedSnapshot {
 impl From<ReceivedSnapshot> for UnnamedSnapshot {
     fn from(received: ReceivedSnapshot) -> UnnamedSnapshot {
         let content = SnapshotContent::from_etcd(&received.database);
-        UnnamedSnapshot { temporary: received.temporary.into(), content }
+        UnnamedSnapshot {
+            temporary: received.temporary.into(),
+            content,
+            landmarks: received.database.landmarks,
+        }
     }
 }
 

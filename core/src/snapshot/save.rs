@@ -6,6 +6,7 @@ pub(crate) mod own_files;
 
 pub use choose::{ChooseError, MemberChoice, SnapshotCandidate, choose_member, rank_candidates};
 
+use super::descent::choose_lineage;
 use super::{
     ContainerDisk, HostDisk, SaveError, ServerFiles, SnapshotDestination, StoredSnapshot, UnnamedSnapshot,
     copy_server_files, describe_fall, find_previous, receive_archive, receive_server_snapshot,
@@ -259,11 +260,13 @@ impl SaveRun<'_> {
         let mut update = |bytes, of| self.watcher.show(SaveEvent::Received { bytes, of });
         let received = self.receive(&mut source, place.directory(), &mut update).await;
         self.watcher.show(SaveEvent::Ended);
-        let received = received.map_err(|error| self.save_failure(choice, error))?;
+        let mut received = received.map_err(|error| self.save_failure(choice, error))?;
+        let landmarks = std::mem::take(&mut received.landmarks);
         let bytes = received.content.size_bytes;
         let mut manifest = None;
         let stored = received.save_with_manifest(place, taken_at, self.options.force, |content, name| {
-            let made = self.build_manifest(choice, content, name, taken_at, began.elapsed_ms() as u64);
+            let mut made = self.build_manifest(choice, content, name, taken_at, began.elapsed_ms() as u64);
+            made.lineage = Some(choose_lineage(&made, &landmarks, self.earlier));
             manifest = Some(made.clone());
             made
         })?;

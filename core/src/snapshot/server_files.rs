@@ -282,7 +282,7 @@ fn finish_directory(made: TemporaryDirectory) -> Result<UnnamedSnapshot, SaveErr
         files,
         ..SnapshotContent::new(BackendKind::Zookeeper, last.0)
     };
-    Ok(UnnamedSnapshot { temporary: TemporaryItem::Directory(made), content })
+    Ok(UnnamedSnapshot { temporary: TemporaryItem::Directory(made), content, landmarks: read.landmarks })
 }
 
 /// The last transaction, if a server starts with all of them.

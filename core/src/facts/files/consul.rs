@@ -1,6 +1,6 @@
 //! What Consul's files hold, as plain data. Secrets are counted; none is kept.
 
-use crate::facts::{FilesVerdict, StoredDamage};
+use crate::facts::{FilesVerdict, Landmarks, StoredDamage};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -105,6 +105,8 @@ pub struct ConsulSnapshot {
     pub unknown: BTreeMap<u8, u64>,
     /// Who can read the file; `null` if this could not be checked.
     pub readers: Option<FileReaders>,
+    #[serde(skip)]
+    pub landmarks: Landmarks,
 }
 
 impl ConsulSnapshot {

@@ -1,6 +1,6 @@
 //! Content of an etcd database, as plain data. Fields that are not serialized are in the document of `snapshot verify` only.
 
-use crate::facts::{KubernetesStore, ResourceStorage};
+use crate::facts::{KubernetesStore, Landmarks, ResourceStorage};
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,6 +75,8 @@ pub struct EtcdDatabase {
     /// Kubernetes objects by resource, over all revisions.
     #[serde(skip)]
     pub kubernetes: BTreeMap<String, ResourceStorage>,
+    #[serde(skip)]
+    pub landmarks: Landmarks,
 }
 
 /// Keys under a prefix. Bytes are of keys and values.

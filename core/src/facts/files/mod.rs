@@ -4,12 +4,14 @@ mod consul;
 mod etcd;
 mod etcd_database;
 mod etcd_log;
+mod landmarks;
 mod zookeeper;
 
 pub use consul::*;
 pub use etcd::*;
 pub use etcd_database::*;
 pub use etcd_log::*;
+pub use landmarks::*;
 pub use zookeeper::*;
 
 use super::{

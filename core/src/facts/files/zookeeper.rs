@@ -1,7 +1,7 @@
 //! Content of ZooKeeper's files, as plain data. Zxids are hex with `0x` before them, as ZooKeeper prints them: the
 //! epoch in the upper 32 bits, the counter in the lower.
 
-use crate::facts::{FilesVerdict, StoredDamage};
+use crate::facts::{FilesVerdict, Landmarks, StoredDamage};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -36,6 +36,9 @@ pub struct ZookeeperFiles {
     pub start: Option<ZookeeperReplay>,
     /// The tree of the snapshot that a start loads, or of the given snapshot.
     pub tree: Option<ZookeeperTree>,
+    /// Of that tree, after the transactions that a start replays.
+    #[serde(skip)]
+    pub landmarks: Landmarks,
 }
 
 /// Files that a person writes: what is wrong there is no damage to the data.

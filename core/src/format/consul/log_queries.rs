@@ -63,7 +63,7 @@ pub fn read_log_servers(
     Ok(servers)
 }
 
-fn read_sound_log(
+pub(super) fn read_sound_log(
     store: &LogStore<'_>,
     after: u64,
     each: &mut dyn FnMut(&StoredEntry),
@@ -72,7 +72,7 @@ fn read_sound_log(
     damages.first.first().map_or(Ok(log), |damage| Err(format!("{}: {damage}", store.kind().entry_name())))
 }
 
-fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
+pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
     let (kind, request) = entry.command.split_first().filter(|_| entry.kind == COMMAND)?;
     let kind = kind & 0x7f;
     let known = match kind {

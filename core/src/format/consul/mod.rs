@@ -5,6 +5,7 @@ mod archive;
 mod fingerprint;
 mod keys;
 mod kinds;
+mod landmarks;
 mod last_seen;
 mod log_entries;
 mod log_queries;
@@ -26,6 +27,7 @@ pub use archive::{
     META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_fingerprint,
     read_archive_keys, read_snapshot_files,
 };
+pub use landmarks::read_log_keys;
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
 pub use log_entries::COMMAND_PART;
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};

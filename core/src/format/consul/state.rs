@@ -6,14 +6,14 @@ use super::kinds::{
     ACL_TOKEN, AUTH_METHOD, CA_CONFIG, CA_PROVIDER_STATE, CA_ROOT, FIRST_ENTERPRISE_KIND, KEY_VALUE,
     LEGACY_ACL, PEERING_SECRET, REGISTER, kind_label, kind_name,
 };
+use super::landmarks::{MAX_KEY_BYTES, is_client_data, read_value, sample_root};
 use super::msgpack::{FieldHandler, MsgpackError, MsgpackReader, Token};
-use crate::facts::{ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot};
+use crate::facts::{ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot, Landmark};
+use crate::format::landmarks::{KeyHash, LandmarkSampler};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::BufRead;
 
-/// Longer keys are cut for their prefix and their name; Consul has no limit of its own.
-const MAX_KEY_BYTES: usize = 4096;
 /// Names, ids and secrets.
 const MAX_TEXT_BYTES: usize = 256;
 /// Servers whose names are kept.
@@ -24,8 +24,6 @@ const MAX_SERVERS: usize = 256;
 pub(super) struct StateSummary {
     /// `None` without a header.
     pub(super) last_index: Option<u64>,
-    /// Whether it begins like the state of a Nomad server.
-    pub(super) is_nomad: bool,
     /// The bytes of the header are counted with the first record, as in `consul snapshot inspect`.
     pub(super) records: BTreeMap<u8, ConsulRecords>,
     pub(super) keys: KeyTotals,
@@ -34,6 +32,7 @@ pub(super) struct StateSummary {
     pub(super) server_names: BTreeMap<String, String>,
     pub(super) secrets: ConsulSecrets,
     pub(super) mesh_ca: ConsulMeshCa,
+    sampler: LandmarkSampler,
 }
 
 /// Reads to the end or to the first damage; the second value is the damage.
@@ -104,14 +103,13 @@ impl StateSummary {
     }
 
     fn read_header(&mut self, reader: &mut MsgpackReader<'_>) -> Result<(), MsgpackError> {
-        let entries = reader.read_map(&mut |reader, name| {
+        reader.read_map(&mut |reader, name| {
             if name != b"LastIndex" {
                 return Ok(false);
             }
             self.last_index = reader.read_number()?;
             Ok(true)
         })?;
-        self.is_nomad = entries == Some(0);
         if self.last_index.is_none() {
             return Err(reader.damage_here("it does not begin like the state of a Consul server"));
         }
@@ -129,10 +127,7 @@ impl StateSummary {
             REGISTER => self.read_registration(reader)?,
             ACL_TOKEN => self.read_acl_token(reader, ACL_TOKEN, b"SecretID")?,
             LEGACY_ACL => self.read_acl_token(reader, LEGACY_ACL, b"ID")?,
-            CA_ROOT => {
-                self.mesh_ca.roots += 1;
-                self.secrets.ca_private_keys += u64::from(has_field(reader, kind, b"SigningKey")?);
-            }
+            CA_ROOT => self.read_ca_root(reader)?,
             CA_PROVIDER_STATE => {
                 self.secrets.ca_private_keys += u64::from(has_field(reader, kind, b"PrivateKey")?);
             }
@@ -150,10 +145,15 @@ impl StateSummary {
     fn read_key(&mut self, reader: &mut MsgpackReader<'_>) -> Result<Vec<u8>, MsgpackError> {
         let mut key = None;
         let mut pem = PemSearch::default();
+        let mut value = None;
+        let mut created = None;
+        let mut modified = None;
         read_fields(reader, KEY_VALUE, &mut |reader, name| {
             match name {
                 b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
-                b"Value" => search_private_key(reader, &mut pem)?,
+                b"Value" => value = Some(read_value(reader, &mut |piece| pem.search_piece(piece))?),
+                b"CreateIndex" => created = reader.read_number()?,
+                b"ModifyIndex" => modified = reader.read_number()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -162,7 +162,27 @@ impl StateSummary {
         if pem.found {
             self.keys.count_private_key(&key);
         }
+        if let (Some(hash), Some(created), Some(modified)) = (KeyHash::new(&key), created, modified) {
+            self.sampler.put(hash, Landmark { value, ..hash.to_landmark(created, modified) });
+        }
         Ok(key)
+    }
+
+    fn read_ca_root(&mut self, reader: &mut MsgpackReader<'_>) -> Result<(), MsgpackError> {
+        let mut id = None;
+        let mut created = None;
+        self.mesh_ca.roots += 1;
+        read_fields(reader, CA_ROOT, &mut |reader, name| {
+            match name {
+                b"SigningKey" => self.secrets.ca_private_keys += u64::from(reader.read_length()? > 0),
+                b"ID" => id = reader.read_bytes(MAX_KEY_BYTES)?,
+                b"CreateIndex" => created = reader.read_number()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        sample_root(&mut self.sampler, &id.unwrap_or_default(), created.unwrap_or_default());
+        Ok(())
     }
 
     /// A node alone, or with an instance of a service, or with a check.
@@ -287,6 +307,9 @@ impl StateSummary {
 
     /// Adds everything to the facts of a snapshot, whose servers are known.
     pub(super) fn fill_snapshot(mut self, snapshot: &mut ConsulSnapshot) {
+        snapshot.landmarks = self.sampler.into_landmarks(snapshot.index.unwrap_or_default());
+        snapshot.landmarks.has_other_data = self.catalog.services > self.server_names.len() as u64
+            || self.records.keys().any(|kind| is_client_data(*kind));
         for server in &mut snapshot.servers {
             server.name = self.server_names.remove(&server.id);
         }
@@ -333,13 +356,6 @@ fn has_field(reader: &mut MsgpackReader<'_>, kind: u8, field: &[u8]) -> Result<b
         Ok(true)
     })?;
     Ok(there)
-}
-
-fn search_private_key(reader: &mut MsgpackReader<'_>, pem: &mut PemSearch) -> Result<(), MsgpackError> {
-    match reader.read_token()? {
-        Token::Bytes(length) => reader.read_pieces(length, &mut |piece| pem.search_piece(piece)),
-        other => reader.skip_token(other),
-    }
 }
 
 #[cfg(test)]
@@ -398,7 +414,7 @@ mod tests {
             (200, vec![0xc0]),
         ]);
         let state = read_whole(&bytes);
-        assert_eq!((state.last_index, state.is_nomad), (Some(7), false));
+        assert_eq!(state.last_index, Some(7));
         assert_eq!(state.records[&16], ConsulRecords { kind: 16, count: 1, bytes: 2 });
         assert_eq!(state.records[&200], ConsulRecords { kind: 200, count: 1, bytes: 2 });
         assert_eq!(state.records.values().map(|records| records.bytes).sum::<u64>(), bytes.len() as u64);
@@ -470,7 +486,5 @@ mod tests {
             read_error(&bytes),
             format!("offset {}: a record Register that ends here is not a map", bytes.len())
         );
-        let mut nomad: &[u8] = b"\x80\x01";
-        assert!(read_state(&mut nomad).0.is_nomad);
     }
 }

@@ -10,6 +10,7 @@ mod buckets;
 mod digest;
 mod summary;
 mod hash_kv;
+mod landmarks;
 pub mod wal;
 mod snap;
 mod consistency;
@@ -22,6 +23,7 @@ pub use buckets::{
 pub use consistency::{Discrepancy, find_discrepancies};
 pub use digest::{SnapshotDigest, find_appended_bytes, has_digest, read_digest};
 pub use hash_kv::{HashKv, compute_hash_kv};
+pub use landmarks::{read_old_revisions, sample_row};
 pub use new_database::build_member_database;
 pub use raised_revision::raise_revision;
 pub use revision::{KeyValue, Revision, Row, RowChange};

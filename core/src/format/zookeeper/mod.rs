@@ -5,6 +5,7 @@ pub(crate) mod settings;
 mod unpack;
 mod fuzzy;
 mod jute;
+mod landmarks;
 mod log;
 mod names;
 mod nodes;
@@ -14,6 +15,7 @@ mod summary;
 mod txn;
 
 pub use fuzzy::FuzzySnapshot;
+pub use landmarks::sample_transaction;
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};

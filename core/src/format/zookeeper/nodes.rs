@@ -11,7 +11,7 @@ use crate::format::source::{Damage, Source};
 pub type NodeHandler<'h> = dyn FnMut(&[u8], Option<(i64, i64)>) + 'h;
 
 /// Owners that are no session: none, a container, a time to live (EphemeralType.java).
-fn is_session(owner: i64) -> bool {
+pub(super) fn is_session(owner: i64) -> bool {
     owner != 0 && owner != i64::MIN && (owner as u64) >> 56 != 0xff
 }
 

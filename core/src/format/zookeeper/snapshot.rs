@@ -46,6 +46,8 @@ pub(super) struct SnapshotNode<'a> {
     pub(super) children_made: i32,
     /// The transaction that created the node.
     pub(super) created: Zxid,
+    /// When, in milliseconds since 1970.
+    pub(super) created_ms: i64,
     /// Session, container or time to live.
     pub(super) owner: i64,
     /// The transaction that wrote the value, and when.
@@ -212,6 +214,7 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
             acl_version: stat.aversion,
             children_made: stat.cversion,
             created: Zxid(stat.czxid as u64),
+            created_ms: stat.ctime,
             owner: stat.owner,
             modified: (stat.mzxid, stat.mtime),
             checksum: crc.sum(),

@@ -1,10 +1,12 @@
 //! One pass over a snapshot that sums up its tree.
 
+use super::landmarks::sample_node;
 use super::names::Zxid;
 use super::snapshot::{
     ALL_RIGHTS, AclRights, OPEN_ACL, SnapshotNode, SnapshotTrailer, SnapshotVisitor, read_snapshot,
 };
 use crate::facts::{ZookeeperCompression, ZookeeperLargeItem, ZookeeperPrefix, ZookeeperTree};
+use crate::format::landmarks::LandmarkSampler;
 use crate::format::source::{Damage, Location, Source, printable_key};
 use std::collections::BTreeMap;
 
@@ -35,6 +37,7 @@ pub struct TreeSummary {
     pub damage: Option<Damage>,
     /// How many nodes have been created directly below the root. In one history it never falls.
     pub made_below_root: i32,
+    pub sampler: LandmarkSampler,
     /// Digest of version 2: the sum of the checksums of all nodes.
     digest: u64,
     /// The last transaction that created a node with children.
@@ -60,11 +63,20 @@ pub fn summarize_snapshot(source: &dyn Source, compression: ZookeeperCompression
     let mut summarizer = TreeSummarizer::default();
     let read = read_snapshot(source, compression, &mut summarizer);
     let TreeSummarizer { digest, newest_parent, made_below_root, .. } = summarizer;
+    let sampler = std::mem::take(&mut summarizer.sampler);
     let (trailer, damage) = match read {
         Ok(trailer) => (Some(trailer), None),
         Err(damage) => (None, Some(damage)),
     };
-    TreeSummary { tree: summarizer.into_tree(), trailer, damage, made_below_root, digest, newest_parent }
+    TreeSummary {
+        tree: summarizer.into_tree(),
+        trailer,
+        damage,
+        made_below_root,
+        sampler,
+        digest,
+        newest_parent,
+    }
 }
 
 /// A node whose children are being read.
@@ -81,6 +93,7 @@ struct TreeSummarizer {
     made_below_root: i32,
     digest: u64,
     newest_parent: Zxid,
+    sampler: LandmarkSampler,
     rights: BTreeMap<i64, AclRights>,
     /// Number of ephemeral nodes by session, and the size of their paths.
     owners: BTreeMap<i64, (u64, u64)>,
@@ -107,6 +120,7 @@ impl SnapshotVisitor for TreeSummarizer {
 
     fn visit_node(&mut self, node: &SnapshotNode<'_>) -> Result<(), Damage> {
         self.add_to_parent(node)?;
+        sample_node(&mut self.sampler, node);
         let tree = &mut self.tree;
         let bytes = node.path.len() as u64 + node.length;
         tree.nodes += 1;

@@ -6,15 +6,16 @@ use super::layout::open_regular_file;
 use super::startable::find_startable_versions;
 use crate::facts::{
     DATABASE, EtcdAlarm, EtcdAuth, EtcdDatabase, EtcdFiles, EtcdFilesKind, EtcdPrefix, FileDamage, FileNote,
-    ListedMember, NoteSeverity, ResourceStorage, StoredDigest, StoredPages,
+    Landmarks, ListedMember, NoteSeverity, ResourceStorage, StoredDigest, StoredPages,
 };
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::etcd::{
     DatabaseSummary, MemberRecord, Row, RowChange, SnapshotDigest, SystemRecords, find_appended_bytes,
-    read_digest, summarize_database,
+    read_digest, sample_row, summarize_database,
 };
 use crate::format::kubernetes::{OTHER_KEYS, REGISTRY_PREFIXES, count_value, detect_encoding, resource_path};
+use crate::format::landmarks::LandmarkSampler;
 use crate::format::source::{Damage, Location, Source};
 use std::collections::BTreeMap;
 use std::io;
@@ -40,6 +41,7 @@ struct DatabaseRead {
     page_size: u32,
     used_bytes: u64,
     kubernetes: BTreeMap<String, ResourceStorage>,
+    landmarks: Landmarks,
     /// `None` for a file that a server is writing to.
     digest: Option<Result<ComputedDigest, Damage>>,
     /// What is wrong with one of the two meta pages. Servers use the other one.
@@ -116,9 +118,13 @@ fn read_once(
 ) -> Result<DatabaseRead, Damage> {
     let database = Database::open(source)?;
     let mut kubernetes = BTreeMap::new();
+    let mut sampler = LandmarkSampler::default();
     let (summary, digest) = std::thread::scope(|scope| {
         let digest = scope.spawn(digest);
-        let summary = summarize_database(&database, &mut |row| count_kubernetes_value(row, &mut kubernetes));
+        let summary = summarize_database(&database, &mut |row| {
+            count_kubernetes_value(row, &mut kubernetes);
+            sample_row(&mut sampler, row);
+        });
         (
             summary,
             digest.join().unwrap_or_else(|_| {
@@ -126,7 +132,10 @@ fn read_once(
             }),
         )
     });
+    let mut landmarks = sampler.into_landmarks(summary.current_revision().cast_unsigned());
+    landmarks.has_other_data = !summary.records.auth.users.is_empty();
     Ok(DatabaseRead {
+        landmarks,
         summary,
         page_size: database.meta.page_size,
         used_bytes: database.used_bytes(),
@@ -168,6 +177,7 @@ fn record_database(
     (database.file_bytes, database.used_bytes) = (source.len(), read.used_bytes);
     database.pages.page_size = read.page_size;
     database.kubernetes = read.kubernetes;
+    database.landmarks = read.landmarks;
     let nothing_read = database.incomplete.len() == BUCKETS.len();
     let DatabaseSummary { structure, damages, records, .. } = read.summary;
     if read.unchanged {

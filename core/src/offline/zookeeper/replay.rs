@@ -7,7 +7,8 @@ use super::start_conditions::StartRefusal;
 use super::start_settings;
 use super::{FileReader, file_name, format_zxid};
 use crate::facts::{ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
-use crate::format::zookeeper::{LogRecord, TxnKind, TxnOperation, Zxid, can_follow};
+use crate::format::landmarks::LandmarkSampler;
+use crate::format::zookeeper::{LogRecord, TxnKind, TxnOperation, Zxid, can_follow, sample_transaction};
 use crate::offline::recognise::{Unrecognised, unreadable_path};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -114,6 +115,7 @@ struct StartReplay {
     file: String,
     /// Of the first node that was created directly below the root: how many there have been, with this one.
     first_of_root: Option<i32>,
+    sampler: LandmarkSampler,
 }
 
 impl StartReplay {
@@ -121,7 +123,8 @@ impl StartReplay {
         let last = loaded.map_or(Zxid(0), |loaded| loaded.zxid);
         let file = start.snapshot.clone().unwrap_or_default();
         let ended_at = loaded.and_then(|loaded| loaded.ended_at);
-        StartReplay { start, last, ended_at, file, first_of_root: None }
+        let sampler = loaded.map(|loaded| loaded.sampler.clone()).unwrap_or_default();
+        StartReplay { start, last, ended_at, file, first_of_root: None, sampler }
     }
 
     fn add_transaction(&mut self, record: &LogRecord, file: &str) {
@@ -136,6 +139,7 @@ impl StartReplay {
         self.start.first_log.get_or_insert_with(|| file.to_owned());
         self.start.transactions += 1;
         self.last = zxid;
+        sample_transaction(&mut self.sampler, record);
         if self.first_of_root.is_none() {
             self.first_of_root = record.txn.as_ref().and_then(|txn| find_first_of_root(&txn.operation));
         }
@@ -178,6 +182,7 @@ impl StartReplay {
             let file = self.file.clone();
             self.add_gap(None, &file);
         }
+        reading.facts.landmarks = std::mem::take(&mut self.sampler).into_landmarks(self.last.0);
         self.check_snapshots(layout, reading);
         self.start.last_zxid = format_zxid(self.last);
         if let Some(files) = &reading.start_files {

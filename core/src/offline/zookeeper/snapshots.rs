@@ -7,6 +7,7 @@ use crate::facts::{
     ZookeeperTree,
 };
 use crate::files::FileSource;
+use crate::format::landmarks::LandmarkSampler;
 use crate::format::signature::Signature;
 use crate::format::zookeeper::{FileName, TreeSummary, Zxid, looks_like_snapshot, summarize_snapshot};
 use crate::offline::recognise::{Unrecognised, read_signature, unreadable_path};
@@ -56,6 +57,7 @@ pub(super) struct LoadedSnapshot {
     pub(super) oldest: Zxid,
     /// Of each such snapshot: its zxid, and how many nodes had been created below the root.
     pub(super) roots: Vec<(Zxid, i32)>,
+    pub(super) sampler: LandmarkSampler,
 }
 
 /// Reads the newest ones, and older ones until one is undamaged.
@@ -114,6 +116,7 @@ pub(super) fn read_newest_snapshots(
                         needs_log_search: read.summary.needs_log_search(*zxid),
                         oldest: *zxid,
                         roots: vec![(*zxid, read.summary.made_below_root)],
+                        sampler: read.summary.sampler.clone(),
                     });
                     replay.snapshot = Some(read.facts.file.clone());
                     reading.facts.tree = Some(describe_tree(&read));

@@ -1,0 +1,132 @@
+//! Landmarks of Consul: its keys, and the root certificates of its CA, whose ids no other cluster has. The entries of a log do
+//! not say whether they took effect, so they are kept as writes beside the landmarks of the snapshot.
+
+use super::kinds::{CA_ROOT, KEY_VALUE, REGISTER};
+use super::log_entries::StoredEntry;
+use super::log_queries::{ConsulWrite, parse_write, read_sound_log};
+use super::log_store::LogStore;
+use super::msgpack::{MsgpackError, MsgpackReader, Token};
+use crate::facts::{KeyWrites, Landmark};
+use crate::format::landmarks::{KeyHash, LandmarkSampler, VALUE_HEAD_BYTES, checksum_value};
+
+/// Longer keys are cut; Consul has no limit of its own.
+pub(super) const MAX_KEY_BYTES: usize = 4096;
+const TRANSACTION: u8 = 8;
+/// Tokens of both kinds, prepared queries, transactions, intentions, config entries and peerings.
+const CLIENT_KINDS: [u8; 7] = [4, 17, 7, TRANSACTION, 12, 22, 35];
+
+/// Whether such a record is data of a client, apart from keys and the catalog.
+pub(super) fn is_client_data(kind: u8) -> bool {
+    CLIENT_KINDS.contains(&kind)
+}
+
+/// Returns the checksum of the next value, and shows all of it to `each`.
+pub(super) fn read_value(
+    reader: &mut MsgpackReader<'_>,
+    each: &mut dyn FnMut(&[u8]),
+) -> Result<u32, MsgpackError> {
+    let length = match reader.read_token()? {
+        Token::Bytes(length) => length,
+        other => return reader.skip_token(other).map(|()| checksum_value(&[], 0)),
+    };
+    let mut head = [0; VALUE_HEAD_BYTES];
+    let mut filled = 0;
+    reader.read_pieces(length, &mut |piece| {
+        let taken = piece.len().min(VALUE_HEAD_BYTES - filled);
+        head[filled..filled + taken].copy_from_slice(&piece[..taken]);
+        filled += taken;
+        each(piece);
+    })?;
+    Ok(checksum_value(&head[..filled], length))
+}
+
+/// Every sample has it.
+pub(super) fn sample_root(sampler: &mut LandmarkSampler, id: &[u8], created: u64) {
+    if let Some(key) = KeyHash::new(id).filter(|_| !id.is_empty() && created > 0) {
+        sampler
+            .put(key, Landmark { tag: key.to_unique_tag(0), rank: 0, ..key.to_landmark(created, created) });
+    }
+}
+
+/// The entries after an index. Fails if the log is damaged.
+pub fn read_log_keys(store: &LogStore<'_>, after: u64) -> Result<KeyWrites, String> {
+    let mut found = KeyWrites { after, ..KeyWrites::default() };
+    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, entry))?;
+    if !log.holes.iter().all(|(_, to)| *to <= after) || log.first > Some(after.saturating_add(1)) {
+        return Err(format!("its log does not have all entries after index {after}"));
+    }
+    Ok(KeyWrites { until: log.last.unwrap_or(after), ..found })
+}
+
+fn add_entry(found: &mut KeyWrites, entry: &StoredEntry) {
+    let (Some(index), Some((kind, mut request)), 0) = (entry.index, entry.command.split_first(), entry.kind)
+    else {
+        return;
+    };
+    let kind = kind & 0x7f;
+    let is_other_write = matches!(parse_write(entry), Some(ConsulWrite::Other(_)));
+    found.has_data |= is_other_write && (entry.chunk || kind == REGISTER || is_client_data(kind));
+    let reader = &mut MsgpackReader::new(&mut request);
+    let read = match kind {
+        _ if entry.chunk => Err(reader.damage_here("it is a part of a command")),
+        KEY_VALUE => add_key_request(found, index, reader),
+        TRANSACTION => read_field(reader, b"Ops", &mut |reader| {
+            reader.read_array(&mut |reader| {
+                read_field(reader, b"KV", &mut |reader| add_key_request(found, index, reader))
+            })
+        }),
+        CA_ROOT => read_field(reader, b"Roots", &mut |reader| {
+            reader.read_array(&mut |reader| {
+                read_field(reader, b"ID", &mut |reader| {
+                    let id = KeyHash::new(&reader.read_bytes(MAX_KEY_BYTES)?.unwrap_or_default());
+                    found.writes.extend(id.map(|id| (index, id.to_unique_tag(0), None)));
+                    Ok(())
+                })
+            })
+        }),
+        _ => Ok(()),
+    };
+    if read.is_err() {
+        found.unread.insert(index);
+        found.has_data = true;
+    }
+}
+
+fn add_key_request(
+    found: &mut KeyWrites,
+    index: u64,
+    reader: &mut MsgpackReader<'_>,
+) -> Result<(), MsgpackError> {
+    read_field(reader, b"DirEnt", &mut |reader| {
+        let mut key = None;
+        let mut value = None;
+        reader.read_map(&mut |reader, name| {
+            match name {
+                b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
+                b"Value" => value = Some(read_value(reader, &mut |_| {})?),
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        if let Some(key) = key.as_deref().and_then(KeyHash::new) {
+            found.writes.insert((index, key.to_tag(), value));
+            found.has_data = true;
+        }
+        Ok(())
+    })
+}
+
+/// Gives one field of the next map to `read`.
+fn read_field<'i>(
+    reader: &mut MsgpackReader<'i>,
+    wanted: &[u8],
+    read: &mut dyn FnMut(&mut MsgpackReader<'i>) -> Result<(), MsgpackError>,
+) -> Result<(), MsgpackError> {
+    let entries = reader.read_map(&mut |reader, name| {
+        if name == wanted {
+            read(reader)?;
+        }
+        Ok(name == wanted)
+    });
+    entries.map(drop)
+}

@@ -1,0 +1,214 @@
+//! Collects [`Landmarks`] from a stream of writes, in bounded memory: the oldest keys, which last longest, and those with the
+//! lowest hashes, which are spread over all times. Manifests contain these hashes, so they must never change.
+
+use crate::facts::{Landmark, Landmarks, SampleLimits};
+use std::collections::BTreeMap;
+
+/// How many keys a sample keeps.
+#[derive(Debug, Clone, Copy)]
+pub struct SampleSize {
+    pub by_rank: usize,
+    pub by_age: usize,
+}
+
+/// Large, because a deleted key leaves a gap that no earlier key can fill again.
+const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
+
+/// The checksum of a value covers its length and so many bytes. A Kubernetes object has its uid in them.
+pub(super) const VALUE_HEAD_BYTES: usize = 1024;
+
+/// Locks and marks of quorate say nothing about the data, and a new cluster gets them too.
+const OWN_PREFIX: &[u8] = b"quorate.";
+
+/// The hash of the name of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct KeyHash(u64);
+
+impl KeyHash {
+    /// `None` for a key of quorate.
+    pub(super) fn new(key: &[u8]) -> Option<KeyHash> {
+        if key.strip_prefix(b"/").unwrap_or(key).starts_with(OWN_PREFIX) {
+            return None;
+        }
+        let mut hash = key.len() as u64;
+        let mut rest = key;
+        while let Some((word, more)) = rest.split_first_chunk::<8>() {
+            hash = mix_bits(hash ^ u64::from_le_bytes(*word));
+            rest = more;
+        }
+        let mut last = [0; 8];
+        last[..rest.len()].copy_from_slice(rest);
+        Some(KeyHash(mix_bits(hash ^ u64::from_le_bytes(last))))
+    }
+
+    /// Few bits, so that very many names have each tag.
+    pub(super) fn to_tag(self) -> u32 {
+        (self.0 & 0xffff) as u32
+    }
+
+    pub(super) fn to_unique_tag(self, salt: u64) -> u32 {
+        mix_bits(self.0 ^ mix_bits(salt)) as u32 | Landmark::UNIQUE
+    }
+
+    /// Its rank is never 0: see [`Landmarks::is_without_data`].
+    pub(super) fn to_landmark(self, created: u64, modified: u64) -> Landmark {
+        let rank = ((self.0 >> 32) as u32).max(1);
+        Landmark { created, tag: self.to_tag(), modified, rank, value: None, is_leased: false }
+    }
+}
+
+/// One step of SplitMix64.
+fn mix_bits(bits: u64) -> u64 {
+    let bits = bits.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    bits ^ (bits >> 31)
+}
+
+/// `head` has at least the first [`VALUE_HEAD_BYTES`] of the value.
+pub(super) fn checksum_value(head: &[u8], length: u64) -> u32 {
+    crc32c::crc32c_append(length as u32, &head[..head.len().min(VALUE_HEAD_BYTES)])
+}
+
+/// Has every live key that its limits cover. The limits only fall.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LandmarkSampler {
+    limits: SampleLimits,
+    /// Also by the position of creation: two namespaces of Consul can have one name.
+    marks: BTreeMap<(KeyHash, u64), Landmark>,
+}
+
+impl Default for LandmarkSampler {
+    fn default() -> LandmarkSampler {
+        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new() }
+    }
+}
+
+impl LandmarkSampler {
+    pub(super) fn covers(&self, mark: &Landmark) -> bool {
+        self.limits.covers(mark)
+    }
+
+    pub(super) fn put(&mut self, key: KeyHash, mark: Landmark) {
+        if !self.covers(&mark) {
+            return;
+        }
+        self.marks.insert((key, mark.created), mark);
+        if self.marks.len() > 2 * (IN_MEMORY.by_rank + IN_MEMORY.by_age) {
+            let limits = lower_limits(self.limits, self.marks.values(), IN_MEMORY);
+            self.marks.retain(|_, mark| limits.covers(mark));
+            self.limits = limits;
+        }
+    }
+
+    pub(super) fn find_mut(&mut self, key: KeyHash) -> Option<&mut Landmark> {
+        self.marks.range_mut((key, 0)..=(key, u64::MAX)).next().map(|(_, mark)| mark)
+    }
+
+    pub(super) fn delete(&mut self, key: KeyHash) {
+        if let Some(created) = self.find_mut(key).map(|mark| mark.created) {
+            self.marks.remove(&(key, created));
+        }
+    }
+
+    pub fn into_landmarks(self, position: u64) -> Landmarks {
+        let mut marks: Vec<Landmark> = self.marks.into_values().collect();
+        marks.sort_unstable();
+        Landmarks { position, limits: self.limits, marks, has_other_data: false }
+    }
+}
+
+/// The limits that cover no more of these marks than `size` allows.
+pub fn lower_limits<'a>(
+    limits: SampleLimits,
+    marks: impl Iterator<Item = &'a Landmark>,
+    size: SampleSize,
+) -> SampleLimits {
+    let (mut ranks, mut ages): (Vec<u64>, Vec<u64>) =
+        marks.map(|mark| (u64::from(mark.rank), mark.created)).unzip();
+    if ranks.len() <= size.by_rank + size.by_age {
+        return limits;
+    }
+    SampleLimits {
+        rank_below: limits.rank_below.min(*ranks.select_nth_unstable(size.by_rank).1),
+        created_before: limits.created_before.min(*ages.select_nth_unstable(size.by_age).1),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod testing {
+    use super::*;
+
+    /// A store of etcd.
+    #[derive(Debug, Clone, Default)]
+    pub(crate) struct ModelStore {
+        pub(crate) position: u64,
+        /// As ZooKeeper has it for each node.
+        pub(crate) time: Option<u64>,
+        created: BTreeMap<String, u64>,
+        sampler: LandmarkSampler,
+    }
+
+    impl ModelStore {
+        pub(crate) fn put(&mut self, key: &str, value: &str) {
+            self.position += 1;
+            let created = *self.created.entry(key.to_owned()).or_insert(self.position);
+            let Some(hash) = KeyHash::new(key.as_bytes()) else { return };
+            let mut mark = hash.to_landmark(created, self.position);
+            mark.value = Some(checksum_value(value.as_bytes(), value.len() as u64));
+            mark.tag = self.time.map_or(mark.tag, |time| hash.to_unique_tag(time));
+            self.sampler.put(hash, mark);
+        }
+
+        pub(crate) fn delete(&mut self, key: &str) {
+            self.position += 1;
+            self.created.remove(key);
+            self.sampler.delete(KeyHash::new(key.as_bytes()).expect("a key of a client"));
+        }
+
+        pub(crate) fn with_keys(mut self, prefix: &str, count: usize, value: &str) -> ModelStore {
+            (0..count).for_each(|number| self.put(&format!("{prefix}{number}"), value));
+            self
+        }
+
+        pub(crate) fn to_landmarks(&self) -> Landmarks {
+            self.sampler.clone().into_landmarks(self.position)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::testing::ModelStore;
+    use super::*;
+
+    #[test]
+    fn a_sample_is_bounded_and_has_every_live_key_that_it_covers() {
+        let mut store = ModelStore::default().with_keys("k", 20_000, "v");
+        (0..20_000).step_by(3).for_each(|number| store.delete(&format!("k{number}")));
+        let sample = store.to_landmarks();
+        assert!((1000..=4608).contains(&sample.marks.len()), "{}", sample.marks.len());
+        let live = (0..20_000).filter(|number| number % 3 != 0).map(|number| {
+            KeyHash::new(format!("k{number}").as_bytes()).expect("a key").to_landmark(number + 1, number + 1)
+        });
+        let covered: Vec<u64> =
+            live.filter(|mark| sample.limits.covers(mark)).map(|mark| mark.created).collect();
+        assert_eq!(sample.marks.iter().map(|mark| mark.created).collect::<Vec<_>>(), covered);
+        assert_eq!(covered[..4], [2, 3, 5, 6], "the oldest are in it");
+    }
+
+    #[test]
+    fn the_hashes_in_manifests_stay() {
+        let hash = KeyHash::new(b"/registry/namespaces/default").expect("a key");
+        assert_eq!((hash.0, hash.to_unique_tag(7)), (0x69f9_5c61_700f_fccc, 0xd81b_81ce));
+    }
+
+    #[test]
+    fn keys_of_quorate_are_no_data() {
+        let store =
+            ModelStore::default().with_keys("quorate.lock/a", 2, "").with_keys("/quorate.lock", 2, "");
+        assert!(store.to_landmarks().is_without_data());
+        assert!(!store.with_keys("a", 1, "").to_landmarks().is_without_data());
+        assert!(!Landmarks::default().is_without_data(), "nothing was read");
+    }
+}

@@ -1,0 +1,202 @@
+//! Whether one state of a cluster is the past of another. In one history, a key that is alive in the later state and was created
+//! before the earlier one is in the earlier one too, and a position has one write.
+
+use crate::facts::{KeyWrites, Landmark, Landmarks};
+
+/// If so many keys are newer than all that both states have, and the later state has none of them, it may never have had them.
+const MOST_UNCONFIRMED_KEYS: usize = 2;
+
+/// What two samples say about each other.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SharedPast {
+    /// Keys that were created or written at the same position in both.
+    pub agreed: usize,
+    /// Keys that cannot be in one history.
+    pub contradicted: usize,
+    /// Whether both have something that is made only once. The same names at the same positions can come from one script.
+    pub is_certain: bool,
+    has_equal_value: bool,
+    last_agreed: u64,
+}
+
+/// Whether a backup has all that a member has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Ancestry {
+    /// The backup continues the data of the member, or the member has none.
+    Ancestor,
+    /// They have different writes at one position, and no proven common past.
+    Unrelated,
+    /// They have a common past, and went on differently.
+    Forked,
+    Unknown,
+}
+
+impl SharedPast {
+    pub fn compare(earlier: &Landmarks, later: &Landmarks) -> SharedPast {
+        let mut past = SharedPast::default();
+        later.marks.iter().filter(|mark| mark.created <= earlier.position).for_each(|mark| {
+            past.find_in_state(mark, earlier);
+        });
+        past
+    }
+
+    fn agree(&mut self, mark: &Landmark, position: u64) {
+        self.agreed += 1;
+        self.is_certain |= mark.is_unique();
+        self.last_agreed = self.last_agreed.max(position);
+    }
+
+    fn find_in_state(&mut self, mark: &Landmark, earlier: &Landmarks) {
+        let identity = |mark: &Landmark| (mark.created, mark.tag);
+        let first = earlier.marks.partition_point(|other| identity(other) < identity(mark));
+        let same_key = || earlier.marks[first..].iter().take_while(|other| identity(other) == identity(mark));
+        self.is_certain |= mark.is_unique() && same_key().next().is_some();
+        if !earlier.limits.covers(mark) {
+            return;
+        }
+        if same_key().next().is_none() {
+            self.contradicted += 1;
+        } else if mark.modified > earlier.position {
+            self.agree(mark, mark.created);
+        } else {
+            let written = same_key().filter(|other| other.modified == mark.modified);
+            self.compare_values(mark, &written.map(|other| other.value).collect::<Vec<_>>());
+        }
+    }
+
+    /// `values`: what the other side wrote to this key at the position of its last write.
+    fn compare_values(&mut self, mark: &Landmark, values: &[Option<u32>]) {
+        let is_equal = mark.value.is_some() && values.contains(&mark.value);
+        if is_equal || values.iter().any(|value| value.is_none() || mark.value.is_none()) {
+            self.has_equal_value |= is_equal;
+            self.agree(mark, mark.modified);
+        } else {
+            self.contradicted += 1;
+        }
+    }
+
+    /// The end of a session of Consul modifies a key without an entry that names it.
+    fn find_in_log(&mut self, mark: &Landmark, log: &KeyWrites) {
+        if log.covers(mark.created) {
+            match log.list_values(mark.created, mark.tag).is_empty() {
+                true => self.contradicted += 1,
+                false => self.agree(mark, mark.created),
+            }
+        }
+        let values = log.list_values(mark.modified, mark.tag);
+        if !values.is_empty() {
+            self.compare_values(mark, &values);
+        }
+    }
+}
+
+/// `log` has the writes of the member after its landmarks. `old_revisions` has those of the backup before its landmarks.
+pub fn judge_ancestry(
+    (member, log): (&Landmarks, &KeyWrites),
+    (backup, old_revisions): (&Landmarks, &KeyWrites),
+) -> Ancestry {
+    if member.is_without_data() && !log.has_data {
+        return Ancestry::Ancestor;
+    }
+    let mut past = SharedPast::compare(member, backup);
+    backup.marks.iter().for_each(|mark| past.find_in_log(mark, log));
+    for mark in member.marks.iter().filter(|mark| old_revisions.covers(mark.modified)) {
+        past.compare_values(mark, &old_revisions.list_values(mark.modified, mark.tag));
+    }
+    let lasting = member.marks.iter().filter(|mark| !mark.is_leased && backup.limits.covers(mark));
+    let unconfirmed = lasting.filter(|mark| mark.created > past.last_agreed).count();
+    match (past.contradicted, past.is_certain) {
+        (0, true) => Ancestry::Ancestor,
+        (0, false) if past.has_equal_value && unconfirmed <= MOST_UNCONFIRMED_KEYS => Ancestry::Ancestor,
+        (0, false) => Ancestry::Unknown,
+        (_, true) => Ancestry::Forked,
+        (_, false) => Ancestry::Unrelated,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::landmarks::testing::ModelStore;
+
+    fn fill(prefix: &str, count: usize, value: &str) -> ModelStore {
+        ModelStore::default().with_keys(prefix, count, value)
+    }
+
+    fn judge(member: &ModelStore, backup: &ModelStore) -> Ancestry {
+        let none = KeyWrites::default();
+        judge_ancestry((&member.to_landmarks(), &none), (&backup.to_landmarks(), &none))
+    }
+
+    /// The writes of a store in which no key was written twice.
+    fn list_writes(store: &ModelStore) -> KeyWrites {
+        let marks = store.to_landmarks().marks;
+        let writes = marks.iter().map(|mark| (mark.modified, mark.tag, mark.value)).collect();
+        KeyWrites { until: store.position, writes, has_data: true, ..KeyWrites::default() }
+    }
+
+    #[test]
+    fn a_stale_member_is_an_ancestor_and_so_is_an_empty_one() {
+        for count in [1, 30, 20_000] {
+            let member = fill("k", count, "v");
+            let mut backup = member.clone().with_keys("late", 9000, "v").with_keys("k", count / 2, "w");
+            backup.delete("late7");
+            assert_eq!(judge(&member, &backup), Ancestry::Ancestor, "{count}");
+            assert_eq!(judge(&ModelStore::default(), &backup), Ancestry::Ancestor);
+        }
+    }
+
+    #[test]
+    fn a_predecessor_is_told_by_its_names_or_by_its_values() {
+        let predecessor = fill("k", 200, "old");
+        assert_eq!(judge(&fill("new", 30, "old"), &predecessor), Ancestry::Unrelated);
+        assert_eq!(judge(&fill("k", 30, "new"), &predecessor), Ancestry::Unrelated);
+        assert_eq!(judge(&fill("k", 30, "old").with_keys("own", 1, ""), &predecessor), Ancestry::Unrelated);
+    }
+
+    #[test]
+    fn names_alone_prove_nothing_unless_the_backup_has_its_old_revisions() {
+        let (member, first) = (fill("k", 10, "new"), fill("k", 10, "old"));
+        for (past, expected) in [(&member, Ancestry::Ancestor), (&first, Ancestry::Unrelated)] {
+            let backup = past.clone().with_keys("k", 10, "later");
+            assert_eq!(judge(&member, &backup), Ancestry::Unknown);
+            let with_history = (&backup.to_landmarks(), &list_writes(past));
+            assert_eq!(
+                judge_ancestry((&member.to_landmarks(), &KeyWrites::default()), with_history),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn a_common_seed_does_not_prove_what_came_after_it() {
+        let seed = fill("seed", 50, "v");
+        let mut predecessor = seed.clone().with_keys("gone", 40, "v");
+        (0..40).for_each(|number| predecessor.delete(&format!("gone{number}")));
+        assert_eq!(judge(&seed.with_keys("own", 30, "v"), &predecessor), Ancestry::Unknown);
+    }
+
+    #[test]
+    fn the_time_of_a_node_decides() {
+        let at = |time| {
+            let mut store = ModelStore::default();
+            store.time = Some(time);
+            store.with_keys("k", 10, "v")
+        };
+        assert_eq!(judge(&at(1), &at(1).with_keys("k", 10, "later")), Ancestry::Ancestor);
+        assert_eq!(judge(&at(2), &at(1).with_keys("k", 10, "later")), Ancestry::Unrelated);
+        assert_eq!(judge(&at(1).with_keys("a", 1, ""), &at(1).with_keys("b", 5, "")), Ancestry::Forked);
+    }
+
+    #[test]
+    fn a_log_counts_as_data() {
+        let (empty, none) = (ModelStore::default().to_landmarks(), KeyWrites::default());
+        let backup = fill("k", 50, "v").to_landmarks();
+        let judge = |log: &KeyWrites| judge_ancestry((&empty, log), (&backup, &none));
+        assert_eq!(judge(&list_writes(&fill("k", 20, "v"))), Ancestry::Ancestor);
+        assert_eq!(judge(&list_writes(&fill("k", 20, "other"))), Ancestry::Unrelated);
+        assert_eq!(judge(&list_writes(&fill("other", 20, "v"))), Ancestry::Unrelated);
+        let unread = KeyWrites { until: 2, unread: [1, 2].into(), has_data: true, ..KeyWrites::default() };
+        assert_eq!(judge(&unread), Ancestry::Unknown);
+    }
+}

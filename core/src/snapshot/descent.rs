@@ -1,0 +1,137 @@
+//! The lineage of a new snapshot, from its landmarks and the manifests of earlier ones. Ids are derived, so that two machines
+//! that save at once give the same one.
+
+use super::fall::{has_lower_position, list_earlier};
+use super::store::StoredSnapshot;
+use crate::facts::{BackendKind, Landmarks};
+use crate::offline::{ClusterOrigin, Lineage, SharedPast, SnapshotManifest, StoredLandmarks};
+use crate::value::format_hex;
+use sha2::{Digest, Sha256};
+
+/// Half of what a recovery adds to the position.
+const RECOVERY_JUMP: u64 = 500_000_000;
+
+/// A new etcd has its first write, revision 2, at raft index 4 or later. No entry adds more than one revision.
+const FIRST_SPARE_ENTRIES: i64 = 2;
+
+/// Below this revision, a few entries that write no key hide a restore.
+const RESTORE_SHOWS_FROM: i64 = 100;
+
+/// How a snapshot is related to an earlier one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Descent {
+    /// One has the past of the other.
+    Continued,
+    /// A recovery went back to a past that both have.
+    Forked,
+    Undecided,
+    Unrelated,
+}
+
+/// `new` is complete but for its lineage.
+pub(super) fn choose_lineage(
+    new: &SnapshotManifest,
+    landmarks: &Landmarks,
+    newest_first: &[StoredSnapshot],
+) -> Lineage {
+    let origin = ClusterOrigin::from_manifest(new);
+    let earlier = list_earlier(newest_first, &origin).filter_map(|(_, old)| {
+        let lineage = old.lineage.as_ref()?;
+        Some((old, &lineage.id, judge_descent(old, new, landmarks)))
+    });
+    let earlier: Vec<_> = earlier.collect();
+    let stored = Some(StoredLandmarks::new(landmarks));
+    let Some(&(newest, newest_id, descent)) = earlier.first() else {
+        return Lineage { id: derive_id(&origin.list_identifiers()), first: true, landmarks: stored };
+    };
+    // One script can give the first keys of an older snapshot again. Only a restore leads back to that snapshot.
+    let can_be_source = |old: &SnapshotManifest| {
+        std::ptr::eq(old, newest)
+            || new.content.backend != BackendKind::Etcd
+            || was_restored(old, new)
+            || old.cluster_id == new.cluster_id && newest.cluster_id != new.cluster_id
+    };
+    let find = |wanted| earlier.iter().find(|(old, _, descent)| *descent == wanted && can_be_source(old));
+    let id = match find(Descent::Continued).or_else(|| find(Descent::Forked)) {
+        Some((_, id, _)) => (*id).clone(),
+        None if descent == Descent::Undecided => newest_id.clone(),
+        None => derive_id(&[newest_id.clone(), newest.content.sha256.clone()]),
+    };
+    Lineage { id, first: false, landmarks: stored }
+}
+
+/// Whether two snapshots of one cluster are of different lineages; false if one has none. A writer that may not read its
+/// repository sees no earlier snapshot, so its ids say nothing, and the landmarks decide.
+pub fn has_other_lineage(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+    let Some((before, now)) = older.lineage.as_ref().zip(newer.lineage.as_ref()) else { return false };
+    match read_landmarks(newer).filter(|_| now.first) {
+        Some(landmarks) => judge_descent(older, newer, &landmarks) == Descent::Unrelated,
+        None => before.id != now.id,
+    }
+}
+
+fn read_landmarks(manifest: &SnapshotManifest) -> Option<Landmarks> {
+    manifest.lineage.as_ref()?.landmarks.as_ref()?.parse()
+}
+
+fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Landmarks) -> Descent {
+    let past = match read_landmarks(old) {
+        Some(before) if before.position <= landmarks.position => SharedPast::compare(&before, landmarks),
+        Some(before) => SharedPast::compare(landmarks, &before),
+        None => SharedPast::default(),
+    };
+    let is_restored = was_restored(old, new);
+    if past.contradicted > 0 {
+        let is_fork = past.is_certain || is_restored && past.agreed >= past.contradicted;
+        return if is_fork { Descent::Forked } else { Descent::Unrelated };
+    }
+    let has_begun_again = has_lower_position(old, new) || has_other_log(old, new);
+    match past.agreed {
+        _ if past.is_certain => Descent::Continued,
+        0 if has_begun_again || has_other_servers(old, new) => Descent::Unrelated,
+        0 => Descent::Undecided,
+        _ if has_begun_again && !is_restored => Descent::Unrelated,
+        _ => Descent::Continued,
+    }
+}
+
+/// Entries in the raft log of etcd that added no revision. A restore keeps the revision, and begins a new log.
+fn count_spare_entries(manifest: &SnapshotManifest) -> Option<i64> {
+    let content = &manifest.content;
+    let index = content.raft_index.filter(|index| *index > 0 && content.backend == BackendKind::Etcd)?;
+    i64::try_from(index).ok()?.checked_sub(content.revision)
+}
+
+/// Whether the new data has certainly been through a restore.
+fn was_restored(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
+    match new.content.backend {
+        BackendKind::Etcd => count_spare_entries(new).is_some_and(|spare| spare < FIRST_SPARE_ENTRIES),
+        BackendKind::Consul => {
+            new.content.revision.cast_unsigned().saturating_sub(old.content.revision.cast_unsigned())
+                >= RECOVERY_JUMP
+        }
+        BackendKind::Zookeeper => false,
+    }
+}
+
+/// Whether etcd has begun a new raft log without a restore. In one log, the spare entries never become fewer.
+fn has_other_log(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
+    let Some((before, now)) = count_spare_entries(old).zip(count_spare_entries(new)) else { return false };
+    let is_later = new.content.revision > old.content.revision;
+    // Early versions of 3.5 can store the index of an entry apart from its effect.
+    let has_fewer = now.saturating_add(1) < before;
+    is_later && has_fewer && old.content.revision >= RESTORE_SHOWS_FROM && !was_restored(old, new)
+}
+
+/// A recovery of Consul keeps the node ids.
+fn has_other_servers(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
+    let [before, now] = [old, new].map(|manifest| ClusterOrigin::from_manifest(manifest).traits.node_ids);
+    !before.is_empty() && !now.is_empty() && before.is_disjoint(&now)
+}
+
+fn derive_id(parts: &[String]) -> String {
+    format_hex(&Sha256::digest(parts.join("\n"))[..8])
+}
+
+#[cfg(test)]
+mod tests;
