@@ -48,6 +48,10 @@ pub enum RefusalRule {
     UnfitSnapshot,
     /// The snapshot is of another cluster.
     OtherCluster,
+    /// The snapshot goes further than a member, but does not continue its data.
+    OtherLineage,
+    /// That is neither proven nor disproven.
+    UnprovenLineage,
     /// A job could get a fencing token that was given before.
     TokensCouldRepeat,
     /// Something this version cannot do.

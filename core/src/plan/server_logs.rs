@@ -14,7 +14,7 @@ pub(crate) async fn open_host_file(host: &dyn Host, path: &Path) -> Result<FileS
     FileSource::from_open_file(fetch_copy(host, path).await?).map_err(error_text)
 }
 
-pub(super) async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
+pub(crate) async fn fetch_copy(host: &dyn Host, path: &Path) -> Result<File, String> {
     let copy = tempfile::tempfile().map_err(error_text)?;
     host.fetch_file(path, &copy, Deadline::after(TRANSFER_TIMEOUT)).await.map_err(error_text)?;
     Ok(copy)

@@ -35,6 +35,9 @@ impl Situation {
         let cluster = &self.cluster;
         let doubt = match compare_origins(&origin.cluster, &own) {
             _ if self.has_backup_from_before_recovery() => " A recovery has changed its id since.".to_owned(),
+            _ if self.has_backup_with_other_id(&self.facts.common) => {
+                " It has the same addresses and another id, as across a recovery.".to_owned()
+            }
             OriginMatch::Same => String::new(),
             OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),
             OriginMatch::Different(why) if origin.may_be_foreign => {
@@ -63,16 +66,18 @@ impl Situation {
 
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.
 fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> OriginMatch {
-    let is_chosen = |name: &str| !name.is_empty() && !name.contains(':') && name != own.backend.name();
     let has_same_id = backup.id.is_some() && backup.id == own.id;
     match backup.compare(own) {
-        OriginMatch::Unknown(_)
-            if !has_same_id && backup.name != own.name && is_chosen(&backup.name) && is_chosen(&own.name) =>
-        {
+        OriginMatch::Unknown(_) if !has_same_id && have_other_names(backup, own) => {
             OriginMatch::Different("it has another name".to_owned())
         }
         verdict => verdict,
     }
+}
+
+pub(super) fn have_other_names(backup: &ClusterOrigin, own: &ClusterOrigin) -> bool {
+    let is_chosen = |name: &str| !name.is_empty() && !name.contains(':') && name != own.backend.name();
+    backup.name != own.name && is_chosen(&backup.name) && is_chosen(&own.name)
 }
 
 fn describe_age(taken_at: Option<Timestamp>, now: Timestamp) -> String {

@@ -5,8 +5,10 @@ use super::etcd;
 use super::packed_backup::PackedBackup;
 use super::planning::Surroundings;
 use super::situation::{GivenBackup, Situation};
-use crate::facts::{BackendKind, FileFacts, FilesVerdict, ZookeeperFilesKind};
+use crate::facts::{BackendKind, FileFacts, FilesVerdict, KeyWrites, ZookeeperFilesKind};
 use crate::failure::{Failure, FailureKind};
+use crate::files::FileSource;
+use crate::format::etcd::read_old_revisions;
 use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
 use crate::plan::Plan;
@@ -20,6 +22,8 @@ pub(super) struct ReadBackup {
     etcd: Option<etcd::GivenSnapshot>,
     files: Option<GivenBackup>,
     origin: Option<BackupOrigin>,
+    /// A snapshot of etcd, which stays open after its unpacked file is removed.
+    database: Option<FileSource>,
 }
 
 impl ReadBackup {
@@ -46,7 +50,15 @@ impl ReadBackup {
             BackendKind::Etcd => {
                 let copy = opened.read_as_etcd().map_err(|error| refused(error.to_string()))?;
                 let cluster_id = manifest.as_ref().map(|manifest| manifest.cluster_id.clone());
-                let given = backup.etcd.insert(etcd::GivenSnapshot { path: full, copy, cluster_id, packed });
+                backup.database = FileSource::open(content).ok();
+                let old_revisions = KeyWrites::default();
+                let given = backup.etcd.insert(etcd::GivenSnapshot {
+                    path: full,
+                    copy,
+                    cluster_id,
+                    packed,
+                    old_revisions,
+                });
                 &FileFacts::Etcd(Box::new(given.copy.clone()))
             }
             BackendKind::Zookeeper | BackendKind::Consul => {
@@ -91,7 +103,22 @@ impl ReadBackup {
             ..situation
         };
         super::reseed::adopt_listed_ids(&mut situation);
+        if let Some((old_revisions, given)) =
+            self.read_old_revisions(&situation).zip(situation.backup.as_mut())
+        {
+            given.old_revisions = old_revisions;
+        }
         situation
+    }
+
+    /// What a snapshot of etcd has at the revisions of the members' keys. Without it, only its live keys are compared.
+    fn read_old_revisions(&self, situation: &Situation) -> Option<KeyWrites> {
+        let own = self.etcd.as_ref()?.copy.database.as_ref().filter(|_| !situation.replaces_data)?;
+        let copies = situation.sites.values().filter_map(|site| site.disk.known()?.as_ref()?.copy.known());
+        let behind =
+            copies.filter_map(|copy| copy.database.as_ref()).filter(|other| other.revision <= own.revision);
+        let wanted: Vec<_> = behind.map(|database| &database.landmarks).collect();
+        read_old_revisions(self.database.as_ref()?, own.compacted.unwrap_or(0).cast_unsigned(), &wanted).ok()
     }
 }
 

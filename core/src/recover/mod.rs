@@ -1,7 +1,8 @@
 //! Why a cluster is recovered, and with which steps: **situation → plan**. `plan` carries it out. `etcd` makes a new cluster,
 //! `reseed` gives lost members of ZooKeeper or Consul new data.
 
-pub mod backup_origin;
+pub mod backup_ancestry;
+mod backup_origin;
 mod containers;
 #[cfg(test)]
 mod declaration_tests;

@@ -2,6 +2,7 @@
 
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
 use crate::quote::shell_join;
 use crate::repository::SpanEnd;
@@ -9,10 +10,10 @@ use crate::value::format_rfc3339;
 use jiff::{SignedDuration, Timestamp};
 use std::path::Path;
 
-/// A cluster that was set up again at the same addresses counts from the beginning, and nothing else may show that.
+/// A repository that ends earlier is more likely that of a predecessor than newer than a member, and is not fetched to find out.
 const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
 
-const IGNORE_HINT: &str = "to continue with the older data of the members, add --ignore-repository";
+const IGNORE_HINT: &str = "to continue with the data of the members, add --ignore-repository";
 
 pub struct NewerBackup<'a> {
     pub place: &'a Path,
@@ -82,11 +83,34 @@ impl NewerBackup<'_> {
             .hint(IGNORE_HINT)
     }
 
-    /// The operator gave no `--snapshot`, so advice about that does not apply.
-    pub fn explain_failure(&self, mut failure: Failure) -> Failure {
+    /// The plan with the backup has failed. `plan`, which uses the members, stays if the backup is proven not to be theirs.
+    pub fn pass_over(
+        &self,
+        plan: &mut Plan,
+        mut failure: Failure,
+        refusal: Option<&Refusal>,
+    ) -> Result<(), Failure> {
+        // The operator gave no `--snapshot`, so advice about that does not apply.
         failure.hints.retain(|hint| !hint.contains("--snapshot"));
+        let find =
+            |rule| refusal.and_then(|refusal| refusal.list_reasons().find(|reason| reason.rule == rule));
+        let replace =
+            format!("`--snapshot {} --replace-data`", shell_join(&[self.place.display().to_string()]));
+        if let Some(other) = find(RefusalRule::OtherLineage)
+            && let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss
+        {
+            entries.push(format!(
+                "{}. It is not used, because {}. To restore it anyway, add {replace}.",
+                self.comparison, other.why
+            ));
+            return Ok(());
+        }
+        if find(RefusalRule::UnprovenLineage).is_some() {
+            failure =
+                failure.hint(format!("to replace the data of the members by the repository, add {replace}"));
+        }
         let message =
             format!("the repository is newer than every disk ({}), but {}", self.comparison, failure.message);
-        Failure { message, kind: FailureKind::Refused, ..failure }.hint(IGNORE_HINT)
+        Err(Failure { message, kind: FailureKind::Refused, ..failure }.hint(IGNORE_HINT))
     }
 }

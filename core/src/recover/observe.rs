@@ -92,7 +92,7 @@ pub(super) async fn complete_situation(
     run_dirs: &RunDirs,
     here: &Surroundings<'_>,
 ) -> Result<Situation, Failure> {
-    let SeenCluster { now, facts, sites, copies } = seen;
+    let SeenCluster { now, facts, mut sites, copies } = seen;
     let members = &facts.common.members;
     let run_id = new_run_id(now)?;
     let run_dir = run_dirs.run_dir(&run_id);
@@ -107,6 +107,9 @@ pub(super) async fn complete_situation(
             other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
+            if operator.snapshot.is_some() && !operator.replaces_data && may_need_recovery(&facts) {
+                gather::read_consul_landmarks(hosts, &mut sites).await;
+            }
             lock_use =
                 Consul::open(target.clone())?.fetch_lock_use(&facts, Deadline::after(QUERY_TIMEOUT)).await;
         }

@@ -11,7 +11,7 @@ mod installed;
 mod zookeeper_files;
 mod server;
 
-pub use consul::read_consul_members;
+pub use consul::{read_consul_landmarks, read_consul_members};
 pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;

@@ -11,7 +11,7 @@ pub(crate) mod steps;
 
 use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::ZookeeperConfig;
-use crate::facts::{BackendKind, ConsulLogStore, Observed};
+use crate::facts::{BackendKind, ConsulLogStore, KeyWrites, Landmarks, Observed};
 use crate::format::java::jaas::LoginModule;
 use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
@@ -109,6 +109,8 @@ pub struct ConsulSite {
     pub has_last_seen_file: bool,
     /// The time in it.
     pub last_seen: Option<jiff::Timestamp>,
+    /// Of its snapshot, with the writes in its log. Read only where a backup may take the place of its data.
+    pub landmarks: Option<Result<(Landmarks, KeyWrites), String>>,
 }
 
 impl ConsulSite {

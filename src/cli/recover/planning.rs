@@ -69,13 +69,18 @@ pub(super) fn make_plan(
     }
     let replaced = args.replace.iter().map(|new| new.old.clone());
     let dead = args.assume_dead.iter().cloned().chain(replaced).collect();
-    let mut planner = Planner { target: &target, args, purpose, run_dirs: &run_dirs, context, dead };
+    let mut planner =
+        Planner { target: &target, args, purpose, run_dirs: &run_dirs, context, dead, refusal: None };
     let (RecoveryPlan { mut plan, newest_data }, mut fetched) =
         planner.plan_with(args.snapshot.as_deref())?;
     if let Some(newer) = find_newer_backup(&mut plan, newest_data, &target, args, context)? {
-        let planned = planner.plan_with(Some(newer.place));
-        (RecoveryPlan { plan, .. }, fetched) = planned.map_err(|failure| newer.explain_failure(failure))?;
-        newer.describe_use(&mut plan);
+        match planner.plan_with(Some(newer.place)) {
+            Ok(planned) => {
+                (RecoveryPlan { plan, .. }, fetched) = planned;
+                newer.describe_use(&mut plan);
+            }
+            Err(failure) => newer.pass_over(&mut plan, failure, planner.refusal.as_ref())?,
+        }
     }
     let plan = commands::complete_commands_to_add(plan, &target, context);
     Ok(PlannedRecovery { plan, target, fetched })
@@ -89,6 +94,8 @@ struct Planner<'a> {
     context: &'a Context,
     /// Also those that the operator has confirmed at the prompt.
     dead: Vec<String>,
+    /// Why the last plan was refused.
+    refusal: Option<Refusal>,
 }
 
 impl Planner<'_> {
@@ -117,6 +124,7 @@ impl Planner<'_> {
             }
             Err(PlanningError::Failed(failure)) => failure,
             Err(PlanningError::Refused(refusal)) => {
+                self.refusal = Some(refusal.clone());
                 let place = target
                     .snapshots
                     .as_ref()

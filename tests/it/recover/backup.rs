@@ -48,6 +48,8 @@ fn a_snapshot_is_used_when_nothing_else_is_left_and_refused_when_it_must_be(vers
     Ctl::new(&other_user, 0).puts("w/", 30);
     Ctl::new(&other_user, 0).does(&["snapshot", "save", &foreign.display().to_string()]);
     refused(run(&foreign), &["is from cluster", "Use a snapshot of this cluster"]);
+    let foreign = foreign.display().to_string();
+    cluster.run(&["recover", "plan", "--snapshot", &foreign, "--allow-foreign-snapshot"]).exits(0);
 
     let plan = cluster.run(&["recover", "plan", "--snapshot", &path, "-o", "json"]).exits(0).json();
     assert_eq!((plan["loss"]["kind"].as_str(), plan["cluster_id"].as_str()), (Some("at-risk"), Some(&*old)));

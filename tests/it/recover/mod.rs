@@ -21,6 +21,7 @@ mod kinds;
 mod lagging_survivors;
 mod consul_wal;
 mod limits;
+mod lineage;
 mod login;
 mod logs;
 mod markdown;

@@ -1,9 +1,12 @@
 //! A recovery from a snapshot file: for when no disk is left that holds more.
 
+use super::membership::{has_member_id, is_only_remembered};
 use super::survivor::Survivor;
 use super::{Refusal, RefusalRule, Situation};
-use crate::facts::CommonFacts;
-use crate::offline::{EtcdFiles, EtcdFilesKind, EtcdStoredMember};
+use crate::facts::{CommonFacts, KeyWrites};
+use crate::offline::{ClusterOrigin, EtcdFiles, EtcdFilesKind, EtcdStoredMember, OriginMatch};
+use crate::recover::backup_ancestry::MemberData;
+use crate::recover::backup_origin::have_other_names;
 use crate::recover::identity;
 use crate::recover::lost_members::ADVISE_TO_REPLACE;
 use crate::recover::packed_backup::PackedBackup;
@@ -17,6 +20,8 @@ pub struct GivenSnapshot {
     /// Hex id of the cluster, as the manifest beside it has it.
     pub cluster_id: Option<String>,
     pub packed: Option<PackedBackup>,
+    /// Those that the members have as their newest.
+    pub old_revisions: KeyWrites,
 }
 
 impl Situation {
@@ -27,6 +32,31 @@ impl Situation {
         };
         let ids = backup.list_possible_ids();
         !ids.contains(id) && self.earlier_runs.list_earlier_ids(id).any(|earlier| ids.contains(earlier))
+    }
+
+    /// Whether the snapshot is of this cluster, from before or after a recovery that left no marker where this machine looks.
+    /// Ids that only this machine remembers count for less than those that a member or a disk has.
+    pub(in crate::recover) fn has_backup_with_other_id(&self, common: &CommonFacts) -> bool {
+        let (Some(backup), Some(origin)) = (&self.backup, &self.backup_origin) else { return false };
+        let mut known = common.members.iter().filter(|own| has_member_id(own)).peekable();
+        let has_other_id = match (&backup.cluster_id, common.cluster_ids.as_slice()) {
+            (Some(saved), [own]) => saved != own,
+            _ => {
+                known.peek().is_some()
+                    && known.all(|own| backup.members().iter().all(|theirs| theirs.id != own.id))
+            }
+        };
+        if !has_other_id {
+            return false;
+        }
+        let own = ClusterOrigin::from_facts(&self.facts, &self.machine);
+        let is_remembered = is_only_remembered(self);
+        let has_other_name = have_other_names(&origin.cluster, &own);
+        match origin.cluster.compare_without_id(&own) {
+            OriginMatch::Same => is_remembered || !has_other_name,
+            OriginMatch::Unknown(_) => is_remembered && !has_other_name && backup.has_peers_of(common),
+            OriginMatch::Different(_) => false,
+        }
     }
 }
 
@@ -39,6 +69,13 @@ impl GivenSnapshot {
             .map(|id| format!("{:x}", identity::derive_cluster_id(&[id])))
             .chain(self.find_cluster_id())
             .collect()
+    }
+
+    /// Whether most of its members had peer URLs of this cluster.
+    fn has_peers_of(&self, common: &CommonFacts) -> bool {
+        let is_here =
+            |theirs: &&EtcdStoredMember| common.members.iter().any(|own| own.peer_urls == theirs.peer_urls);
+        2 * self.members().iter().filter(is_here).count() > self.members().len()
     }
 
     /// Who was in the cluster.
@@ -67,25 +104,32 @@ impl GivenSnapshot {
         common: &CommonFacts,
         survivors: &[Survivor<'_>],
     ) -> Result<(), Refusal> {
-        // Revisions of two clusters cannot be compared.
+        let applied = self.copy.database.as_ref().and_then(|database| database.consistent_index);
+        let revision = self.copy.database.as_ref().map_or(0, |database| database.revision).cast_unsigned();
         let may_be_foreign = situation.backup_origin.as_ref().is_some_and(|origin| origin.may_be_foreign);
-        if !(may_be_foreign && situation.replaces_data || situation.has_backup_from_before_recovery()) {
-            self.check_cluster(situation, common)?;
+        let is_recovered =
+            situation.has_backup_from_before_recovery() || situation.has_backup_with_other_id(common);
+        let by_ids = self.check_cluster(situation, common);
+        let has_same_log = by_ids.is_ok();
+        if !may_be_foreign && !is_recovered {
+            by_ids?;
         }
         if situation.replaces_data {
             return Ok(());
         }
-        let applied = self.copy.database.as_ref().and_then(|database| database.consistent_index);
-        let revision = self.copy.database.as_ref().map_or(0, |database| database.revision).cast_unsigned();
         // A rebuilt snapshot keeps the index of the full one that it began with.
         let is_behind =
             |survivor: &Survivor<'_>| survivor.highest_revision().is_some_and(|highest| highest < revision);
-        match (survivors.first(), applied) {
-            _ if survivors.iter().all(is_behind) => Ok(()),
-            (Some(survivor), Some(index)) if survivor.last_entry().is_some_and(|last| last.index < index) => {
-                Ok(())
+        let has_lower_index = |survivor: &Survivor<'_>| {
+            let is_lower = survivor.last_entry().zip(applied).is_some_and(|(last, index)| last.index < index);
+            has_same_log && is_lower && survivor.revision() <= revision
+        };
+        match survivors.first() {
+            None => Ok(()),
+            Some(survivor) if survivors.iter().all(is_behind) || has_lower_index(survivor) => {
+                situation.check_backup_continues(&survivors.iter().map(describe_data).collect::<Vec<_>>())
             }
-            (Some(survivor), _) => Err(Refusal::new(
+            Some(survivor) => Err(Refusal::new(
                 RefusalRule::OlderSnapshot,
                 format!(
                     "{} is left, and has {}; the snapshot ends at index {}, revision {}",
@@ -103,7 +147,6 @@ impl GivenSnapshot {
                     false => format!("Omit --snapshot: the member that is left has newer data. {ADVISE_TO_REPLACE}"),
                 },
             )),
-            (None, _) => Ok(()),
         }
     }
 
@@ -169,12 +212,7 @@ impl GivenSnapshot {
             Err(Refusal::new(
                 RefusalRule::OtherCluster,
                 format!("{} is from cluster {id}, but {} {is}", self.path.display(), situation.cluster),
-                match situation.replaces_data {
-                    true => {
-                        "Use a snapshot of this cluster. If you want the data of the other one, add --allow-foreign-snapshot."
-                    }
-                    false => "Use a snapshot of this cluster.",
-                },
+                "Use a snapshot of this cluster. If you want the data of the other one, add --allow-foreign-snapshot.",
             ))
         };
         let theirs = self.find_cluster_id().unwrap_or_default();
@@ -193,4 +231,9 @@ impl GivenSnapshot {
         }
         Ok(())
     }
+}
+
+fn describe_data<'a>(survivor: &Survivor<'a>) -> MemberData<'a> {
+    let has_unapplied_writes = survivor.unapplied_entries().any(|entry| !entry.keys.is_empty());
+    MemberData::from_etcd(survivor.member.label(), survivor.copy, has_unapplied_writes)
 }

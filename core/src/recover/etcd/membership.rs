@@ -14,12 +14,16 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     if let Some((cluster, _)) = &latest {
         common.cluster_ids = vec![cluster.clone()];
     }
+    // A recovery elsewhere has outdated what this machine remembers, or the backup: either way, only the backup is left.
+    let is_outdated = is_only_remembered(situation) && situation.has_backup_with_other_id(&common);
     if let Some((_, copy)) = latest.filter(|(_, copy)| !copy.membership.members.is_empty()) {
         common.members =
             copy.membership.members.iter().map(|known| member_from_copy(known, situation)).collect();
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         common.membership = Observed::Known(MembershipSource::Declared);
-    } else if let (Some(backup), false) = (&situation.backup, common.members.iter().any(has_member_id)) {
+    } else if let Some(backup) = &situation.backup
+        && (is_outdated || !common.members.iter().any(has_member_id))
+    {
         common.members = backup.members().iter().map(|known| member_from_copy(known, situation)).collect();
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         common.membership = Observed::Known(MembershipSource::Declared);
@@ -45,8 +49,13 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     common
 }
 
+/// Whether neither a member nor a disk says which cluster this is.
+pub(super) fn is_only_remembered(situation: &Situation) -> bool {
+    situation.facts.common.reachable_members().next().is_none() && find_latest_copy(situation).is_none()
+}
+
 /// Whether a cluster told it once: what is only declared has none.
-fn has_member_id(member: &Member) -> bool {
+pub(super) fn has_member_id(member: &Member) -> bool {
     u64::from_str_radix(&member.id, 16).is_ok()
 }
 

@@ -18,11 +18,19 @@ const CLOCK_DIFFERENCE: SignedDuration = SignedDuration::from_secs(60);
 
 /// Whether the backup has every write that a member has, and more. Numbers of another cluster prove nothing.
 pub(super) fn is_backup_newest(situation: &Situation) -> bool {
-    let end = situation.files_backup.as_ref().and_then(GivenBackup::find_end);
     let is_own = situation.backup_origin.as_ref().is_some_and(|origin| situation.is_own_backup(origin));
-    is_own
-        && !has_later_write(situation)
-        && situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
+    is_own && !has_later_write(situation) && goes_further(situation) && check_lineage(situation).is_ok()
+}
+
+fn goes_further(situation: &Situation) -> bool {
+    let end = situation.files_backup.as_ref().and_then(GivenBackup::find_end);
+    situation.find_newest_data().zip(end).is_some_and(|(newest, end)| newest < end)
+}
+
+fn check_lineage(situation: &Situation) -> Result<(), Refusal> {
+    let left = situation.facts.common.reachable_members();
+    situation
+        .check_backup_continues(&left.map(|member| situation.find_member_data(member)).collect::<Vec<_>>())
 }
 
 /// An ensemble that has begun again gives the same zxids a second time.
@@ -38,6 +46,9 @@ fn has_later_write(situation: &Situation) -> bool {
 /// Refuses a backup where there is newer data, or where too few servers can start.
 pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
     let situation = chosen.situation;
+    if !situation.replaces_data && goes_further(situation) {
+        check_lineage(situation)?;
+    }
     if let Some(left) = chosen.survivors.first() {
         if is_backup_newest(situation) {
             let why =

@@ -2,13 +2,16 @@
 
 use super::{HOST_TIMEOUT, Hosts, find_on_path, read_trusted_version, read_version};
 use crate::backend::membership::ListedMembers;
-use crate::facts::ListedMember;
+use crate::facts::{KeyWrites, Landmarks, ListedMember};
+use crate::files::FileSource;
 use crate::format::consul::{
-    LAST_SEEN_FILE, META_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_servers,
+    LAST_SEEN_FILE, META_FILE, STATE_FILE, SnapshotMeta, parse_last_seen, parse_meta, read_log_keys,
+    read_log_servers, read_snapshot_files,
 };
+use crate::format::landmarks::LandmarkSampler;
 use crate::host::Host;
 use crate::plan::consul_log::open_consul_log;
-use crate::plan::server_logs::find_consul_snapshot;
+use crate::plan::server_logs::{fetch_copy, find_consul_snapshot};
 use crate::site::{KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
 use crate::transport::Deadline;
@@ -91,4 +94,33 @@ async fn read_stored_members(hosts: &Hosts, site: &Site) -> Option<ListedMembers
         )
     });
     Some(members.collect())
+}
+
+/// Of each server that runs. They are read from its files: after a restart, a server sends no snapshot without a leader.
+pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, Site>) {
+    for site in sites.values_mut().filter(|site| site.running.known() == Some(&true)) {
+        site.consul.landmarks = Some(read_stored_landmarks(hosts, site).await);
+    }
+}
+
+async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), String> {
+    let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
+    let raft_dir = site.data_part();
+    let mut state = LandmarkSampler::default().into_landmarks(0);
+    if let Some((_, dir)) = find_consul_snapshot(host.as_ref(), &raft_dir).await? {
+        let meta = host.read_file(&dir.join(META_FILE), SETTINGS_LIMIT, Deadline::after(HOST_TIMEOUT)).await;
+        let meta = meta.map_err(|error| error.to_string())?;
+        let source = match host.is_local() {
+            true => FileSource::open(&dir.join(STATE_FILE)),
+            false => FileSource::from_open_file(fetch_copy(host.as_ref(), &dir.join(STATE_FILE)).await?),
+        };
+        let snapshot = read_snapshot_files(Some(&meta), &source.map_err(|error| error.to_string())?, None);
+        if let Some(damage) = snapshot.damages.first.first() {
+            return Err(format!("its snapshot is damaged: {damage}"));
+        }
+        state = snapshot.facts.landmarks;
+    }
+    let files = open_consul_log(host.as_ref(), &raft_dir).await?;
+    let log = read_log_keys(&files.open_store().map_err(|damage| damage.to_string())?, state.position)?;
+    Ok((state, log))
 }

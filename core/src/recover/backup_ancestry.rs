@@ -1,0 +1,94 @@
+//! A backup takes the place of a member's data only if it continues that data. A higher position does not show it: a cluster
+//! that was wiped counts from the beginning, and can have the same ids as before.
+
+use super::situation::Situation;
+use crate::facts::{EtcdFiles, FileFacts, KeyWrites, Landmarks, Member};
+use crate::offline::{Ancestry, judge_ancestry};
+use crate::plan::refusal::{Refusal, RefusalRule};
+
+const ADVICE: &str = "To continue with the data of the members, leave out --snapshot. To replace it by the backup, add \
+                      --replace-data: the present data is kept aside.";
+
+/// What a member has.
+pub(super) struct MemberData<'a> {
+    pub(super) name: String,
+    /// With the writes in its log after them. The error is a phrase.
+    pub(super) landmarks: Result<(&'a Landmarks, KeyWrites), String>,
+}
+
+impl<'a> MemberData<'a> {
+    /// `has_unapplied_writes`: whether its log has keys that its database lacks.
+    pub(super) fn from_etcd(name: String, copy: Option<&'a EtcdFiles>, has_unapplied_writes: bool) -> Self {
+        let whole = copy.filter(|copy| copy.has_readable_database());
+        let database =
+            whole.and_then(|copy| copy.database.as_ref()).filter(|database| database.is_complete("key"));
+        let log = KeyWrites { has_data: has_unapplied_writes, ..KeyWrites::default() };
+        let landmarks = database.map(|database| (&database.landmarks, log));
+        MemberData { name, landmarks: landmarks.ok_or_else(|| "its database was not read".to_owned()) }
+    }
+}
+
+impl Situation {
+    /// Of a server of ZooKeeper or Consul.
+    pub(super) fn find_member_data(&self, member: &Member) -> MemberData<'_> {
+        let of_consul = self.sites.get(&member.name).and_then(|site| site.consul.landmarks.as_ref());
+        let landmarks = match (self.server_files.get(&member.name), of_consul) {
+            (Some(files), _) => match files.known() {
+                Some(files) if files.find_harmful_damage().is_some() => {
+                    Err("its files are damaged".to_owned())
+                }
+                Some(files) => Ok((&files.landmarks, KeyWrites::default())),
+                None => Err(files.reason().unwrap_or_default().to_owned()),
+            },
+            (None, Some(read)) => {
+                read.as_ref().map(|(state, log)| (state, log.clone())).map_err(String::clone)
+            }
+            (None, None) => Err(self.explain_no_site(&member.name)),
+        };
+        MemberData { name: member.label(), landmarks }
+    }
+
+    fn find_backup_landmarks(&self) -> Option<&Landmarks> {
+        match (&self.backup, self.files_backup.as_ref().map(|backup| &backup.files)) {
+            (Some(given), _) => Some(&given.copy.database.as_ref()?.landmarks),
+            (None, Some(FileFacts::Zookeeper(files))) => Some(&files.landmarks),
+            (None, Some(FileFacts::Consul(files))) => Some(&files.snapshot.as_ref()?.landmarks),
+            (None, Some(FileFacts::Etcd(_)) | None) => None,
+        }
+    }
+
+    /// For a backup with a higher position than all these members.
+    pub(super) fn check_backup_continues(&self, members: &[MemberData<'_>]) -> Result<(), Refusal> {
+        let refusals = members.iter().filter_map(|member| self.check_ancestor(member).err());
+        // What is proven comes first.
+        refusals.min_by_key(|refusal| refusal.rule != RefusalRule::OtherLineage).map_or(Ok(()), Err)
+    }
+
+    fn check_ancestor(&self, member: &MemberData<'_>) -> Result<(), Refusal> {
+        let name = &member.name;
+        let refuse_unproven = |why: &str| {
+            let why = format!("it is not proven that the backup continues the data of {name}: {why}");
+            Refusal::new(RefusalRule::UnprovenLineage, why, ADVICE)
+        };
+        let (state, log) = member.landmarks.as_ref().map_err(|why| refuse_unproven(why))?;
+        let backup =
+            self.find_backup_landmarks().ok_or_else(|| refuse_unproven("the backup was not read"))?;
+        let no_revisions = KeyWrites::default();
+        let old_revisions = self.backup.as_ref().map_or(&no_revisions, |given| &given.old_revisions);
+        match judge_ancestry((*state, log), (backup, old_revisions)) {
+            Ancestry::Ancestor => Ok(()),
+            Ancestry::Unknown => Err(refuse_unproven("they have too few keys in common")),
+            Ancestry::Forked => {
+                Err(refuse_unproven("they have a common past, but their later writes differ"))
+            }
+            Ancestry::Unrelated => Err(Refusal::new(
+                RefusalRule::OtherLineage,
+                format!(
+                    "the backup does not continue the data of {name}: they have different writes at the same positions, as \
+                     after a wipe"
+                ),
+                ADVICE,
+            )),
+        }
+    }
+}
