@@ -11,7 +11,7 @@ use crate::format::changes::ChangeKind;
 use crate::format::etcd::{AppendedRows, SnapshotDigest, compute_hash_kv};
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::offline::{SnapshotContent, hash_listing, verify_open_snapshot};
-use crate::snapshot::describe_files;
+use crate::snapshot::{compact_in_place, describe_files};
 use sha2::Digest;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Seek, SeekFrom, Write};
@@ -107,6 +107,11 @@ impl Rebuild<'_> {
         let (metas, length) = at_moment.unwrap_or(all);
         file.write_all_at(&metas, 0)?;
         file.set_len(length)?;
+        let compacted = added.compacted.map(|revision| revision.min(added.position));
+        let (file, length) = match compacted.filter(|revision| *revision > base.compacted.unwrap_or(0)) {
+            Some(revision) => compact_in_place(path, revision)?,
+            None => (file, length),
+        };
         let content = seal_database(&file, length)?;
         match content.revision == added.position {
             true => Ok((added, content)),

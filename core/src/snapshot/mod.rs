@@ -2,6 +2,7 @@
 
 pub mod backups;
 mod clear_text;
+mod compact;
 mod compare;
 mod descent;
 mod error;
@@ -23,6 +24,7 @@ mod temporary;
 mod trim_log;
 
 pub use clear_text::ClearTextDir;
+pub(crate) use compact::compact_in_place;
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys, count_keys,

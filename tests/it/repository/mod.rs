@@ -1,5 +1,6 @@
 //! Backups in a real S3 server on loopback, with static keys, encrypted to a key of the real `age-keygen`.
 
+mod compacted;
 mod etcd_moments;
 mod holes;
 mod other_moments;

@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 const ELEMENT_BYTES: usize = 16;
+const META_PAGES: u64 = 2;
+/// A leaf with so many records is written, however much of its last page is empty.
+const MAX_RECORDS_TO_FILL: usize = 8;
 
 #[derive(Debug, thiserror::Error)]
 pub enum AppendError {
@@ -113,6 +116,17 @@ impl<W: Write> GrowingDatabase<W> {
         })
     }
 
+    /// A new file with the same top-level buckets, each of which must be set. `output` is at its first byte.
+    pub fn begin_copy(database: &Database<'_>, output: W) -> Result<GrowingDatabase<W>, AppendError> {
+        let mut copy = GrowingDatabase { next_page: META_PAGES, ..GrowingDatabase::new(database, output)? };
+        copy.output.write_all(&vec![0; META_PAGES as usize * copy.page_size])?;
+        Ok(copy)
+    }
+
+    pub fn list_buckets(&self) -> Vec<Vec<u8>> {
+        self.buckets.keys().cloned().collect()
+    }
+
     /// Keys must ascend.
     pub fn add_record(&mut self, tree: &mut TreeBuilder, key: &[u8], value: &[u8]) -> io::Result<()> {
         self.add_element(tree, 0, Element { flags: 0, key: key.to_vec(), value: value.to_vec() })
@@ -147,10 +161,16 @@ impl<W: Write> GrowingDatabase<W> {
             tree.levels.push(Default::default());
         }
         let (elements, bytes) = &mut tree.levels[level];
+        let before = PAGE_HEADER_BYTES + *bytes;
         *bytes += element.count_bytes();
         elements.push(element);
         let least = if level == 0 { 1 } else { 2 };
         if PAGE_HEADER_BYTES + *bytes <= self.page_size || elements.len() < 2 * least {
+            return Ok(());
+        }
+        // The quota of etcd counts pages: alone on a leaf, a record of 4.1 KiB would take 8.
+        let unused = before.next_multiple_of(self.page_size) - before;
+        if level == 0 && unused > before / 4 && elements.len() <= MAX_RECORDS_TO_FILL {
             return Ok(());
         }
         let full: Vec<Element> = elements.drain(..elements.len() - least).collect();

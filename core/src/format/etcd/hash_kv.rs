@@ -61,14 +61,18 @@ pub fn compute_hash_kv(database: &Database<'_>, revision: i64, compacted: i64) -
 
 /// Which rows up to the compaction stay: by their place among those rows.
 #[derive(Default)]
-struct KeptRows {
+pub(super) struct KeptRows {
     dropped: Vec<u64>,
     /// Whether any key is alive at the revision. When none is, a server hashes all rows.
     any: bool,
 }
 
 impl KeptRows {
-    fn find_kept_rows(database: &Database<'_>, revision: i64, compacted: i64) -> Result<KeptRows, Damage> {
+    pub(super) fn find_kept_rows(
+        database: &Database<'_>,
+        revision: i64,
+        compacted: i64,
+    ) -> Result<KeptRows, Damage> {
         let mut keep = KeptRows::default();
         let mut newest: NewestRows<NewestRow> = NewestRows::for_file(database.used_bytes());
         let mut alive = 0i64;
@@ -120,7 +124,7 @@ impl KeptRows {
         }
     }
 
-    fn is_kept(&self, at: usize) -> bool {
+    pub(super) fn is_kept(&self, at: usize) -> bool {
         self.dropped.get(at / 64).is_none_or(|word| word >> (at % 64) & 1 == 0)
     }
 }

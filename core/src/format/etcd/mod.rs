@@ -11,6 +11,7 @@ mod digest;
 mod summary;
 mod hash_kv;
 mod landmarks;
+mod compaction;
 pub mod wal;
 mod snap;
 mod consistency;
@@ -20,6 +21,7 @@ pub use buckets::{
     AlarmRecord, AuthRecords, ConfState, DowngradeRecord, LeaseRecord, MemberRecord, MetaRecords,
     RolePermission, SystemRecords, UserRecord,
 };
+pub use compaction::write_compacted_database;
 pub use consistency::{Discrepancy, find_discrepancies};
 pub use digest::{SnapshotDigest, find_appended_bytes, has_digest, read_digest};
 pub use hash_kv::{HashKv, compute_hash_kv};

@@ -20,6 +20,6 @@ pub fn raise_revision<'s>(database: &Database<'s>, bump: u64) -> Result<EditedDa
     Ok(edited)
 }
 
-fn encode_main_revision(main: i64) -> Vec<u8> {
+pub(super) fn encode_main_revision(main: i64) -> Vec<u8> {
     [&main.to_be_bytes()[..], b"_", &[0; 8]].concat()
 }

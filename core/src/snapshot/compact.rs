@@ -1,0 +1,33 @@
+//! Compacts a private copy of an etcd database.
+
+use crate::failure::Failure;
+use crate::files::FileSource;
+use crate::format::bbolt::Database;
+use crate::format::etcd::write_compacted_database;
+use std::fs::File;
+use std::io::BufWriter;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::Path;
+
+const BUFFER_BYTES: usize = 1 << 20;
+
+/// Returns the file that is then at `path`, and its length. It has no digest.
+pub(crate) fn compact_in_place(path: &Path, revision: i64) -> Result<(File, u64), Failure> {
+    let mut copy = path.as_os_str().to_owned();
+    copy.push(".compacted");
+    let compacted = write_compacted_file(path, Path::new(&copy), revision)?;
+    std::fs::rename(copy, path)?;
+    Ok(compacted)
+}
+
+fn write_compacted_file(from: &Path, to: &Path, revision: i64) -> Result<(File, u64), Failure> {
+    let failed = |why: String| Failure::failed(format!("cannot compact {}: {why}", from.display()));
+    let source = FileSource::open(from)?;
+    let database = Database::open(&source).map_err(|damage| failed(damage.to_string()))?;
+    let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(to)?;
+    let output = BufWriter::with_capacity(BUFFER_BYTES, &file);
+    let (metas, length) =
+        write_compacted_database(&database, revision, output).map_err(|error| failed(error.to_string()))?;
+    file.write_all_at(&metas, 0)?;
+    Ok((file, length))
+}
