@@ -1,15 +1,15 @@
 //! Finds writes of clients in the logs of ZooKeeper and Consul servers.
 
 use super::consul_log::{find_log_store, read_consul_log};
+use super::own_keys::is_own_key;
 use super::position::parse_log_name;
 use super::prelude::*;
 use super::server_logs::{find_consul_snapshot, list_names, open_host_file};
 use super::{MemberDirs, Position, RecoveryStart};
-use crate::backend::LOCK_EPOCH_KEY;
 use crate::facts::BackendKind;
 use crate::format::consul::ConsulWrite;
 use crate::format::source::printable_key;
-use crate::format::zookeeper::{FileName, LogReader, LogRecord, TxnKind};
+use crate::format::zookeeper::{FileName, LogReader, LogRecord, TxnKind, TxnOperation};
 
 const LOG_IS_INCOMPLETE: &str =
     "clients may have written: the logs no longer contain everything since the recovery";
@@ -64,7 +64,10 @@ impl WriteSearch<'_> {
 
     fn describe_consul_write(&self, write: ConsulWrite) -> Option<String> {
         match write {
-            ConsulWrite::Key(key) => describe_written_key(&key, self.driver),
+            ConsulWrite::Keys(keys) => {
+                let theirs = keys.iter().find(|key| !is_own_key(BackendKind::Consul, key.as_bytes()));
+                theirs.map(|key| format!("a client has written {key}"))
+            }
             ConsulWrite::Node { name, .. } if self.members.contains(&name) => None,
             ConsulWrite::Node { name, .. } => Some(format!("the node {name} was changed in the catalog")),
             ConsulWrite::Other(kind) => Some(format!("a client may have written ({kind})")),
@@ -83,7 +86,7 @@ impl WriteSearch<'_> {
                 while let Some(record) = reader.next_record() {
                     let record = record.map_err(|damage| format!("{}, {damage}", path.display()))?;
                     if record.header.zxid.0 > self.start.source.to_zxid()
-                        && let Some(write) = describe_zookeeper_write(&record, self.driver)
+                        && let Some(write) = describe_zookeeper_write(&record)
                     {
                         return Ok(Some(write));
                     }
@@ -121,19 +124,19 @@ impl WriteSearch<'_> {
     }
 }
 
-fn describe_zookeeper_write(record: &LogRecord, driver: &LiveDriver) -> Option<String> {
+fn describe_zookeeper_write(record: &LogRecord) -> Option<String> {
     let Some(txn) = &record.txn else { return Some("a client has written a large value".to_owned()) };
-    match txn.operation.kind {
-        TxnKind::CreateSession | TxnKind::CloseSession | TxnKind::DeleteContainer | TxnKind::Error => None,
-        kind if txn.operation.path.is_empty() => Some(format!("a client has written ({})", kind.name())),
-        _ => describe_written_key(&printable_key(&txn.operation.path), driver),
-    }
+    describe_zookeeper_operation(&txn.operation)
 }
 
-/// `None` for the keys that a recovery writes.
-fn describe_written_key(key: &str, driver: &LiveDriver) -> Option<String> {
-    let is_probe = driver.backend().commit_probe().is_some_and(|probe| key.starts_with(probe.key_prefix()));
-    let relative = key.trim_start_matches('/');
-    let is_epoch = relative == LOCK_EPOCH_KEY || LOCK_EPOCH_KEY.split('/').next() == Some(relative);
-    (!is_probe && !is_epoch).then(|| format!("a client has written {key}"))
+fn describe_zookeeper_operation(operation: &TxnOperation) -> Option<String> {
+    match operation.kind {
+        TxnKind::CreateSession | TxnKind::CloseSession | TxnKind::DeleteContainer | TxnKind::Error => None,
+        TxnKind::Multi if operation.more_parts == 0 => {
+            operation.parts.iter().find_map(describe_zookeeper_operation)
+        }
+        kind if operation.path.is_empty() => Some(format!("a client has written ({})", kind.name())),
+        _ if is_own_key(BackendKind::Zookeeper, &operation.path) => None,
+        _ => Some(format!("a client has written {}", printable_key(&operation.path))),
+    }
 }

@@ -4,6 +4,7 @@
 //! knows the system: that is in the variants `Etcd(…)` of conditions and operations.
 
 mod client_writes;
+pub(crate) mod own_keys;
 pub(crate) mod condition;
 mod container_ref;
 mod copies;

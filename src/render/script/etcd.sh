@@ -183,7 +183,24 @@ only_our_writes() {
     if [ -f "$9" ]; then ours=$((ours + $(sed -n 's/.*"writes":\([0-9]*\).*/\1/p' "$9"))); fi
     case $3 in /*) began=$(revision_of "$3") || { unknown "$3 cannot be read" || return; } ;; *) began=$3 ;; esac
     written=$((now - began - $4 - ours))
+    [ "$written" -le 0 ] || written=$((written - $(count_own_revisions "$1" "$((began + $4 + 1))" "$now")))
     [ "$written" -eq 0 ] || unmet "the new cluster acknowledged $written writes of clients: a rollback would lose them"
+}
+
+# Revisions that only write keys of a shipper, of a restart or of a probe, or delete those again. A watch has no end: what
+# it has not sent in time is not counted. The deletion of a lock from the snapshot is in the record of the locks.
+count_own_revisions() { # $1 client URL, $2 first and $3 last revision
+    timeout 3 "$ETCDCTL" --endpoints="$1" watch --prefix '' --rev="$2" -w fields 2>/dev/null </dev/null 9>&- |
+        awk -v last="$3" '
+            $1 == "\"Type\"" { type = $3 }
+            $1 == "\"Key\"" { key = $0; sub(/^"Key" : /, "", key) }
+            $1 == "\"ModRevision\"" && $3 + 0 <= last + 0 {
+                named = key ~ /^"snapshot-follow-[0-9a-f]+\// && index(key, "/") == 26
+                if (type == "PUT" && (named || key ~ /^"quorate\.(upkeep"$|probe\/)/)) own[key] = 1
+                seen[$3] = 1
+                if (!(key in own)) theirs[$3] = 1
+            }
+            END { for (revision in seen) if (!(revision in theirs)) count++; print count + 0 }'
 }
 
 # A server acknowledges nothing that is not in its log, and no shell can read one: only one to which nothing was added

@@ -36,6 +36,7 @@ mod lone_survivor;
 mod older_database;
 pub(crate) mod oracle;
 mod other_operator;
+mod own_keys;
 mod packed;
 mod present_data;
 mod reach;

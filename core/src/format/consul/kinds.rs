@@ -6,6 +6,7 @@ pub(super) const REGISTER: u8 = 0;
 pub(super) const DEREGISTER: u8 = 1;
 /// Keys and their values.
 pub(super) const KEY_VALUE: u8 = 2;
+pub(super) const TRANSACTION: u8 = 8;
 /// Tokens as they were before 1.4: the id is the secret.
 pub(super) const LEGACY_ACL: u8 = 4;
 pub(super) const INTENTION: u8 = 12;
@@ -35,7 +36,7 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
         5 => "Tombstone",
         6 => "CoordinateBatchUpdate",
         7 => "PreparedQuery",
-        8 => "Txn",
+        TRANSACTION => "Txn",
         9 => "Autopilot",
         10 => "Area",
         11 => "ACLBootstrap",

@@ -1,6 +1,8 @@
 //! What a recovery asks of a log store: which servers the cluster has, and whether a client has written.
 
-use super::kinds::{CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, is_housekeeping, kind_label};
+use super::kinds::{
+    CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, TRANSACTION, is_housekeeping, kind_label,
+};
 use super::log_entries::{StoredEntry, parse_change};
 use super::log_store::{LogStore, read_log_entries};
 use super::msgpack::{MsgpackError, MsgpackReader};
@@ -18,12 +20,10 @@ const MAX_SERVERS: usize = 256;
 /// An entry that may come from a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConsulWrite {
-    Key(String),
+    /// Several for a transaction.
+    Keys(Vec<String>),
     /// A node in the catalog, with at most the service and the check that a leader gives to servers.
-    Node {
-        name: String,
-        id: String,
-    },
+    Node { name: String, id: String },
     /// Its type, or what it changes.
     Other(String),
 }
@@ -78,7 +78,8 @@ pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
     let known = match kind {
         _ if entry.chunk => Some(ConsulWrite::Other("a large value".to_owned())),
         _ if is_housekeeping(kind) => return None,
-        KEY_VALUE => parse_change(request).map(|(_, key)| ConsulWrite::Key(key)),
+        KEY_VALUE => parse_change(request).map(|(_, key)| ConsulWrite::Keys(vec![key])),
+        TRANSACTION => parse_transaction(request).ok().flatten(),
         // For each certificate that the built-in CA signs, and when a leader has migrated the intentions.
         CA_ROOT if has_operation(request, "increment-provider-serial") => return None,
         INTENTION if has_operation(request, "delete-all") => return None,
@@ -90,6 +91,38 @@ pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
 
 fn has_operation(mut request: &[u8], wanted: &str) -> bool {
     read_field(&mut MsgpackReader::new(&mut request), b"Op").is_ok_and(|operation| operation == wanted)
+}
+
+/// `None` if it has anything but operations on keys.
+fn parse_transaction(mut request: &[u8]) -> Result<Option<ConsulWrite>, MsgpackError> {
+    let mut keys = Vec::new();
+    MsgpackReader::new(&mut request).read_map(&mut |reader, field| {
+        if field == b"Ops" {
+            reader.read_array(&mut |reader| read_operation(reader, &mut keys))?;
+        }
+        Ok(field == b"Ops")
+    })?;
+    let keys: Option<Vec<String>> = keys.into_iter().collect();
+    Ok(keys.filter(|keys| !keys.is_empty()).map(ConsulWrite::Keys))
+}
+
+/// Adds its key, or `None`. An operation has a field for each kind, and all but one are nil.
+fn read_operation(
+    reader: &mut MsgpackReader<'_>,
+    keys: &mut Vec<Option<String>>,
+) -> Result<(), MsgpackError> {
+    let read = reader.read_map(&mut |reader, kind| {
+        let mut key = None;
+        let fields = reader.read_map(&mut |reader, field| {
+            if field == b"DirEnt" {
+                key = Some(read_field(reader, b"Key")?);
+            }
+            Ok(field == b"DirEnt")
+        })?;
+        keys.extend(fields.map(|_| key.filter(|_| kind == b"KV")));
+        Ok(true)
+    });
+    read.map(drop)
 }
 
 fn parse_node(mut request: &[u8]) -> Result<ConsulWrite, MsgpackError> {

@@ -1,7 +1,7 @@
 //! Whether clients have written to the new cluster: its first member is asked, and where it does not answer, its log is.
 //! What no log holds was never acknowledged.
 
-use crate::facts::EtcdStatus;
+use crate::facts::{BackendKind, EtcdStatus};
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
 use crate::format::etcd::summarize_database;
@@ -9,6 +9,7 @@ use crate::format::etcd::wal::{
     ConfChangeKind, EntryOperation, LogReplay, LogSegment, WalEnding, parse_segment_name, scan_segments,
 };
 use crate::host::HostError;
+use crate::plan::own_keys::is_own_key;
 use crate::plan::prelude::*;
 use crate::plan::{AnyOperation, EtcdOperation, MemberDirs, MemberOutcome};
 use crate::value::format_count;
@@ -27,7 +28,7 @@ const MAX_RECORD_BYTES: u64 = 64 << 10;
 /// Revision of a cluster to which nothing was ever written.
 const EMPTY_REVISION: u64 = 1;
 
-/// Every write since the restore was made by this run, to its own key.
+/// Every write since the restore was made by quorate, to its own keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OnlyOurWrites {
@@ -175,9 +176,13 @@ impl OnlyOurWrites {
         };
         let ended = read_count(driver, self.locks.as_deref(), "writes").await?.unwrap_or(0);
         let written = revision.cast_signed() - self.read_first_revision(driver).await? - ours - ended;
-        // A lease that runs out raises the revision too. After the read above, the log has all that was acknowledged.
-        if written > 0 && self.check_log_for_writes(driver).await == Ok(CheckResult::Yes) {
-            return Ok(CheckResult::Yes);
+        // A lease that runs out raises the revision too, and so does a shipper. After the read above, the log has all that this
+        // member has applied. It has fewer entries than revisions if the member has got a snapshot from another one.
+        if written > 0
+            && let Ok(Ok(log)) = self.count_log_writes(driver).await
+            && log.entries >= written
+        {
+            return Ok(judge_write_count(log.writes.min(written)));
         }
         Ok(judge_write_count(written))
     }
@@ -199,7 +204,22 @@ impl OnlyOurWrites {
 
     /// By the entries of the server's log.
     async fn check_log_for_writes(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
-        let Some(at) = &self.at else { return Ok(CheckResult::Unknown("it does not answer".into())) };
+        Ok(match self.count_log_writes(driver).await? {
+            Ok(log) if log.writes == 0 && log.other_voters > self.compared_voters.unwrap_or(0) => {
+                CheckResult::Unknown(format!(
+                    "another member has a vote too, and may have acknowledged what the log in {} does not hold: start the server, \
+                     and its revision decides",
+                    log.dir.display()
+                ))
+            }
+            Ok(log) => judge_write_count(log.writes),
+            Err(result) => result,
+        })
+    }
+
+    /// The inner error is what follows from a log that cannot be counted.
+    async fn count_log_writes(&self, driver: &LiveDriver) -> Result<Result<LogCount, CheckResult>, String> {
+        let Some(at) = &self.at else { return Ok(Err(CheckResult::Unknown("it does not answer".into()))) };
         let host = driver.find_host(&at.host)?;
         let wal = at.log_dir();
         let deadline = Deadline::after(QUERY_TIMEOUT);
@@ -208,14 +228,14 @@ impl OnlyOurWrites {
         let (first, (sequence, first_index)) =
             files.next().ok_or_else(|| format!("there is no log in {}", wal.display()))?;
         if sequence != 0 || files.next().is_some() {
-            return Ok(CheckResult::No(format!(
+            return Ok(Err(CheckResult::No(format!(
                 "the log in {} fills more than one file: clients have written, and going back would lose it",
                 wal.display()
-            )));
+            ))));
         }
         let bytes =
             host.read_head(&wal.join(first), LOG_HEAD_BYTES as u64, deadline).await.map_err(error_text)?;
-        Ok(judge_log(&[LogSegment { sequence, first_index, source: &bytes }], bytes.len(), self, &wal))
+        Ok(count_log(&[LogSegment { sequence, first_index, source: &bytes }], bytes.len(), self, &wal))
     }
 }
 
@@ -232,38 +252,71 @@ async fn read_count(driver: &LiveDriver, record: Option<&Path>, of: &str) -> Res
     Ok(found[of].as_i64())
 }
 
+struct LogCount {
+    dir: PathBuf,
+    entries: i64,
+    /// Of clients.
+    writes: i64,
+    other_voters: usize,
+}
+
 /// What a log of one file says; `length` bytes of it are there.
-fn judge_log(segments: &[LogSegment<'_>], length: usize, ask: &OnlyOurWrites, wal: &Path) -> CheckResult {
+fn count_log(
+    segments: &[LogSegment<'_>],
+    length: usize,
+    ask: &OnlyOurWrites,
+    wal: &Path,
+) -> Result<LogCount, CheckResult> {
     let seen = scan_segments(segments);
     let whose = seen.identity.map(|own| format!("{:x}", own.cluster));
     if whose.as_deref() != Some(ask.cluster_id.as_str()) {
         let whose = whose.unwrap_or_else(|| "no".into());
-        return CheckResult::Unknown(format!("the log in {} is of cluster {whose}", wal.display()));
+        return Err(CheckResult::Unknown(format!("the log in {} is of cluster {whose}", wal.display())));
     }
     if length >= LOG_HEAD_BYTES && !matches!(seen.ending, WalEnding::Clean { .. }) {
-        return CheckResult::No(format!(
+        return Err(CheckResult::No(format!(
             "the log in {} is longer than all that this run wrote: clients have written, and going back would lose it",
             wal.display()
-        ));
+        )));
     }
     if let Some(damage) = seen.damages.first.first() {
-        return CheckResult::Unknown(format!("{} is damaged: {}: {}", wal.display(), damage.at, damage.what));
+        return Err(CheckResult::Unknown(format!(
+            "{} is damaged: {}: {}",
+            wal.display(),
+            damage.at,
+            damage.what
+        )));
     }
     let own = seen.identity.map(|own| own.member);
-    let mut written = 0;
-    let mut voters = BTreeSet::new();
-    for entry in LogReplay::new(segments, &seen, None, 0) {
-        written += i64::from(is_client_write(&entry.operation, ask.key.as_bytes()));
-        voters.extend(list_new_voters(&entry.operation).into_iter().filter(|voter| Some(*voter) != own));
+    let operations: Vec<_> = LogReplay::new(segments, &seen, None, 0).map(|entry| entry.operation).collect();
+    let voters: BTreeSet<u64> =
+        operations.iter().flat_map(list_new_voters).filter(|voter| Some(*voter) != own).collect();
+    Ok(LogCount {
+        dir: wal.to_owned(),
+        entries: operations.len() as i64,
+        writes: count_client_writes(&operations, ask.key.as_bytes()),
+        other_voters: voters.len(),
+    })
+}
+
+/// A lease is quorate's if one of its keys is attached to it.
+fn count_client_writes(operations: &[EntryOperation], own: &[u8]) -> i64 {
+    let leases: BTreeSet<i64> = operations.iter().flat_map(list_own_leases).collect();
+    let is_counted = |operation: &&EntryOperation| match operation {
+        EntryOperation::LeaseGrant { id, .. } if leases.contains(id) => false,
+        other => is_client_write(other, own),
+    };
+    operations.iter().filter(is_counted).count() as i64
+}
+
+fn list_own_leases(operation: &EntryOperation) -> Vec<i64> {
+    match operation {
+        EntryOperation::Put { key, lease, .. } if is_own_key(BackendKind::Etcd, key) => vec![*lease],
+        EntryOperation::Txn { success, failure, .. } => {
+            success.iter().chain(failure).flat_map(list_own_leases).collect()
+        }
+        _ => Vec::new(),
     }
-    if written == 0 && voters.len() > ask.compared_voters.unwrap_or(0) {
-        return CheckResult::Unknown(format!(
-            "another member has a vote too, and may have acknowledged what the log in {} does not hold: start the server, \
-             and its revision decides",
-            wal.display()
-        ));
-    }
-    judge_write_count(written)
 }
 
 fn judge_write_count(written: i64) -> CheckResult {
@@ -280,13 +333,14 @@ fn judge_write_count(written: i64) -> CheckResult {
     }
 }
 
-/// Whether another client requested it: not this run with its key, and not the server on its own account, which revokes
+/// Whether another client requested it: not quorate with its keys, and not the server on its own account, which revokes
 /// leases that have run out, compacts, and writes its versions and names.
 fn is_client_write(operation: &EntryOperation, own: &[u8]) -> bool {
     match operation {
-        EntryOperation::Put { key, .. } => key != own,
-        EntryOperation::Delete { key, range_end } => key != own || !range_end.is_empty(),
-        EntryOperation::Txn { .. } => !operation.written_keys().is_empty(),
+        EntryOperation::Put { .. } | EntryOperation::Delete { .. } | EntryOperation::Txn { .. } => {
+            let is_ours = |key: &[u8]| key == own || is_own_key(BackendKind::Etcd, key);
+            operation.written_keys().iter().any(|(key, range_end)| !is_ours(key) || !range_end.is_empty())
+        }
         EntryOperation::LeaseGrant { .. } | EntryOperation::Unknown { .. } => true,
         EntryOperation::Auth { action, .. } => *action != "authenticate",
         EntryOperation::V2 { path, .. } => !path.starts_with("/0/"),
@@ -345,6 +399,21 @@ mod tests {
         ];
         assert!(ours.iter().all(|operation| !is_client_write(operation, own)), "{ours:?}");
         assert!(theirs.iter().all(|operation| is_client_write(operation, own)), "{theirs:?}");
+    }
+
+    #[test]
+    fn the_lock_of_a_job_counts_with_its_lease_and_that_of_a_shipper_does_not() {
+        let take_lock = |name: &str, lease: i64| {
+            let key = format!("{name}/{lease:x}").into_bytes();
+            let put =
+                EntryOperation::Put { key, value: Vec::new(), lease, keeps_value: false, keeps_lease: false };
+            let join = EntryOperation::Txn { compares: Vec::new(), success: vec![put], failure: Vec::new() };
+            vec![EntryOperation::LeaseGrant { id: lease, ttl: 10 }, join]
+        };
+        let mut log = take_lock("snapshot-follow-0a1b2c3d", 1);
+        assert_eq!(count_client_writes(&log, b"r1"), 0);
+        log.extend(take_lock("nightly", 2));
+        assert_eq!(count_client_writes(&log, b"r1"), 2);
     }
 
     #[test]
