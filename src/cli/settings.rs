@@ -8,6 +8,7 @@ mod local;
 mod tunnels;
 
 pub(super) use containers::open_api_server;
+pub(super) use credentials::{read_secret, token_auth};
 
 use super::Context;
 use crate::address::redact_credentials;

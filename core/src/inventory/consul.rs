@@ -27,6 +27,11 @@ pub struct ConsulSetup {
     pub ca_file: Option<PathBuf>,
     /// `raft_logstore.backend`, if it is set.
     pub log_store: Option<ConsulLogStore>,
+    pub has_acls: bool,
+    /// A leader creates this management token if it does not exist.
+    pub initial_token: Option<Secret>,
+    /// Whether another datacenter is the primary one.
+    pub is_secondary: bool,
 }
 
 pub(super) fn is_server(command: &LaunchCommand) -> bool {
@@ -123,9 +128,17 @@ pub(super) async fn describe_server(
 fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
     let value =
         |flag: &str, key: &str| server.command.flag(flag).map(str::to_owned).or_else(|| settings.text(key));
+    let datacenter = value("datacenter", "datacenter").unwrap_or_else(|| "dc1".to_owned()).to_lowercase();
+    let find = |keys: &[&str]| keys.iter().find_map(|key| settings.text(key));
+    let primary = find(&["primary_datacenter", "acl_datacenter"]);
     ConsulSetup {
+        // The second is the older way to turn them on.
+        has_acls: settings.is_true("acl.enabled") || settings.text("acl_datacenter").is_some(),
+        initial_token: find(&["acl.tokens.initial_management", "acl.tokens.master", "acl_master_token"])
+            .map(Secret::new),
+        is_secondary: primary.is_some_and(|primary| primary.to_lowercase() != datacenter),
         bootstraps_alone: bootstraps_alone(&server.command, settings),
-        datacenter: value("datacenter", "datacenter").unwrap_or_else(|| "dc1".to_owned()).to_lowercase(),
+        datacenter,
         node_id: value("node-id", "node_id"),
         gossip_key: value("encrypt", "encrypt").map(Secret::new),
         ca_file: find_tls_file(server, settings, "internal_rpc", "ca_file"),

@@ -16,11 +16,11 @@ const CA_DAYS: u64 = 3650;
 /// Clocks may differ a little.
 const BACKDATE_SECONDS: u64 = 3600;
 
-/// Writes all files into the directory of `paths`. `members`: names and addresses. `extra`: additional DNS names of the
+/// Writes all files into the directory of `paths`. `client`: its common name. `members`: names and addresses. `extra`: additional DNS names of the
 /// members. `days`: validity of the certificates.
 pub(super) fn write_all(
     paths: &TlsPaths,
-    lab: &str,
+    (lab, client): (&str, &str),
     members: &[(String, String)],
     extra: &[&str],
     now: Timestamp,
@@ -44,7 +44,7 @@ pub(super) fn write_all(
         let pair = write_signed(&params, &issuer, &paths.cert_of(name), &paths.key_of(name))?;
         write_pem(&paths.bundle_of(name), &pair)?;
     }
-    let mut client = leaf_params("quorate", Vec::new(), now, days)?;
+    let mut client = leaf_params(client, Vec::new(), now, days)?;
     client.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
     write_signed(&client, &issuer, &paths.cert, &paths.key).map(drop)
 }

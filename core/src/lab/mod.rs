@@ -17,6 +17,7 @@ mod process;
 mod sandbox;
 pub mod servers;
 pub mod state;
+pub(crate) mod trial;
 mod up;
 pub mod zookeeper;
 

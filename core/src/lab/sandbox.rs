@@ -21,6 +21,9 @@ use std::process::Stdio;
 /// First argument of every stage.
 const MARKER: &str = "--lab-sandbox";
 
+/// The id of the parent process, if the server has to end with it.
+pub(super) const OWNER_VARIABLE: &str = "QUORATE_SANDBOX_OWNER";
+
 /// Position of the server's program in the arguments of the first stage.
 const PROGRAM_POSITION: usize = 4;
 

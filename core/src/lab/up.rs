@@ -280,7 +280,14 @@ fn write_certificates(
     private::create_private_dir(&paths.dir).map_err(io_error("cannot create", &paths.dir))?;
     let members: Vec<(String, String)> =
         locations.iter().map(|s| (s.name.clone(), s.address.clone())).collect();
-    certificates::write_all(paths, &lab.name, &members, server.certificate_names(), request.now, tls.days)
+    certificates::write_all(
+        paths,
+        (&lab.name, "quorate"),
+        &members,
+        server.certificate_names(),
+        request.now,
+        tls.days,
+    )
 }
 
 fn cluster_setup<'a>(

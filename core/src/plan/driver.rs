@@ -145,6 +145,17 @@ impl LiveDriver {
         })
     }
 
+    /// For the data of a backup, if that refuses the login of the target. The accounts of ZooKeeper are not in its data.
+    #[must_use]
+    pub fn with_backup_login(mut self, login: Option<crate::target::Auth>) -> LiveDriver {
+        match (&mut self.servers, login) {
+            (Servers::Etcd(etcd), Some(login)) => etcd.set_second_login(login),
+            (Servers::Consul(consul), Some(login)) => consul.set_second_login(login),
+            (Servers::Zookeeper(_), _) | (_, None) => {}
+        }
+        self
+    }
+
     /// A plan of upkeep needs one.
     #[must_use]
     pub fn with_supervisor(self, supervisor: Rc<dyn Supervisor>) -> LiveDriver {

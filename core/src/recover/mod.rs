@@ -32,5 +32,6 @@ mod interruption_tests;
 #[cfg(test)]
 mod testing;
 mod token_risk;
+pub mod trial;
 
 pub use planner::plan_recovery;

@@ -67,6 +67,8 @@ pub struct OperatorInput<'a> {
     pub assume_paused: bool,
     /// A snapshot to be used instead of what is left.
     pub snapshot: Option<&'a Path>,
+    /// A compacted copy of it, which the run restores.
+    pub compacted: Option<&'a crate::offline::EtcdFiles>,
     pub allow_foreign_snapshot: bool,
     /// Whether the snapshot is wanted although members have newer data, or serve.
     pub replaces_data: bool,
@@ -81,6 +83,8 @@ pub struct RecoveryPlan {
     pub plan: Plan,
     /// The highest revision, zxid or index that a member can have, if that is known.
     pub newest_data: Option<u64>,
+    /// What the plan was made of.
+    pub situation: Box<Situation>,
 }
 
 /// Looks, and plans; drills do it too. The run will be kept in `run_dirs`.
@@ -102,11 +106,12 @@ pub async fn plan_recovery(
     let observe = async || {
         let Some(containers) = &target.containers else {
             let situation = backup.add_to(observe_situation(target, operator, &hosts, run_dirs, here).await?);
+            let situation = situation.with_compacted(operator.compacted);
             return Ok::<_, PlanningError>((super::plan_recovery(&situation), situation));
         };
         let (situation, held) =
             super::containers::observe_containers(target, containers, operator, run_dirs, here).await?;
-        let situation = backup.add_to(situation);
+        let situation = backup.add_to(situation).with_compacted(operator.compacted);
         Ok((held.plan_recovery(&situation), situation))
     };
     let (mut planned, mut situation) = observe().await?;
@@ -130,7 +135,7 @@ pub async fn plan_recovery(
         }
     })?;
     check_credentials(&plan, target)?;
-    Ok(RecoveryPlan { plan, newest_data: situation.find_newest_data() })
+    Ok(RecoveryPlan { plan, newest_data: situation.find_newest_data(), situation: Box::new(situation) })
 }
 
 /// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.

@@ -55,7 +55,7 @@ impl Situation {
         self.replaces_data && !quorum.state.is_serving() && running.count() >= quorum.needed.max(1)
     }
 
-    fn find_present_source<'a>(&self, common: &'a CommonFacts) -> Option<&'a Member> {
+    pub(super) fn find_present_source<'a>(&self, common: &'a CommonFacts) -> Option<&'a Member> {
         let is_wanted = self.replaces_data && assess_quorum(common).state.is_serving();
         let serving = list_serving_voters(common).filter(|member| is_wanted && member.reachable);
         serving.max_by_key(|member| member.leader.known().and_then(Option::as_ref) == Some(&member.id))

@@ -179,6 +179,7 @@ async fn inspect_site(
         free: Observed::unknown("its host was not queried"),
         program: Observed::unknown("its host was not queried"),
         tool: Observed::unknown("its host was not queried"),
+        quota: None,
         image: None,
         liveness_probe: None,
         image_programs: Vec::new(),
@@ -237,6 +238,7 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     }
     let (process, dirs) = server::find_server(site, host, deadline).await;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
+    site.quota = dirs.quota;
     let wal_dir = match &member.wal_dir {
         Some(declared) if process.is_none() => {
             server::compare_wal_dir(site, declared, &dirs, host, deadline).await;

@@ -82,6 +82,8 @@ pub struct Site {
     pub program: Observed<(PathBuf, String)>,
     /// `etcdutl` or `etcdctl` of the server's minor version there, with its version.
     pub tool: Observed<(PathBuf, String)>,
+    /// What etcd is started with there, if its process or its unit shows that.
+    pub quota: Option<crate::facts::Quota>,
     /// The image of its static pod, if the tool was not found.
     pub image: Option<String>,
     /// ZooKeeper and Consul: that of its static pod, and where the manifest is now.

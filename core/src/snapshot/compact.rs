@@ -4,6 +4,7 @@ use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
 use crate::format::etcd::write_compacted_database;
+use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::BufWriter;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
@@ -18,6 +19,20 @@ pub(crate) fn compact_in_place(path: &Path, revision: i64) -> Result<(File, u64)
     let compacted = write_compacted_file(path, Path::new(&copy), revision)?;
     std::fs::rename(copy, path)?;
     Ok(compacted)
+}
+
+/// With a digest, as a server sends it.
+pub(crate) fn write_compacted_snapshot(from: &Path, to: &Path, revision: i64) -> Result<(), Failure> {
+    let (file, length) = write_compacted_file(from, to, revision)?;
+    let mut hasher = Sha256::new();
+    let mut buffer = vec![0; BUFFER_BYTES];
+    for offset in (0..length).step_by(BUFFER_BYTES) {
+        let part = &mut buffer[..(length - offset).min(BUFFER_BYTES as u64) as usize];
+        file.read_exact_at(part, offset)?;
+        hasher.update(part);
+    }
+    file.write_all_at(&hasher.finalize(), length)?;
+    Ok(file.sync_all()?)
 }
 
 fn write_compacted_file(from: &Path, to: &Path, revision: i64) -> Result<(File, u64), Failure> {

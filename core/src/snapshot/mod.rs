@@ -24,7 +24,7 @@ mod temporary;
 mod trim_log;
 
 pub use clear_text::ClearTextDir;
-pub(crate) use compact::compact_in_place;
+pub(crate) use compact::{compact_in_place, write_compacted_snapshot};
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys, count_keys,

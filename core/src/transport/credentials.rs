@@ -16,6 +16,8 @@ const WITHHELD: &str = "no credentials are sent to this address, because only a 
 #[derive(Debug)]
 pub struct Credentials {
     login: Option<Auth>,
+    /// Sent after a server has refused the first: during a recovery, the old and the new data can have different ones.
+    pub(crate) second_login: Option<Auth>,
     pub(super) proxy_login: Option<Secret>,
     with_certificate: TlsMaterial,
     without_certificate: TlsMaterial,
@@ -74,6 +76,7 @@ impl Credentials {
         };
         Ok(Credentials {
             login: target.auth.take(),
+            second_login: None,
             proxy_login: target.proxy_login.take(),
             without_certificate: with_certificate.without_certificate(),
             with_certificate,
@@ -85,6 +88,10 @@ impl Credentials {
     /// `None` if there is no password or token, or if this address must not receive it.
     pub fn login_for(&self, address: &Address) -> Option<&Auth> {
         self.login.as_ref().filter(|_| self.recipients.contains(address))
+    }
+
+    pub fn second_login_for(&self, address: &Address) -> Option<&Auth> {
+        self.second_login.as_ref().filter(|_| self.recipients.contains(address))
     }
 
     pub fn tls_for(&self, address: &Address) -> &TlsMaterial {

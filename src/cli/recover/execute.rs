@@ -18,6 +18,7 @@ use crate::plan::journal::{
 use crate::plan::runs::RunDirs;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::quote;
+use crate::recover::trial::needs_backup_login;
 use crate::render::{self, Page, Style};
 use crate::report::upkeep::list_held_members;
 use crate::snapshot::OpenedBackup;
@@ -38,7 +39,8 @@ pub(super) fn execute_new_run(
     let consent = ask_consent(&made.plan, RunMode::Run, yes, context)?;
     let journal = begin_journal(&made.plan, run_dirs, context)?;
     made.fetched.into_iter().for_each(OpenedBackup::leave_files);
-    let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?;
+    let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?
+        .with_backup_login(made.backup_login);
     let work = RunSession {
         plan: &made.plan,
         driver: &driver,
@@ -65,13 +67,17 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     if !plan.purpose.is_recovery() {
         crate::cli::runs::refuse_unfinished_recovery(&run_dirs, &target, Some(&plan.cluster_id), false)?;
     }
+    let backup_login = args.backup_login.read_login(&target)?;
+    if backup_login.is_none() && needs_backup_login(&plan) {
+        context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
+    }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
     let consent = match plan.purpose.is_recovery() {
         true => ask_consent(&plan, way, args.yes, context)?,
         false => ask_consent_to_upkeep(&plan, &journal, way, args.yes, context)?,
     };
     let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
-    let driver = open_driver(&plan, &target, limits, context)?;
+    let driver = open_driver(&plan, &target, limits, context)?.with_backup_login(backup_login);
     let work =
         RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes, shows_steps: true };
     let ended = work.run_to_end(journal, &consent, &run_dirs, context);

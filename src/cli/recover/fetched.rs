@@ -14,7 +14,7 @@ use crate::target::Target;
 use crate::{private, quote};
 use std::path::{Path, PathBuf};
 
-fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
+pub(super) fn find_copies_dir(target: &Target, context: &Context) -> Option<PathBuf> {
     Some(context.state_dir()?.join("fetched").join(sanitise_name(&target.name)))
 }
 
@@ -50,7 +50,7 @@ pub(super) fn fetch_backup(
     Ok(Some(reader.fetch(given, args.moment.to_moment(context)?)?.backup))
 }
 
-fn has_unfinished_run(target: &Target, context: &Context) -> bool {
+pub(super) fn has_unfinished_run(target: &Target, context: &Context) -> bool {
     RunDirs::in_state_dir(context.state_dir())
         .and_then(|runs| refuse_unfinished_recovery(&runs, target, None, false))
         .is_err()

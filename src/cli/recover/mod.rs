@@ -10,6 +10,7 @@ mod replacement;
 
 mod scripts;
 mod status;
+mod trial;
 
 use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
 use crate::plan::runs::RunDirs;
@@ -102,6 +103,14 @@ struct PlanningArgs {
     /// the members of this cluster. The plan records this as your statement.
     #[arg(long, requires = "snapshot", hide_short_help = true)]
     allow_foreign_snapshot: bool,
+    /// Do not try the backup first
+    ///
+    /// Without it, a backup is refused if it does not fit into the quota, does not accept your login, or makes a server in a
+    /// sandbox fail. It is then also compared with the present data. The plan records this as your statement.
+    #[arg(long, hide_short_help = true)]
+    skip_trial: bool,
+    #[command(flatten)]
+    backup_login: trial::BackupLoginArgs,
     /// ZooKeeper and Consul: make the server that is left the only voter
     ///
     /// Use it if new servers get other addresses. Add them afterwards with `quorate member add`. The old data of lost
@@ -249,6 +258,8 @@ pub(super) struct ResumeArgs {
     /// After defrag, restart or member: how long a member may take to catch up
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     timeout: Duration,
+    #[command(flatten)]
+    backup_login: trial::BackupLoginArgs,
     #[command(flatten)]
     limits: TimeoutArgs,
     #[command(flatten)]

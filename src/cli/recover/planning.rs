@@ -1,6 +1,7 @@
 //! From the options of a command to a plan, with the questions to the operator.
 
 use super::newer_backup::find_newer_backup;
+use super::trial::try_backup;
 use super::{PlanningArgs, commands};
 use crate::backend::{ObserveOptions, last_run};
 use crate::cli::observed::add_local_members;
@@ -18,15 +19,16 @@ use crate::recover::planning::{
 use crate::snapshot::{OpenedBackup, find_saved_name};
 use crate::{offline, quote};
 
-use crate::target::Target;
+use crate::target::{Auth, Target};
 use std::path::{Path, PathBuf};
 
 /// A plan and what it is for.
 pub(super) struct PlannedRecovery {
     pub(super) plan: Plan,
     pub(super) target: Target,
-    /// The plain copy of a backup that the plan reads.
-    pub(super) fetched: Option<OpenedBackup>,
+    /// The plain and the compacted copy of a backup, where the plan needs one.
+    pub(super) fetched: Vec<OpenedBackup>,
+    pub(super) backup_login: Option<Auth>,
 }
 
 /// The one cluster that is meant.
@@ -69,9 +71,23 @@ pub(super) fn make_plan(
     }
     let replaced = args.replace.iter().map(|new| new.old.clone());
     let dead = args.assume_dead.iter().cloned().chain(replaced).collect();
-    let mut planner =
-        Planner { target: &target, args, purpose, run_dirs: &run_dirs, context, dead, refusal: None };
-    let (RecoveryPlan { mut plan, newest_data }, mut fetched) =
+    let backup_login = args.backup_login.read_login(&target)?;
+    if backup_login.is_some() && purpose == PlanPurpose::Scripts {
+        return Err(
+            Failure::usage("a script has only one login").hint("give that of the backup as the usual login")
+        );
+    }
+    let mut planner = Planner {
+        target: &target,
+        backup_login: backup_login.as_ref(),
+        args,
+        purpose,
+        run_dirs: &run_dirs,
+        context,
+        dead,
+        refusal: None,
+    };
+    let (RecoveryPlan { mut plan, newest_data, .. }, mut fetched) =
         planner.plan_with(args.snapshot.as_deref())?;
     if let Some(newer) = find_newer_backup(&mut plan, newest_data, &target, args, context)? {
         match planner.plan_with(Some(newer.place)) {
@@ -83,11 +99,12 @@ pub(super) fn make_plan(
         }
     }
     let plan = commands::complete_commands_to_add(plan, &target, context);
-    Ok(PlannedRecovery { plan, target, fetched })
+    Ok(PlannedRecovery { plan: plan.with_hash(), target, fetched, backup_login })
 }
 
 struct Planner<'a> {
     target: &'a Target,
+    backup_login: Option<&'a Auth>,
     args: &'a PlanningArgs,
     purpose: PlanPurpose,
     run_dirs: &'a RunDirs,
@@ -99,13 +116,13 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    /// Also returns the plain copy of the backup, if one was made.
-    fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Option<OpenedBackup>), Failure> {
+    /// Also returns the copies of the backup that were made.
+    fn plan_with(&mut self, backup: Option<&Path>) -> Result<(RecoveryPlan, Vec<OpenedBackup>), Failure> {
         let Planner { target, context, .. } = *self;
         let fetched = super::fetched::fetch_backup(target, backup, self.args, self.purpose, context)?;
         let snapshot = fetched.as_ref().map(OpenedBackup::path).or(backup);
         refuse_newer_files(target, snapshot, context)?;
-        let planned = match self.observe_and_plan(snapshot)? {
+        let planned = match self.observe_and_plan(snapshot, None)? {
             Err(PlanningError::Refused(refusal))
                 if self.purpose == PlanPurpose::Interactive
                     && !refusal.unproven.is_empty()
@@ -113,14 +130,16 @@ impl Planner<'_> {
                     && confirm_dead_members(&refusal, context)? =>
             {
                 self.dead.extend(refusal.unproven);
-                self.observe_and_plan(snapshot)?
+                self.observe_and_plan(snapshot, None)?
             }
             planned => planned,
         };
-        let failure = match leave_to_distribution(planned, target) {
-            Ok(mut planned) => {
+        let failure = match leave_to_distribution(planned, target)
+            .and_then(|planned| self.add_trial(planned, snapshot))
+        {
+            Ok((mut planned, compacted)) => {
                 fetched.iter().for_each(|backup| describe_fetched(&mut planned.plan, backup));
-                return Ok((planned, fetched));
+                return Ok((planned, fetched.into_iter().chain(compacted).collect()));
             }
             Err(PlanningError::Failed(failure)) => failure,
             Err(PlanningError::Refused(refusal)) => {
@@ -141,9 +160,27 @@ impl Planner<'_> {
         Err(fetched.iter().fold(failure, |failure, backup| backup.relabel_failure(failure)))
     }
 
+    /// Plans again if the backup has to be compacted, and returns that copy.
+    fn add_trial(
+        &self,
+        mut planned: RecoveryPlan,
+        snapshot: Option<&Path>,
+    ) -> Result<(RecoveryPlan, Option<OpenedBackup>), PlanningError> {
+        let mut report =
+            try_backup(&planned.situation, (self.target, self.backup_login), self.args, self.context)?;
+        let compacted = report.compacted.take();
+        if let Some(compacted) = &compacted {
+            planned = self.observe_and_plan(snapshot, Some(&compacted.files))??;
+            relabel_plan(&mut planned.plan, &compacted.copy);
+        }
+        report.add_to(&mut planned.plan);
+        Ok((planned, compacted.map(|compacted| compacted.copy)))
+    }
+
     fn observe_and_plan(
         &self,
         snapshot: Option<&Path>,
+        compacted: Option<&offline::EtcdFiles>,
     ) -> Result<Result<RecoveryPlan, PlanningError>, Failure> {
         let Planner { target, args, .. } = *self;
         let replacements: Vec<_> = args.replace.iter().map(|new| new.to_plan(target)).collect();
@@ -152,6 +189,7 @@ impl Planner<'_> {
             assume_no_jobs: args.assume_no_jobs,
             assume_paused: args.assume_paused,
             snapshot,
+            compacted,
             allow_foreign_snapshot: args.allow_foreign_snapshot,
             replaces_data: args.replace_data,
             replacements: &replacements,
@@ -164,11 +202,15 @@ impl Planner<'_> {
     }
 }
 
-/// People know the backup by the name that they gave, not by its plain copy.
-fn describe_fetched(plan: &mut Plan, backup: &OpenedBackup) {
+/// People know the backup by the name that they gave, not by its copy.
+fn relabel_plan(plan: &mut Plan, backup: &OpenedBackup) {
     for text in plan.source.iter_mut().chain(&mut plan.notes) {
         *text = backup.relabel_text(text);
     }
+}
+
+fn describe_fetched(plan: &mut Plan, backup: &OpenedBackup) {
+    relabel_plan(plan, backup);
     plan.notes.push(format!("{} Its plain copy is removed when the run has ended.", backup.note()));
 }
 

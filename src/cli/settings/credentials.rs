@@ -223,7 +223,7 @@ fn password_auth(
     Ok(Some(Auth::Password { user, password, file: file.map(Path::to_owned) }))
 }
 
-fn token_auth(file: &Path) -> Result<Auth, Failure> {
+pub(in crate::cli) fn token_auth(file: &Path) -> Result<Auth, Failure> {
     let token = read_secret(file, InputPurpose::Token)?;
     let text = token.expose().trim();
     if text.contains(|c: char| c.is_whitespace() || c.is_control()) {
@@ -234,7 +234,7 @@ fn token_auth(file: &Path) -> Result<Auth, Failure> {
 }
 
 /// A secret without its line end. An empty one is an error: a variable was not set, or a command failed.
-fn read_secret(path: &Path, purpose: InputPurpose) -> Result<Secret, Failure> {
+pub(in crate::cli) fn read_secret(path: &Path, purpose: InputPurpose) -> Result<Secret, Failure> {
     let source = match input::is_stdin(path) {
         true => format!("the {purpose} on standard input"),
         false => format!("the {purpose} file {}", path.display()),

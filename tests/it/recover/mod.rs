@@ -4,6 +4,7 @@ mod reseed_refused;
 mod reseed_rollback;
 mod rollback;
 mod tokens;
+mod trial;
 mod backup;
 mod copied_database;
 mod ctrl_c;

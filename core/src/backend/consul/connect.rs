@@ -18,6 +18,7 @@ pub(crate) struct ServerApi<'a> {
     pub(super) http: &'a HttpClient,
     pub(super) address: &'a Address,
     pub(super) token: Option<&'a Secret>,
+    second_token: Option<&'a Secret>,
 }
 
 /// One server, for requests that are made again and again.
@@ -25,6 +26,13 @@ pub(crate) struct ServerConnection {
     http: HttpClient,
     address: Address,
     token: Option<Secret>,
+    second_token: Option<Secret>,
+}
+
+impl Consul {
+    pub fn set_second_login(&mut self, login: Auth) {
+        self.connection.credentials.second_login = Some(login);
+    }
 }
 
 impl ServerConnection {
@@ -33,12 +41,18 @@ impl ServerConnection {
         let address = parse_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let credentials = &consul.connection.credentials;
         let http = HttpClient::with_credentials(credentials)?;
-        let token = ServerApi::new(&http, &address, credentials).token.cloned();
-        Ok(ServerConnection { http, address, token })
+        let api = ServerApi::new(&http, &address, credentials);
+        let (token, second_token) = (api.token.cloned(), api.second_token.cloned());
+        Ok(ServerConnection { http, address, token, second_token })
     }
 
     pub(crate) fn api(&self) -> ServerApi<'_> {
-        ServerApi { http: &self.http, address: &self.address, token: self.token.as_ref() }
+        ServerApi {
+            http: &self.http,
+            address: &self.address,
+            token: self.token.as_ref(),
+            second_token: self.second_token.as_ref(),
+        }
     }
 }
 
@@ -63,15 +77,16 @@ impl<'a> ServerApi<'a> {
         address: &'a Address,
         credentials: &'a Credentials,
     ) -> ServerApi<'a> {
-        let token = match credentials.login_for(address) {
+        let to_token = |login: Option<&'a Auth>| match login {
             Some(Auth::Token { token, .. }) => Some(token),
             Some(Auth::Password { .. } | Auth::Sasl { .. }) | None => None,
         };
-        ServerApi { http, address, token }
+        let token = to_token(credentials.login_for(address));
+        ServerApi { http, address, token, second_token: to_token(credentials.second_login_for(address)) }
     }
 
     pub(super) fn without_token(self) -> ServerApi<'a> {
-        ServerApi { token: None, ..self }
+        ServerApi { token: None, second_token: None, ..self }
     }
 
     /// GETs `/v1/PATH`. No status is an error.
@@ -82,7 +97,10 @@ impl<'a> ServerApi<'a> {
     /// Does not wait for a server that allows no further connection.
     pub(super) async fn get_once(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        let answer = self.http.get_with_header(&url, self.token_header(), deadline).await?;
+        let mut answer = self.http.get_with_header(&url, self.token_header(), deadline).await?;
+        if let header @ Some(_) = self.find_retry_header(answer.status) {
+            answer = self.http.get_with_header(&url, header, deadline).await?;
+        }
         let refused = is_over_connection_limit(answer.status, &String::from_utf8_lossy(&answer.body));
         if refused { Err(over_connection_limit()) } else { Ok(answer) }
     }
@@ -90,7 +108,11 @@ impl<'a> ServerApi<'a> {
     /// GETs `/v1/PATH`, whose body is read piece by piece. No status is an error.
     pub(super) async fn open(&self, path: &str) -> Result<HttpStream, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        self.http.open_stream(&url, self.token_header()).await
+        let answer = self.http.open_stream(&url, self.token_header()).await?;
+        match self.find_retry_header(answer.status()) {
+            None => Ok(answer),
+            header => self.http.open_stream(&url, header).await,
+        }
     }
 
     /// PUTs to `/v1/PATH`. No status is an error.
@@ -101,7 +123,11 @@ impl<'a> ServerApi<'a> {
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        self.http.put(&url, body, self.token_header(), deadline).await
+        let answer = self.http.put(&url, body, self.token_header(), deadline).await?;
+        match self.find_retry_header(answer.status) {
+            None => Ok(answer),
+            header => self.http.put(&url, body, header, deadline).await,
+        }
     }
 
     /// PUTs a file to `/v1/PATH`. No status is an error.
@@ -118,13 +144,21 @@ impl<'a> ServerApi<'a> {
     /// POSTs to `/v1/PATH`. No status is an error.
     pub(super) async fn post(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        self.http.post(&url, b"", self.token_header(), deadline).await
+        let answer = self.http.post(&url, b"", self.token_header(), deadline).await?;
+        match self.find_retry_header(answer.status) {
+            None => Ok(answer),
+            header => self.http.post(&url, b"", header, deadline).await,
+        }
     }
 
     /// DELETEs `/v1/PATH`. No status is an error.
     pub(crate) async fn delete(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
         let url = format!("{}/v1/{path}", self.address.url());
-        self.http.delete(&url, self.token_header(), deadline).await
+        let answer = self.http.delete(&url, self.token_header(), deadline).await?;
+        match self.find_retry_header(answer.status) {
+            None => Ok(answer),
+            header => self.http.delete(&url, header, deadline).await,
+        }
     }
 
     pub(super) async fn get_ok(&self, path: &str, deadline: Deadline) -> Result<HttpResponse, Trouble> {
@@ -137,6 +171,11 @@ impl<'a> ServerApi<'a> {
         deadline: Deadline,
     ) -> Result<T, Trouble> {
         parse::parse_json(&self.get_ok(path, deadline).await?.body, path)
+    }
+
+    /// A request that was forbidden has had no effect.
+    fn find_retry_header(&self, status: u16) -> Option<(&'static str, &str)> {
+        self.second_token.filter(|_| status == 403).map(|token| (TOKEN_HEADER, token.expose()))
     }
 
     fn token_header(&self) -> Option<(&'static str, &str)> {

@@ -48,7 +48,22 @@ pub(super) async fn connect_with_login(
     if let Some(withheld) = credentials.withheld_reason(address) {
         return Err(withheld);
     }
-    let Some(Auth::Password { user, password, .. }) = credentials.login_for(address) else {
+    let first = log_in(address, credentials, credentials.login_for(address), deadline).await;
+    match (first, credentials.second_login_for(address)) {
+        (Err(refusal), second @ Some(_)) if refusal.detail.contains("authentication failed") => {
+            log_in(address, credentials, second, deadline).await
+        }
+        (first, _) => first,
+    }
+}
+
+async fn log_in(
+    address: &Address,
+    credentials: &Credentials,
+    login: Option<&Auth>,
+    deadline: Deadline,
+) -> Result<Client, Trouble> {
+    let Some(Auth::Password { user, password, .. }) = login else {
         let detail = "etcd takes a user and a password, not a token";
         return Err(Trouble::new(TroubleKind::Unauthenticated, detail));
     };

@@ -60,6 +60,10 @@ impl Etcd {
         Ok(Etcd { connection: Connection::open(target, parse_address)?, kept: Default::default() })
     }
 
+    pub fn set_second_login(&mut self, login: crate::target::Auth) {
+        self.connection.credentials.second_login = Some(login);
+    }
+
     /// The URL that the config file declares for the metrics of the member with this client address.
     fn declared_metrics_url(&self, client: &Address) -> Option<String> {
         let is_client =

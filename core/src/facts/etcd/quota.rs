@@ -22,10 +22,17 @@ impl EtcdMember {
                 .metrics
                 .and_then(|m| Observed::from_option(m.quota, "this version publishes no such metric")),
         };
-        number.map(|bytes| match *bytes {
+        number.map(|bytes| Quota::from_setting(*bytes))
+    }
+}
+
+impl Quota {
+    /// By the value of `--quota-backend-bytes`, which is 0 by default.
+    pub fn from_setting(bytes: f64) -> Quota {
+        match bytes {
             negative if negative < 0.0 => Quota::Disabled,
             0.0 => Quota::Bytes(DEFAULT_QUOTA),
             bytes => Quota::Bytes(bytes as u64),
-        })
+        }
     }
 }

@@ -97,6 +97,11 @@ pub fn read_archive_keys(source: &dyn Source, take: &mut dyn FnMut(&[u8], u64)) 
     read_state_file(source, |input| state::read_keys(input, take))
 }
 
+/// `wanted` is a secret to look for.
+pub fn read_archive_tokens(source: &dyn Source, wanted: Option<&str>) -> Result<super::StoredTokens, Damage> {
+    read_state_file(source, |input| super::tokens::read_tokens(input, wanted))
+}
+
 /// The same for two archives between which nothing was changed.
 pub fn read_archive_fingerprint(source: &dyn Source) -> Result<[u8; 32], Damage> {
     read_state_file(source, super::fingerprint::read_fingerprint)

@@ -20,12 +20,13 @@ mod snapshot;
 mod state;
 mod streams;
 mod tar;
+mod tokens;
 mod wal;
 
 pub(crate) use archive::is_snapshot_file;
 pub use archive::{
     META_FILE, NotASnapshot, STATE_FILE, SUMS_FILE, SnapshotContents, read_archive, read_archive_fingerprint,
-    read_archive_keys, read_snapshot_files,
+    read_archive_keys, read_archive_tokens, read_snapshot_files,
 };
 pub use landmarks::read_log_keys;
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
@@ -38,4 +39,5 @@ pub(crate) use product::identify_archive;
 pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
 pub use settings::parse_settings;
 pub use snapshot::{Crc64, SnapshotMeta, SnapshotName, parse_meta};
+pub use tokens::StoredTokens;
 pub use wal::{SegmentFiles, SegmentList, WAL_META_FILE, Wal, is_segment_name};

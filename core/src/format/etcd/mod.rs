@@ -7,6 +7,7 @@ mod new_database;
 mod raised_revision;
 mod appended_rows;
 mod buckets;
+mod accounts;
 mod digest;
 mod summary;
 mod hash_kv;
@@ -16,6 +17,7 @@ pub mod wal;
 mod snap;
 mod consistency;
 
+pub use accounts::{Account, Accounts, read_accounts};
 pub use appended_rows::{AppendedRows, encode_lease};
 pub use buckets::{
     AlarmRecord, AuthRecords, ConfState, DowngradeRecord, LeaseRecord, MemberRecord, MetaRecords,

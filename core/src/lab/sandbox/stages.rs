@@ -1,9 +1,10 @@
 //! The processes that put a server into its sandbox. The listening socket is their standard input.
 
-use super::{MARKER, Sandbox, relay, unix_sockets};
+use super::{MARKER, OWNER_VARIABLE, Sandbox, relay, unix_sockets};
 use crate::transport::Deadline;
 use crate::trust;
 use rustix::net::{AddressFamily, SocketType};
+use rustix::process::{Signal, getppid, set_parent_process_death_signal};
 use std::ffi::{OsStr, OsString};
 use std::io::{self, Write};
 use std::net::TcpListener;
@@ -78,7 +79,21 @@ fn close_and_start(outer: [&OsString; 2], rest: &[OsString]) -> io::Result<()> {
     relay.env_clear().args([MARKER, RELAY, &std::process::id().to_string()]);
     relay.stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
     unix_sockets::hide_sockets(sockets, Path::new(program))?;
+    bind_to_owner()?;
     Err(replace_process(trust::command(program).args(arguments).stdin(Stdio::null())))
+}
+
+/// In the last stage, because a change of the user clears the signal.
+#[expect(clippy::disallowed_methods, reason = "a stage has no Context")]
+fn bind_to_owner() -> io::Result<()> {
+    let Ok(owner) = std::env::var(OWNER_VARIABLE) else { return Ok(()) };
+    set_parent_process_death_signal(Some(Signal::KILL))?;
+    // A real member may run on this machine: if memory runs out, the kernel takes this server.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    match getppid().is_some_and(|pid| owner == pid.as_raw_nonzero().to_string()) {
+        true => Ok(()),
+        false => Err(io::Error::other("the process that needs this server has ended")),
+    }
 }
 
 /// Those of the network and of the mounts.

@@ -193,7 +193,7 @@ impl GivenSnapshot {
     }
 
     /// What the file is, and what that means, as sentences.
-    pub(super) fn description(&self) -> String {
+    pub(in crate::recover) fn description(&self) -> String {
         let path = self.path.display();
         if !self.is_copied_database() {
             return format!("The data is the snapshot {path}.");

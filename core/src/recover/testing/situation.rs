@@ -181,6 +181,7 @@ fn sample_site(name: &str) -> Site {
         free: Observed::Known(1 << 40),
         program: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
         tool: Observed::Known(("/bin/etcdutl".into(), "3.6.16".into())),
+        quota: None,
         image: None,
         liveness_probe: None,
         image_programs: Vec::new(),

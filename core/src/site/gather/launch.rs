@@ -2,7 +2,7 @@
 //! manifest. Of logs, what is known of one member is tried for the others, and counts only where the log found there is that
 //! member's own.
 
-use crate::facts::Observed;
+use crate::facts::{Observed, Quota};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::launch::LaunchCommand;
 use crate::host::launch::manifest::PodContainer;
@@ -16,6 +16,8 @@ use std::path::{Path, PathBuf};
 /// Bytes of a settings file: it has a few thousand.
 const SETTINGS_LIMIT: u64 = 1 << 20;
 
+const QUOTA_FLAG: &str = "quota-backend-bytes";
+
 /// `Known(None)`: the log is in the data directory.
 pub(super) type WalDir = Observed<Option<PathBuf>>;
 
@@ -26,6 +28,8 @@ pub(super) struct ServerDirs {
     pub(super) wal_dir: WalDir,
     /// A path in its arguments or variables by which its process is recognised, in the very words.
     pub(super) given_path: Option<PathBuf>,
+    /// `None` if it is not known.
+    pub(super) quota: Option<Quota>,
 }
 
 impl ServerDirs {
@@ -35,6 +39,7 @@ impl ServerDirs {
             data_dir: Observed::unknown(why.clone()),
             wal_dir: Observed::unknown(why),
             given_path: None,
+            quota: None,
         }
     }
 }
@@ -51,7 +56,10 @@ async fn find_dirs(
         return to_dirs(launch, paths, |flag| launch.etcd_setting(flag));
     };
     match read_settings(&launch.resolve(file), paths, host, deadline).await {
-        Ok(file) => to_dirs(launch, paths, |flag| file[flag].as_str().filter(|value| !value.is_empty())),
+        Ok(file) => ServerDirs {
+            quota: Some(Quota::from_setting(file[QUOTA_FLAG].as_f64().unwrap_or(0.0))),
+            ..to_dirs(launch, paths, |flag| file[flag].as_str().filter(|value| !value.is_empty()))
+        },
         Err(why) => ServerDirs::unknown(format!("its settings could not be read: {why}")),
     }
 }
@@ -89,6 +97,7 @@ fn to_dirs<'a>(
             None => Observed::Known(None),
         },
         given_path: find_given_path(launch),
+        quota: find(QUOTA_FLAG).unwrap_or("0").parse().ok().map(Quota::from_setting),
     }
 }
 
@@ -129,6 +138,7 @@ async fn dirs_of_command(
         // A path that it is given may be one in a container.
         let why = || format!("{} does not start etcd itself", manager.kind().describe());
         dirs.data_dir = Observed::unknown(why());
+        dirs.quota = None;
         if launch.etcd_setting("wal-dir").is_none() {
             dirs.wal_dir = Observed::unknown(why());
         }
@@ -243,6 +253,12 @@ mod tests {
         assert_eq!(found.data_dir, Observed::Known("b".into()));
         assert_eq!(found.wal_dir, Observed::Known(Some("wal".into())));
         assert_eq!(found.given_path, Some("/var/lib/etcd/etcd.conf".into()));
+        assert_eq!(found.quota, Some(Quota::Bytes(2 << 30)));
+        assert_eq!(read_dirs(command, "quota-backend-bytes: 4096\n").await.quota, Some(Quota::Bytes(4096)));
+        assert_eq!(
+            read_dirs("    - etcd\n    - --quota-backend-bytes=-1\n", "").await.quota,
+            Some(Quota::Disabled)
+        );
     }
 
     #[test]

@@ -1,0 +1,242 @@
+//! One server in a sandbox, which gets a user's data for a moment. Unlike a lab, it ends with this process, and only a client with
+//! the certificate in its private directory can connect.
+
+use super::member::{ClusterSetup, MemberLocation, MemberSpec};
+use super::sandbox::{OWNER_VARIABLE, Sandbox};
+use super::servers::ServerSearch;
+use super::state::TlsPaths;
+use super::{LabError, certificates, find_server, io_error, ports, process, random_bytes};
+use crate::facts::{BackendKind, Trouble};
+use crate::target::{Auth, Secret, Target, TlsFiles};
+use crate::transport::Deadline;
+use crate::{private, trust};
+use jiff::Timestamp;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Stdio};
+use std::time::Duration;
+
+/// A restored catalog of Consul reserves the names of its own nodes.
+pub(crate) const MEMBER_NAME: &str = "quorate-trial";
+
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
+
+/// A server that logs one of these has ended because of this machine.
+const LACK_OF_RESOURCES: [&str; 4] =
+    ["outofmemory", "out of memory", "cannot allocate memory", "no space left"];
+
+/// The first line with one of these says why a server has ended.
+const FATAL_WORDS: [&str; 4] = ["panic", "fatal", "exception", "error"];
+const MAX_REASON_CHARS: usize = 300;
+
+pub(crate) struct TrialRequest<'a> {
+    pub(crate) backend: BackendKind,
+    pub(crate) program: &'a Path,
+    pub(crate) version: &'a str,
+    pub(crate) arguments: &'a [String],
+    /// The common name of the client's certificate.
+    pub(crate) client_name: &'a str,
+    /// Further DNS names of the server's certificate.
+    pub(crate) server_names: &'a [&'a str],
+    /// Private and empty.
+    pub(crate) dir: &'a Path,
+    pub(crate) search: &'a ServerSearch<'a>,
+    /// This program.
+    pub(crate) quorate: &'a Path,
+    pub(crate) now: Timestamp,
+}
+
+pub(crate) struct TrialServer {
+    location: MemberLocation,
+    spec: MemberSpec,
+    /// With the token of the server, if it has one.
+    pub(crate) target: Target,
+    child: Option<Child>,
+}
+
+/// Why a request to the server has not succeeded.
+#[derive(Debug)]
+pub(crate) enum TrialEnd {
+    /// The server has answered, and would answer the same again.
+    Refused(Trouble),
+    /// It has ended by itself, with this line in its log.
+    Exited(String),
+    /// Nothing follows about the data.
+    Undecided(String),
+}
+
+impl From<LabError> for TrialEnd {
+    fn from(error: LabError) -> TrialEnd {
+        TrialEnd::Undecided(error.to_string())
+    }
+}
+
+impl From<std::io::Error> for TrialEnd {
+    fn from(error: std::io::Error) -> TrialEnd {
+        TrialEnd::Undecided(error.to_string())
+    }
+}
+
+impl TrialServer {
+    /// Writes its settings and certificates. It is not started.
+    pub(crate) fn prepare(request: &TrialRequest<'_>) -> Result<TrialServer, TrialEnd> {
+        let sandbox = Sandbox::find_working(request.quorate)
+            .map_err(|why| TrialEnd::Undecided(format!("no sandbox can be created: {why}")))?;
+        let server = find_server(request.backend);
+        let roles = server.port_roles();
+        let reserved =
+            ports::reserve_ports(roles.len(), &ports::port_range(request.search.env)?, &BTreeSet::new())?;
+        let location = MemberLocation {
+            name: MEMBER_NAME.to_owned(),
+            address: "127.0.0.1".to_owned(),
+            ports: roles
+                .iter()
+                .map(|role| role.name.to_owned())
+                .zip(reserved.ports.iter().copied())
+                .collect(),
+            data_dir: request.dir.join("data"),
+        };
+        let tls = TlsPaths::in_dir(request.dir.join("tls"));
+        private::create_private_dir(&tls.dir)?;
+        private::create_private_dir(&location.data_dir)?;
+        let members = [(location.name.clone(), location.address.clone())];
+        let names = [server.certificate_names(), request.server_names].concat();
+        certificates::write_all(&tls, (MEMBER_NAME, request.client_name), &members, &names, request.now, 1)?;
+        let secret = random_bytes::<32>()?;
+        let setup = ClusterSetup {
+            program: request.program.to_owned(),
+            version: request.version.to_owned(),
+            token: MEMBER_NAME.to_owned(),
+            secret: &secret,
+            locations: std::slice::from_ref(&location),
+            tls: Some(&tls),
+            client_cert_auth: true,
+            extra_arguments: request.arguments,
+        };
+        let endpoint = server.endpoint(&location, true);
+        let mut spec =
+            sandbox.wrap_server(server.member_spec(&location, &setup), &location, &endpoint, request.quorate);
+        // The heap of a lab is too small for a user's data.
+        spec.arguments.retain(|argument| !argument.starts_with("-Xm"));
+        spec.environment.extend(request.search.env.get("PATH").map(|path| ("PATH".to_owned(), path.clone())));
+        spec.environment.insert(OWNER_VARIABLE.to_owned(), std::process::id().to_string());
+        for (name, text) in &spec.files {
+            private::write_private_file(&request.dir.join(name), text.as_bytes())?;
+        }
+        let auth =
+            server.client_token(&setup).map(|token| Auth::Token { token: Secret::new(token), file: None });
+        let target = build_target(request.backend, endpoint, tls, auth);
+        Ok(TrialServer { location, spec, target, child: None })
+    }
+
+    pub(crate) fn data_dir(&self) -> &Path {
+        &self.location.data_dir
+    }
+
+    pub(crate) fn endpoint(&self) -> String {
+        self.target.endpoints.concat()
+    }
+
+    /// The value of one of the server's flags, such as `--name=`.
+    pub(crate) fn find_argument(&self, flag: &str) -> Option<&str> {
+        self.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag))
+    }
+
+    fn log_path(&self) -> PathBuf {
+        self.location.member_dir().join("server.log")
+    }
+
+    pub(crate) fn start(&mut self) -> Result<(), TrialEnd> {
+        self.stop();
+        let log = std::fs::File::create(self.log_path())?;
+        let mut command = trust::command(&self.spec.program);
+        command.args(&self.spec.arguments).env_clear().envs(&self.spec.environment);
+        command
+            .current_dir(self.location.member_dir())
+            .stdin(Stdio::null())
+            .stdout(log.try_clone()?)
+            .stderr(log);
+        self.child = Some(command.spawn().map_err(io_error("cannot start", &self.spec.program))?);
+        Ok(())
+    }
+
+    fn stop(&mut self) {
+        if let Some(mut child) = self.child.take() {
+            // It has ended if that fails.
+            let _ = child.kill().and_then(|()| child.wait());
+        }
+    }
+
+    /// Repeats the request until it succeeds, or fails with a trouble that `is_final`.
+    pub(crate) async fn repeat<T>(
+        &mut self,
+        deadline: Deadline,
+        is_final: fn(&Trouble) -> bool,
+        request: &impl AsyncFn() -> Result<T, Trouble>,
+    ) -> Result<T, TrialEnd> {
+        let attempts = async {
+            loop {
+                match request().await {
+                    Ok(answer) => return Ok(answer),
+                    Err(trouble) if is_final(&trouble) => return Err(TrialEnd::Refused(trouble)),
+                    Err(trouble) if deadline.remaining().is_zero() => {
+                        return Err(TrialEnd::Undecided(format!(
+                            "the server did not serve in time: {trouble}"
+                        )));
+                    }
+                    Err(_) => tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await,
+                }
+            }
+        };
+        tokio::select! {
+            answer = attempts => answer,
+            end = self.wait_for_exit() => Err(end),
+        }
+    }
+
+    async fn wait_for_exit(&mut self) -> TrialEnd {
+        let status = loop {
+            match self.child.as_mut().map(Child::try_wait) {
+                Some(Ok(None)) => tokio::time::sleep(POLL_INTERVAL).await,
+                Some(Ok(Some(status))) => break status,
+                Some(Err(error)) => return error.into(),
+                None => return TrialEnd::Undecided("the server was not started".to_owned()),
+            }
+        };
+        let log = process::log_excerpt(&self.log_path(), usize::MAX / 2, 0);
+        let find = |word: &&str| log.iter().find(|line| line.to_lowercase().contains(*word));
+        let lack = LACK_OF_RESOURCES.iter().find_map(find);
+        let line = lack.or_else(|| FATAL_WORDS.iter().find_map(find)).or(log.last());
+        let why = line
+            .map_or_else(|| status.to_string(), |line| line.trim().chars().take(MAX_REASON_CHARS).collect());
+        match (status.code(), lack) {
+            (Some(_), None) => TrialEnd::Exited(why),
+            (Some(_), Some(_)) => TrialEnd::Undecided(format!("this machine is too small for it: {why}")),
+            (None, _) => TrialEnd::Undecided(format!("the server was killed ({status})")),
+        }
+    }
+}
+
+impl Drop for TrialServer {
+    fn drop(&mut self) {
+        self.stop();
+    }
+}
+
+fn build_target(backend: BackendKind, endpoint: String, tls: TlsPaths, auth: Option<Auth>) -> Target {
+    Target {
+        name: MEMBER_NAME.to_owned(),
+        backend,
+        endpoints: vec![endpoint],
+        tls: TlsFiles { ca: Some(tls.ca), cert: Some(tls.cert), key: Some(tls.key), ..TlsFiles::default() },
+        auth,
+        proxy_login: None,
+        lock_scope: Default::default(),
+        kubernetes_prefix: None,
+        snapshots: None,
+        members: Default::default(),
+        found_here: false,
+        dialer: Default::default(),
+        containers: None,
+    }
+}

@@ -1,0 +1,242 @@
+//! The trial of a Consul snapshot.
+
+use super::changes::describe_counts;
+use super::server::{
+    REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, describe_unusable, limit_for, undecided,
+};
+use super::{Trial, TrialFiles, TrialReport};
+use crate::backend::consul::Consul;
+use crate::backend::snapshots::{SnapshotSource, Snapshots};
+use crate::facts::{ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKind};
+use crate::failure::Failure;
+use crate::files::FileSource;
+use crate::format::consul::{StoredTokens, read_archive_tokens};
+use crate::inventory::ConsulSetup;
+use crate::lab::trial::{MEMBER_NAME, TrialEnd};
+use crate::snapshot::ConsulKeys;
+use crate::target::{Auth, Secret, Target};
+use crate::transport::Deadline;
+use crate::trust;
+use crate::value::format_count;
+use std::error::Error;
+use std::path::Path;
+
+/// Whether the servers will know the token of the run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TokenVerdict {
+    NotNeeded,
+    InBackup,
+    /// A leader creates its `initial_management` token again, and a secondary datacenter asks the primary one.
+    FromElsewhere,
+    Missing,
+    Unknown,
+}
+
+/// `has_acls`: what the servers report or are started with.
+fn judge_token(
+    has_acls: Option<bool>,
+    setups: &[&ConsulSetup],
+    token: Option<&Secret>,
+    stored: &StoredTokens,
+) -> TokenVerdict {
+    let supplies =
+        |setup: &&ConsulSetup| setup.is_secondary || token.is_some() && setup.initial_token.as_ref() == token;
+    match has_acls {
+        Some(false) => TokenVerdict::NotNeeded,
+        _ if stored.has_secret => TokenVerdict::InBackup,
+        _ if setups.iter().any(supplies) => TokenVerdict::FromElsewhere,
+        None if stored.accessors.is_empty() && token.is_none() => TokenVerdict::NotNeeded,
+        // Without a token, that of the agent counts. A backup without any may be of a secondary datacenter.
+        Some(true) if token.is_some() && !(setups.is_empty() && stored.accessors.is_empty()) => {
+            TokenVerdict::Missing
+        }
+        Some(true) | None => TokenVerdict::Unknown,
+    }
+}
+
+impl Trial<'_> {
+    pub(super) async fn try_consul(
+        &self,
+        files: &TrialFiles,
+        report: &mut TrialReport,
+    ) -> Result<(), Failure> {
+        let snapshot = match self.situation.files_backup.as_ref().map(|given| &given.files) {
+            Some(FileFacts::Consul(read)) => read.snapshot.as_ref(),
+            _ => None,
+        };
+        let snapshot = snapshot.ok_or_else(|| self.refuse("it is not a snapshot of Consul"))?;
+        let token = match self.login() {
+            Some(Auth::Token { token, .. }) => Some(token),
+            _ => None,
+        };
+        let stored = read_tokens(files.backup.path(), token).map_err(|why| self.refuse(&why.to_string()))?;
+        let setups: Vec<_> = self.list_setups().collect();
+        let reported = self.list_settings().filter_map(|settings| settings.acls_enabled);
+        let has_acls = reported.chain(setups.iter().map(|setup| setup.has_acls)).max();
+        let verdict = judge_token(has_acls, &setups, token, &stored);
+        let from_file = match verdict {
+            TokenVerdict::Missing => {
+                return Err(self
+                    .refuse("it does not contain your ACL token")
+                    .hint("write a management token of that time into a file, and add --backup-token-file FILE")
+                    .hint("or set your token as `acl.tokens.initial_management` on every server: a leader then creates it"));
+            }
+            TokenVerdict::Unknown => {
+                report.warnings.push(
+                    "The backup contains no ACL token that was given. If the servers have ACLs on, the run cannot finish \
+                     without a management token of the backup."
+                        .to_owned(),
+                );
+                "it is undamaged"
+            }
+            TokenVerdict::InBackup => "it is undamaged, and contains your token",
+            TokenVerdict::NotNeeded | TokenVerdict::FromElsewhere => {
+                "it is undamaged, and does not need to contain your token"
+            }
+        };
+        let tries_token = verdict == TokenVerdict::InBackup && has_acls == Some(true);
+        let ended = match self.find_program(files, snapshot.state_bytes) {
+            Ok(program) => {
+                let ended = self.serve_consul(files, &program, snapshot, tries_token).await;
+                Ok((program, ended))
+            }
+            Err(end) => Err(end),
+        };
+        self.conclude(ended, from_file, report)?;
+        let compared = self.compare_consul(files, snapshot, &stored, report).await;
+        let contents = format!(
+            "{} and {}",
+            format_count(snapshot.keys.count, "key"),
+            format_count(stored.accessors.len(), "ACL token")
+        );
+        self.add_changes(compared, &contents, report);
+        Ok(())
+    }
+
+    fn list_setups(&self) -> impl Iterator<Item = &ConsulSetup> {
+        self.situation.sites.values().filter_map(|site| site.consul.setup.as_ref())
+    }
+
+    fn list_settings(&self) -> impl Iterator<Item = &ConsulSettings> {
+        let members = self.situation.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
+        members.filter_map(|member| member.settings.known())
+    }
+
+    /// A policy can be limited to it.
+    fn find_datacenter(&self) -> &str {
+        let reported = self.list_settings().filter_map(|settings| settings.server_name.split('.').nth(1));
+        reported.chain(self.list_setups().map(|setup| setup.datacenter.as_str())).next().unwrap_or("dc1")
+    }
+
+    async fn serve_consul(
+        &self,
+        files: &TrialFiles,
+        program: &TrialProgram,
+        snapshot: &ConsulSnapshot,
+        tries_token: bool,
+    ) -> Result<String, TrialEnd> {
+        let datacenter = self.find_datacenter();
+        let (arguments, name) =
+            ([format!("-datacenter={datacenter}")], format!("server.{datacenter}.consul"));
+        let settings =
+            ServerSettings { arguments: &arguments, client_name: MEMBER_NAME, server_names: &[&name] };
+        let mut server = self.prepare_server(files, "server", program, &settings)?;
+        let (consul, endpoint) = (Consul::open(server.target.clone()).map_err(undecided)?, server.endpoint());
+        let write = async || {
+            consul
+                .open_keys(self.consent, &endpoint)?
+                .put(TRIAL_KEY, b"1", Deadline::after(REQUEST_TIMEOUT))
+                .await
+        };
+        server.start()?;
+        server.repeat(limit_for(0), |_| false, &write).await.map_err(|end| match end {
+            TrialEnd::Exited(why) => describe_unusable(&why),
+            end => end,
+        })?;
+        let deadline = limit_for(snapshot.state_bytes);
+        // Raft panics if the state cannot be loaded. An error in the answer can be the fault of the sandbox.
+        let restore = async || {
+            let file = trust::open_regular(files.backup.path());
+            let file = file.map_err(|error| Trouble::new(TroubleKind::ServerError, error.to_string()))?;
+            Ok(consul.restore_snapshot(self.consent, &endpoint, file, deadline).await)
+        };
+        let restored = server.repeat(deadline, |_| false, &restore).await?;
+        server.repeat(deadline, |_| false, &write).await?;
+        restored.map_err(|trouble| undecided(format!("the restore failed in the sandbox: {trouble}")))?;
+        if !tries_token {
+            return Ok("accepts a write".to_owned());
+        }
+        let operator = Consul::open(Target { auth: self.login().cloned(), ..server.target.clone() })
+            .map_err(undecided)?;
+        let save = async || {
+            operator
+                .open_stream(&endpoint, SnapshotSource::Cluster, deadline, REQUEST_TIMEOUT)
+                .await
+                .map(drop)
+        };
+        let is_refusal = |trouble: &Trouble| {
+            matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
+        };
+        server.repeat(deadline, is_refusal, &save).await?;
+        Ok("accepts a write, and your token for a snapshot".to_owned())
+    }
+
+    async fn compare_consul(
+        &self,
+        files: &TrialFiles,
+        snapshot: &ConsulSnapshot,
+        stored: &StoredTokens,
+        report: &mut TrialReport,
+    ) -> Result<Vec<String>, Box<dyn Error>> {
+        let present = self.copy_present_data(files).await?;
+        let keys = |path| FileSource::open(path).map(ConsulKeys);
+        let count = present.keys.max(snapshot.keys.count);
+        let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
+        let mut changes = changes?;
+        let (now, then) = (read_tokens(&present.path, None)?.accessors, &stored.accessors);
+        let (added, removed) = (then.difference(&now).count() as u64, now.difference(then).count() as u64);
+        changes.extend(
+            (added + removed > 0).then(|| format!("ACL tokens: {}.", describe_counts(added, removed, 0))),
+        );
+        if then.is_empty() && !now.is_empty() {
+            report.warnings.push(
+                "The cluster has ACL tokens, and the backup has none. Any client may be able to run `consul acl bootstrap`.".to_owned(),
+            );
+        }
+        Ok(changes)
+    }
+}
+
+fn read_tokens(path: &Path, wanted: Option<&Secret>) -> Result<StoredTokens, Box<dyn Error>> {
+    Ok(read_archive_tokens(&FileSource::open(path)?, wanted.map(Secret::expose))?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TokenVerdict::*;
+    use super::*;
+
+    #[test]
+    fn a_token_is_missing_only_if_nothing_else_can_supply_it() {
+        let token = Secret::new("today");
+        let stored = |accessors: &[&str], has_secret| StoredTokens {
+            accessors: accessors.iter().map(|id| (*id).to_owned()).collect(),
+            has_secret,
+        };
+        let plain = ConsulSetup::default();
+        let initial = ConsulSetup { initial_token: Some(token.clone()), ..ConsulSetup::default() };
+        let secondary = ConsulSetup { is_secondary: true, ..ConsulSetup::default() };
+        let (other, empty) = (stored(&["a"], false), stored(&[], false));
+        let judge =
+            |has_acls, setups: &[&ConsulSetup], stored| judge_token(has_acls, setups, Some(&token), stored);
+        let own = stored(&["a"], true);
+        assert_eq!(judge(Some(true), &[&plain], &own), InBackup);
+        assert_eq!([judge(Some(true), &[&plain], &empty), judge(Some(true), &[], &other)], [Missing; 2]);
+        assert_eq!(
+            [judge(Some(true), &[&initial], &other), judge(Some(true), &[&secondary], &empty)],
+            [FromElsewhere; 2]
+        );
+        assert_eq!([judge(None, &[], &other), judge(Some(true), &[], &empty)], [Unknown; 2]);
+        assert_eq!([judge(Some(false), &[], &other), judge_token(None, &[], None, &empty)], [NotNeeded; 2]);
+    }
+}

@@ -1,0 +1,216 @@
+//! The trial of an etcd snapshot.
+
+use super::etcd_accounts::{EtcdLogin, compare_accounts, describe_switch, has_authentication, judge_login};
+use super::etcd_quota::{find_quota, fits};
+use super::server::{
+    REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, confirm_exit, limit_for, undecided,
+};
+use super::{Trial, TrialFiles, TrialReport};
+use crate::backend::etcd::Etcd;
+use crate::facts::{EtcdDatabase, Quota, Trouble, TroubleKind};
+use crate::failure::Failure;
+use crate::files::FileSource;
+use crate::format::bbolt::Database;
+use crate::format::etcd::{Accounts, read_accounts};
+use crate::lab::trial::{MEMBER_NAME, TrialEnd, TrialServer};
+use crate::plan::{RestoredMember, restore_command};
+use crate::site::gather::restore_tool_names;
+use crate::snapshot::EtcdKeys;
+use crate::target::{Auth, Target};
+use crate::transport::Deadline;
+use crate::transport::tls::TlsMaterial;
+use crate::trust;
+use crate::value::{format_bytes, format_count};
+use std::error::Error;
+use std::path::Path;
+use std::process::Stdio;
+
+impl Trial<'_> {
+    pub(super) async fn try_etcd(&self, files: &TrialFiles, report: &mut TrialReport) -> Result<(), Failure> {
+        let database = self.situation.backup.as_ref().and_then(|given| given.copy.database.as_ref());
+        let database = database.ok_or_else(|| self.refuse("it has no database"))?;
+        let path = files.backup.path();
+        let accounts = read_file_accounts(path).map_err(|why| self.refuse(&why.to_string()))?;
+        let client_name = self.read_client_name();
+        let login = match (self.login(), &client_name) {
+            (Some(Auth::Password { user, password, .. }), _) => EtcdLogin::Password(user, password),
+            (_, Some(name)) => EtcdLogin::Certificate(name),
+            (_, None) => EtcdLogin::Missing,
+        };
+        let logs_in = judge_login(&accounts, login).map_err(|why| self.refuse_login(&why))?;
+        let has_room = self.check_quota(path, database, report)?;
+        let tried = match &report.compacted {
+            Some(compacted) => (compacted.copy.path(), compacted.files.size_bytes),
+            None => (path, database.file_bytes),
+        };
+        let ended = match self.find_program(files, tried.1) {
+            Ok(program) => {
+                let ended = self.serve_etcd(files, &program, tried, client_name.as_deref()).await;
+                Ok((program, ended))
+            }
+            Err(end) => Err(end),
+        };
+        self.conclude(ended, &format!("{has_room}, and {logs_in}"), report)?;
+        self.describe_etcd_changes(files, database, &accounts, report).await;
+        Ok(())
+    }
+
+    fn read_client_name(&self) -> Option<String> {
+        let material = TlsMaterial::load(&self.target.tls).ok()?;
+        let (_, certificate) = x509_parser::parse_x509_certificate(material.client_certificate()?).ok()?;
+        // Go takes the last one.
+        let name = certificate.subject().iter_common_name().last().and_then(|name| name.as_str().ok());
+        Some(name.unwrap_or_default().to_owned())
+    }
+
+    fn refuse_login(&self, why: &str) -> Failure {
+        let hint = match (&self.target.auth, self.backup_login) {
+            (_, Some(_)) => {
+                "correct --backup-password-file or --backup-user: they are those of root at the time of the backup"
+            }
+            (Some(_), None) => {
+                "write the password of that time into a file, and add --backup-password-file FILE (for another user, also \
+                 --backup-user NAME)"
+            }
+            (None, None) => "give a user of the backup with the role root: --user root --password-file FILE",
+        };
+        self.refuse(why).hint(hint)
+    }
+
+    async fn serve_etcd(
+        &self,
+        files: &TrialFiles,
+        program: &TrialProgram,
+        (path, bytes): (&Path, u64),
+        client_name: Option<&str>,
+    ) -> Result<String, TrialEnd> {
+        // Above it, the plan makes room before it writes.
+        let quota = match find_quota(self.situation) {
+            Some(Quota::Bytes(quota)) if fits(bytes, quota) => Some(quota),
+            Some(_) | None => None,
+        };
+        let arguments = [
+            format!("--quota-backend-bytes={}", quota.map_or(-1, u64::cast_signed)),
+            "--heartbeat-interval=10".to_owned(),
+            "--election-timeout=100".to_owned(),
+        ];
+        let client_name = client_name.filter(|name| !name.is_empty()).unwrap_or(MEMBER_NAME);
+        let settings = ServerSettings { arguments: &arguments, client_name, ..ServerSettings::default() };
+        let mut server = self.prepare_server(files, "server", program, &settings)?;
+        let deadline = limit_for(bytes);
+        restore_snapshot(program, path, &server, deadline).await?;
+        let written = self.write_to_etcd(&mut server, deadline).await.map(|()| match quota {
+            Some(quota) => {
+                format!("accepts a write with your login and the quota of {}", format_bytes(quota))
+            }
+            None => "accepts a write with your login".to_owned(),
+        });
+        confirm_exit(written, async || {
+            self.write_to_etcd(&mut self.prepare_server(files, "empty", program, &settings)?, limit_for(0))
+                .await
+        })
+        .await
+    }
+
+    /// Starts the server. Like the run, it first disarms the alarms of the backup.
+    async fn write_to_etcd(&self, server: &mut TrialServer, deadline: Deadline) -> Result<(), TrialEnd> {
+        let etcd =
+            Etcd::open(Target { auth: self.login().cloned(), ..server.target.clone() }).map_err(undecided)?;
+        let endpoint = server.endpoint();
+        let databases = self.situation.backup.iter().filter_map(|given| given.copy.database.as_ref());
+        let alarms: Vec<_> = databases.flat_map(|database| &database.alarms).collect();
+        server.start()?;
+        let write = async || {
+            let deadline = Deadline::after(REQUEST_TIMEOUT);
+            for alarm in &alarms {
+                etcd.disarm_alarms(self.consent, &endpoint, &alarm.member, deadline).await?;
+            }
+            etcd.verify_write(self.consent, &endpoint, TRIAL_KEY, "1", deadline).await.map(drop)
+        };
+        server.repeat(deadline, is_final, &write).await
+    }
+
+    async fn describe_etcd_changes(
+        &self,
+        files: &TrialFiles,
+        database: &EtcdDatabase,
+        accounts: &Accounts,
+        report: &mut TrialReport,
+    ) {
+        let mut is_on_now = has_authentication(self.situation);
+        let compared = self.copy_present_data(files).await.and_then(|present| {
+            let keys = |path| FileSource::open(path).map(EtcdKeys);
+            let count = present.keys.max(database.keys);
+            let changes = self.compare_keys(&keys(&present.path)?, &keys(files.backup.path())?, count);
+            let present = read_file_accounts(&present.path)?;
+            is_on_now = Some(present.is_enabled);
+            Ok([changes?, compare_accounts(&present, accounts)].concat())
+        });
+        report.warnings.extend(describe_switch(
+            is_on_now,
+            self.situation.account.is_some(),
+            accounts.is_enabled,
+        ));
+        let contents = format!(
+            "{}, {} and {}, with authentication {}",
+            format_count(database.keys, "key"),
+            format_count(database.leases, "lease"),
+            format_count(accounts.users.len(), "user"),
+            if accounts.is_enabled { "on" } else { "off" }
+        );
+        self.add_changes(compared, &contents, report);
+    }
+}
+
+fn read_file_accounts(path: &Path) -> Result<Accounts, Box<dyn Error>> {
+    let source = FileSource::open(path)?;
+    Ok(Database::open(&source).and_then(|database| read_accounts(&database))?)
+}
+
+/// By etcd's own words: a login that times out is `Unauthenticated` too.
+fn is_final(trouble: &Trouble) -> bool {
+    trouble.kind == TroubleKind::PermissionDenied
+        || ["authentication failed", "database space exceeded"]
+            .iter()
+            .any(|words| trouble.detail.contains(words))
+}
+
+/// A failure proves nothing: it may be that of this machine, and the run restores too before it replaces data.
+async fn restore_snapshot(
+    program: &TrialProgram,
+    path: &Path,
+    server: &TrialServer,
+    deadline: Deadline,
+) -> Result<(), TrialEnd> {
+    let names = restore_tool_names(&program.version);
+    let tool = names.iter().map(|name| program.path.with_file_name(name)).find(|tool| tool.is_file());
+    let tool =
+        tool.ok_or_else(|| undecided(format!("{} is not next to {}", names[0], program.path.display())))?;
+    if trust::find_foreign_writer(&tool)?.is_some() {
+        return Err(undecided(format!("another user can change {}", tool.display())));
+    }
+    let peer_url = server.find_argument("--initial-advertise-peer-urls=").unwrap_or_default();
+    let member = RestoredMember { name: MEMBER_NAME, peer_url, token: MEMBER_NAME };
+    // The tool of 3.4 refuses a directory that exists.
+    std::fs::remove_dir(server.data_dir())?;
+    let argv = restore_command(&tool, path, member, server.data_dir());
+    let mut command = trust::async_command(&tool);
+    // The digest was verified with the file, and a copied database has none.
+    command
+        .args(&argv[1..])
+        .arg("--skip-hash-check=true")
+        .env_clear()
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
+    let output =
+        deadline.run(command.output()).await.ok_or_else(|| undecided("the restore took too long"))??;
+    let messages = String::from_utf8_lossy(&output.stderr);
+    match output.status.success() {
+        true => Ok(()),
+        false => Err(undecided(format!(
+            "{} failed: {}",
+            tool.display(),
+            messages.trim().lines().last().unwrap_or("no message")
+        ))),
+    }
+}

@@ -1,0 +1,58 @@
+//! A private copy of the data that the backup replaces, to compare the two.
+
+use super::{Trial, TrialFiles};
+use crate::backend::open_backend;
+use crate::backend::snapshots::SnapshotSource;
+use crate::facts::{BackendKind, Member};
+use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::snapshot::{
+    HostDisk, ServerFiles, UnnamedSnapshot, copy_server_files, receive_archive, receive_snapshot,
+};
+use crate::transport::Deadline;
+use std::error::Error;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
+
+pub(super) struct PresentData {
+    pub(super) path: PathBuf,
+    pub(super) keys: u64,
+}
+
+impl Trial<'_> {
+    /// The error is why there is none.
+    pub(super) async fn copy_present_data(&self, files: &TrialFiles) -> Result<PresentData, Box<dyn Error>> {
+        let member = self.situation.find_present_source(&self.situation.facts.common);
+        let saved = self.receive_from(member.ok_or("the cluster has no quorum")?, files.dir.path()).await?;
+        let present = PresentData { path: files.dir.path().join("present"), keys: saved.content.keys };
+        saved.save_at(&present.path)?;
+        Ok(present)
+    }
+
+    async fn receive_from(&self, member: &Member, dir: &Path) -> Result<UnnamedSnapshot, Box<dyn Error>> {
+        if self.target.backend == BackendKind::Zookeeper {
+            let site = self.situation.sites.get(&member.name).ok_or("the host of the leader is not known")?;
+            let volumes = self.target.containers.as_ref().map(|containers| containers.volumes.clone());
+            let host = Hosts::new(HOST_TIMEOUT).with_volumes(volumes).open(&site.spec)?;
+            let log_dir = site.wal_dir.as_deref().and_then(Path::parent).map(Path::to_owned);
+            let at = ServerFiles { data_dir: site.data_dir.clone(), log_dir };
+            let deadline = Deadline::after(TRANSFER_TIMEOUT);
+            return Ok(copy_server_files(&HostDisk(host.as_ref()), &at, dir, deadline, &mut |_, _| {}).await?);
+        }
+        let backend = open_backend(self.target)?;
+        let endpoint =
+            member.endpoint.as_ref().or(member.client_urls.first()).ok_or("the leader has no address")?;
+        let api = backend.snapshots().ok_or("it has no snapshots")?;
+        let stream =
+            api.open_stream(endpoint, SnapshotSource::Member, Deadline::after(IDLE_TIMEOUT), IDLE_TIMEOUT);
+        let mut stream = stream.await?;
+        Ok(match self.target.backend {
+            BackendKind::Etcd => receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await?.into(),
+            BackendKind::Consul | BackendKind::Zookeeper => {
+                receive_archive(stream.as_mut(), dir, &mut |_, _| {}).await?
+            }
+        })
+    }
+}

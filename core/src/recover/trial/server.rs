@@ -1,0 +1,159 @@
+//! What the trials of all systems do with their server.
+
+use super::{Trial, TrialFiles, TrialReport};
+use crate::facts::BackendKind;
+use crate::failure::Failure;
+use crate::host::HostSpec;
+use crate::lab::find_server;
+use crate::lab::trial::{TrialEnd, TrialRequest, TrialServer};
+use crate::private;
+use crate::snapshot::check_free_space;
+use crate::transport::Deadline;
+use crate::value::{format_bytes, version_numbers};
+use std::path::PathBuf;
+use std::time::Duration;
+
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const TRIAL_KEY: &str = "quorate.trial";
+
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// A slow disk: a server gets one more second for so many bytes.
+const LOADED_BYTES_PER_SECOND: u64 = 10 << 20;
+/// For logs that a server allocates ahead.
+const MARGIN_BYTES: u64 = 256 << 20;
+
+pub(super) struct TrialProgram {
+    pub(super) path: PathBuf,
+    pub(super) version: String,
+    /// Whether the cluster is known to have the same minor version. Only then does a failure prove something.
+    is_same: bool,
+}
+
+#[derive(Default)]
+pub(super) struct ServerSettings<'a> {
+    pub(super) arguments: &'a [String],
+    pub(super) client_name: &'a str,
+    pub(super) server_names: &'a [&'a str],
+}
+
+pub(super) fn limit_for(bytes: u64) -> Deadline {
+    Deadline::after(START_TIMEOUT + Duration::from_secs(bytes / LOADED_BYTES_PER_SECOND))
+}
+
+pub(super) fn undecided(error: impl std::fmt::Display) -> TrialEnd {
+    TrialEnd::Undecided(error.to_string())
+}
+
+fn minor_version(version: &str) -> Vec<u64> {
+    version_numbers(version).into_iter().take(2).collect()
+}
+
+impl Trial<'_> {
+    /// That of a member on this machine, else an installed one of the cluster's version.
+    pub(super) fn find_program(&self, files: &TrialFiles, bytes: u64) -> Result<TrialProgram, TrialEnd> {
+        let needed = bytes.saturating_mul(2).saturating_add(MARGIN_BYTES);
+        check_free_space(files.dir.path(), needed).map_err(|_| {
+            undecided(format!("{} has less than {} free", self.scratch.display(), format_bytes(needed)))
+        })?;
+        let sites = || self.situation.sites.values();
+        let mut local = sites().filter(|site| site.spec == HostSpec::Local && site.image_programs.is_empty());
+        if let Some((path, version)) = local.find_map(|site| site.program.known().cloned()) {
+            return Ok(TrialProgram { path, version, is_same: true });
+        }
+        let reported = self.situation.facts.common.members.iter().filter_map(|member| member.version.known());
+        let wanted = sites().filter_map(|site| Some(&site.program.known()?.1)).chain(reported).next();
+        let program = find_server(self.target.backend).program();
+        let installed = self.search.list_candidates(program).into_iter().filter_map(|found| {
+            let version = found.version.ok()?;
+            let is_same = wanted.is_some_and(|wanted| minor_version(wanted) == minor_version(&version));
+            // A version of etcd does not start on the data of most others.
+            let is_usable = is_same || wanted.is_none() && self.target.backend != BackendKind::Etcd;
+            is_usable.then_some(TrialProgram { path: found.path, version, is_same })
+        });
+        installed.min_by_key(|found| Some(&found.version) != wanted).ok_or_else(|| {
+            let version = wanted.map_or_else(String::new, |version| format!(" {version}"));
+            undecided(format!("{}{version} is not installed on this machine", program.server))
+        })
+    }
+
+    /// `name` is that of its directory.
+    pub(super) fn prepare_server(
+        &self,
+        files: &TrialFiles,
+        name: &str,
+        program: &TrialProgram,
+        settings: &ServerSettings<'_>,
+    ) -> Result<TrialServer, TrialEnd> {
+        let dir = files.dir.path().join(name);
+        private::create_private_dir(&dir)?;
+        TrialServer::prepare(&TrialRequest {
+            backend: self.target.backend,
+            program: &program.path,
+            version: &program.version,
+            arguments: settings.arguments,
+            client_name: settings.client_name,
+            server_names: settings.server_names,
+            dir: &dir,
+            search: &self.search,
+            quorate: self.quorate,
+            now: self.situation.now,
+        })
+    }
+
+    /// `Ok` has the program, and what its server has done. An `Exited` server is known to serve without the backup.
+    /// `from_file` is what was proven without a server.
+    pub(super) fn conclude(
+        &self,
+        ended: Result<(TrialProgram, Result<String, TrialEnd>), TrialEnd>,
+        from_file: &str,
+        report: &mut TrialReport,
+    ) -> Result<(), Failure> {
+        let (server, is_same, ended) = match ended {
+            Ok((program, ended)) => {
+                (format!("{} {}", self.target.backend.name(), program.version), program.is_same, ended)
+            }
+            Err(end) => (String::new(), false, Err(end)),
+        };
+        let failed = match ended {
+            Ok(done) => {
+                report
+                    .notes
+                    .push(format!("Tried in a sandbox: {server} starts from the backup, and {done}."));
+                return Ok(());
+            }
+            Err(TrialEnd::Undecided(why)) => {
+                report.notes.push(format!(
+                    "Checked only in the file: {from_file}. No server was tried, because {why}."
+                ));
+                return Ok(());
+            }
+            Err(TrialEnd::Exited(why)) => format!("in a sandbox, {server} exits on it ({why})"),
+            Err(TrialEnd::Refused(trouble)) => format!("in a sandbox, {server} answers: {trouble}"),
+        };
+        if is_same {
+            return Err(self
+                .refuse(&failed)
+                .hint("correct that, or use another backup")
+                .hint("if the members have settings with which it does serve, add --skip-trial"));
+        }
+        report
+            .warnings
+            .push(format!("The backup may not serve: {failed}. The version of the members is not known."));
+        Ok(())
+    }
+}
+
+/// An exit is the fault of the backup only if the same server serves without it.
+pub(super) async fn confirm_exit(
+    ended: Result<String, TrialEnd>,
+    serve_empty: impl AsyncFnOnce() -> Result<(), TrialEnd>,
+) -> Result<String, TrialEnd> {
+    match ended {
+        Err(TrialEnd::Exited(why)) if serve_empty().await.is_err() => Err(describe_unusable(&why)),
+        ended => ended,
+    }
+}
+
+pub(super) fn describe_unusable(why: &str) -> TrialEnd {
+    undecided(format!("the server does not start in a sandbox, even without data ({why})"))
+}
