@@ -95,7 +95,14 @@ impl Context {
     }
 
     pub fn repository_access(&self) -> crate::repository::Access {
-        crate::repository::Access { env: self.env.clone(), state_dir: self.state_dir(), time_limit: None }
+        let context = self.clone();
+        let notify = crate::repository::Notify::new(move |line| context.notify(&crate::render::escape(line)));
+        crate::repository::Access {
+            env: self.env.clone(),
+            state_dir: self.state_dir(),
+            time_limit: None,
+            notify,
+        }
     }
 
     /// How text is drawn on this stdout.

@@ -110,6 +110,10 @@ impl Objects for Directory {
         Ok(())
     }
 
+    fn try_write(&self) -> Result<(), StoreError> {
+        TemporaryFile::create(&self.0).map(drop).map_err(|error| explain("write to", &self.0, &error))
+    }
+
     fn delete(&self, names: &[String]) -> Result<(), StoreError> {
         for name in names {
             let path = self.0.join(name);

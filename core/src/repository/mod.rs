@@ -40,6 +40,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Small objects that are read at the same time.
@@ -52,8 +53,36 @@ pub struct Access {
     pub env: BTreeMap<String, String>,
     /// For the record of uploads that have begun.
     pub state_dir: Option<PathBuf>,
-    /// For one request, which is then not repeated.
+    /// For one request with its few retries. Without it, a request is repeated for minutes.
     pub time_limit: Option<Duration>,
+    /// Gets a line while a request is repeated, and warnings about the store.
+    pub notify: Notify,
+}
+
+/// Where lines for the user go, from any thread. By default they are dropped. Text from servers is raw.
+#[derive(Clone)]
+pub struct Notify(Arc<dyn Fn(&str) + Send + Sync>);
+
+impl Notify {
+    pub fn new(receive: impl Fn(&str) + Send + Sync + 'static) -> Notify {
+        Notify(Arc::new(receive))
+    }
+
+    fn send(&self, line: &str) {
+        (self.0)(line);
+    }
+}
+
+impl Default for Notify {
+    fn default() -> Notify {
+        Notify::new(|_| {})
+    }
+}
+
+impl std::fmt::Debug for Notify {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Notify")
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,8 +93,8 @@ enum StoreErrorKind {
     Final,
     Denied,
     /// The store has the object, and gives it only after a restore from its archive tier.
-    #[allow(dead_code)]
     Archived,
+    /// It may pass by itself.
     Other,
 }
 
@@ -118,7 +147,8 @@ trait Objects: Send + Sync {
     /// At most `limit` bytes from its beginning.
     fn fetch(&self, name: &str, limit: Option<u64>, into: &mut dyn Write) -> Result<(), StoreError>;
 
-    /// It appears whole or not at all, and replaces nothing. `note_upload` gets the id of an upload in parts.
+    /// It appears whole or not at all, and replaces nothing. `note_upload` gets the id of an upload in parts. Both
+    /// functions are called again if the upload has to begin again.
     fn create(
         &self,
         name: &str,
@@ -130,6 +160,16 @@ trait Objects: Send + Sync {
 
     /// One that is gone already is no error.
     fn delete(&self, names: &[String]) -> Result<(), StoreError>;
+
+    /// Whether an object could be created now. It adds nothing that a listing of snapshots or changes shows.
+    fn try_write(&self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
+    /// Lists and tries to write, without waiting for a store that is away.
+    fn try_briefly(&self) -> Result<(), StoreError> {
+        self.list("").and_then(|_| self.try_write())
+    }
 }
 
 /// A bucket with a prefix, or a directory.
@@ -146,7 +186,7 @@ pub fn is_bucket(place: &Path) -> bool {
     place
         .to_str()
         .and_then(|text| text.split_once("://"))
-        .is_some_and(|(scheme, _)| bucket::SCHEMES.contains(&scheme))
+        .is_some_and(|(scheme, _)| bucket::is_scheme(scheme))
 }
 
 impl Repository {
@@ -176,12 +216,18 @@ impl Repository {
         format!("{}/{name}", self.place)
     }
 
-    /// Fails only for what does not pass by itself, such as a missing bucket.
+    /// Lists and writes for a trial. Fails only for what does not pass by itself, such as a missing bucket, and takes only seconds
+    /// if the store is away.
     pub fn check_access(&self) -> Result<(), Failure> {
-        match self.objects.list("") {
+        match self.objects.try_briefly() {
             Err(error) if error.kind != StoreErrorKind::Other => Err(error.into()),
             _ => Ok(()),
         }
+    }
+
+    /// Writes for a trial, with the usual retries.
+    pub fn check_writable(&self) -> Result<(), Failure> {
+        Ok(self.objects.try_write()?)
     }
 
     fn read_object(&self, name: &str, limit: u64) -> Result<Vec<u8>, StoreError> {

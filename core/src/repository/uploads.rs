@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-/// Its lines are the repository, the name of the snapshot, and the id of an upload in parts.
+/// Its lines are the repository, the name of the snapshot, and the id of each upload in parts. Only the last one can be open.
 pub(super) struct UploadRecord {
     file: Option<(File, PathBuf)>,
     name: String,
@@ -84,7 +84,7 @@ impl Repository {
         flock(&file, FlockOperation::NonBlockingLockExclusive).ok()?;
         let text = trust::read_text(path).ok()?;
         let mut lines = text.lines().map(str::to_owned);
-        let (place, name, id) = (lines.next()?, lines.next()?, lines.next());
+        let (place, name, id) = (lines.next()?, lines.next()?, lines.next_back());
         let is_own = place == self.name_anywhere() && path.file_name() == Some(name.as_ref());
         is_own.then(|| UploadRecord { file: Some((file, path.to_owned())), name, id })
     }

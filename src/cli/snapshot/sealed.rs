@@ -79,9 +79,11 @@ impl SealedOutput {
         self.repository.is_none()
     }
 
-    /// Returns what killed runs had left, and the earlier snapshots. A bucket that is missing fails here, before a member is loaded.
+    /// Returns what killed runs had left, and the earlier snapshots. A place that takes no snapshot fails here, before a member
+    /// is loaded.
     pub(super) fn prepare(&self, context: &Context) -> Result<(Vec<String>, Vec<StoredSnapshot>), Failure> {
         let Some((repository, _)) = &self.repository else { return Ok(Default::default()) };
+        repository.check_writable()?;
         let earlier = repository.read_recent(context.now())?;
         Ok((repository.remove_abandoned_uploads(), earlier))
     }
