@@ -1,9 +1,13 @@
 //! Backups in a real S3 server on loopback, with static keys, encrypted to a key of the real `age-keygen`.
 
+mod bucket_faults;
+mod bucket_keys;
 mod compacted;
 mod etcd_moments;
+mod faulty_proxy;
 mod holes;
 mod other_moments;
+mod real_stores;
 mod saved;
 mod shippers;
 mod stale_survivors;
@@ -37,6 +41,12 @@ struct Vault {
 
 impl Vault {
     fn start() -> Vault {
+        let mut vault = Vault::without_server();
+        vault.start_server();
+        vault
+    }
+
+    fn without_server() -> Vault {
         let home = Home::new();
         std::fs::create_dir(home.path("tmp")).expect("a directory");
         let identity = home.path("key.txt").display().to_string();
@@ -44,7 +54,6 @@ impl Vault {
             Vault { server: None, address: free_address(), home, recipient: String::new(), identity };
         vault.recipient =
             vault.shell("age-keygen -o key.txt 2>/dev/null; age-keygen -y key.txt").trim().to_owned();
-        vault.start_server();
         vault
     }
 

@@ -5,9 +5,23 @@ use crate::cluster::{Cluster, wait};
 use crate::drill_restore::fill_and_save;
 use std::process::Stdio;
 
-fn start_filled(backend: &str, version: &str) -> Cluster {
+pub(super) fn start_filled(backend: &str, version: &str) -> Cluster {
     let cluster = Cluster::of(backend, version, 1, &[]);
     fill_and_save(&cluster, backend, "plain");
+    cluster
+}
+
+/// An etcd with one key for each.
+pub(super) fn start_with_random_megabytes(count: usize) -> Cluster {
+    let cluster = Cluster::etcd("3.6.16", 1);
+    crate::recover::oracle::runtime().block_on(async {
+        let mut client = cluster.client().await;
+        for number in 0..count {
+            let mut value = vec![0; 1 << 20];
+            aws_lc_rs::rand::fill(&mut value).expect("random bytes");
+            client.put(format!("k{number}"), value, None).await.expect("written");
+        }
+    });
     cluster
 }
 
@@ -61,7 +75,9 @@ fn each_failure_has_its_own_message() {
     finish(vault.save(&cluster).env("AWS_SECRET_ACCESS_KEY", "wrong"))
         .exits(2)
         .says(&["does not accept the access key"]);
-    finish(vault.save(&cluster).env_remove("AWS_ACCESS_KEY_ID")).exits(64).says(&["there are no keys"]);
+    finish(vault.save(&cluster).env_remove("AWS_ACCESS_KEY_ID").env("HOME", vault.home.path("")))
+        .exits(64)
+        .says(&["there are no keys"]);
     finish(vault.save(&cluster).envs([("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "/nonexistent")]))
         .exits(64)
         .says(&["No CA certificates", "SSL_CERT_FILE"]);
@@ -107,15 +123,7 @@ fn each_failure_has_its_own_message() {
 
 #[test]
 fn a_killed_upload_leaves_nothing_and_a_large_one_has_parts() {
-    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
-    crate::recover::oracle::runtime().block_on(async {
-        let mut client = cluster.client().await;
-        for number in 0..40 {
-            let mut value = vec![0; 1 << 20];
-            aws_lc_rs::rand::fill(&mut value).expect("random bytes");
-            client.put(format!("k{number}"), value, None).await.expect("written");
-        }
-    });
+    let (vault, cluster) = (Vault::start(), start_with_random_megabytes(40));
     let has_upload = || vault.request("", "?uploads=").contains("<UploadId>");
     let has_record = || {
         vault
