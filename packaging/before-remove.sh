@@ -4,8 +4,8 @@ set -e
 
 case $1 in
 remove | 0)
-    [ ! -d /run/systemd/system ] || systemctl stop 'quorate-check@*.timer' 'quorate-backup@*.timer' 'quorate-follow@*.service' quorate-serve.service || true
+    [ ! -d /run/systemd/system ] || systemctl stop 'quorate-check@*.timer' 'quorate-backup@*.timer' 'quorate-prune@*.timer' 'quorate-follow@*.service' quorate-serve.service || true
     # The name of a template disables all its instances.
-    ! command -v systemctl >/dev/null || systemctl --quiet disable quorate-check@.timer quorate-backup@.timer quorate-follow@.service quorate-serve.service || true
+    ! command -v systemctl >/dev/null || systemctl --quiet disable quorate-check@.timer quorate-backup@.timer quorate-prune@.timer quorate-follow@.service quorate-serve.service || true
     ;;
 esac

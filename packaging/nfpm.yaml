@@ -12,7 +12,7 @@ description: |-
   Operations toolkit for etcd, ZooKeeper and Consul
   quorate checks clusters, saves and verifies snapshots, recovers a cluster
   that has lost its quorum, and runs recovery drills on temporary clusters.
-  The systemd timers for checks and backups are not enabled.
+  The systemd timers for checks, backups and pruning are not enabled.
 
 contents:
   - { src: archive/quorate, dst: /usr/bin/quorate }

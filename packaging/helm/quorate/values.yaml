@@ -45,6 +45,20 @@ backup:
   # A backup of ZooKeeper in pods copies its files, and needs pods/exec in rbac.namespaces.
   allowExec: false
 
+# A CronJob for each entry that only prunes: for a repository of `snapshot follow`, or where only another key may delete.
+# `cluster` prunes its backups in its `snapshots`. `repository: s3://BUCKET/PREFIX` instead prunes every cluster there.
+# - cluster: prod-etcd
+#   rules: [--keep-days=7, --keep-daily=30]
+#   schedule: "47 3 * * *"
+#   envFrom: [{secretRef: {name: bucket-delete}}]     # default: `envFrom` above
+prunes: []
+
+# For the roles of a cloud instead of keys, such as {eks.amazonaws.com/role-arn: ARN}.
+serviceAccountAnnotations:
+  exporter: {}
+  backup: {}
+  prune: {}
+
 # Objects of the Prometheus Operator: a ScrapeConfig, a ServiceMonitor and a PrometheusRule.
 prometheusOperator:
   enabled: false

@@ -1,12 +1,16 @@
 {{- $name := include "quorate.name" . }}
 {{- $unique := printf "%s-%s" .Release.Namespace $name }}
-{{- range list $name (printf "%s-backup" $name) }}
+{{- $annotations := .Values.serviceAccountAnnotations | default dict }}
+{{- range list "exporter" "backup" }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ . }}
+  name: {{ eq . "exporter" | ternary $name (printf "%s-%s" $name .) }}
   labels: {{- include "quorate.labels" $ | nindent 4 }}
+  {{- with get $annotations . }}
+  annotations: {{ toJson . }}
+  {{- end }}
 automountServiceAccountToken: {{ not (empty $.Values.rbac.namespaces) }}
 {{- end }}
 {{- range .Values.rbac.namespaces }}

@@ -1,0 +1,57 @@
+{{- if .Values.prunes }}
+---
+# It has no rights in Kubernetes.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "quorate.name" . }}-prune
+  labels: {{- include "quorate.labels" . | nindent 4 }}
+  {{- with get (.Values.serviceAccountAnnotations | default dict) "prune" }}
+  annotations: {{ toJson . }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}
+{{- range $prune := .Values.prunes }}
+{{- if eq (empty $prune.cluster) (empty $prune.repository) }}
+{{- fail "each entry of prunes needs either `cluster` or `repository`" }}
+{{- end }}
+{{- $place := $prune.cluster | default $prune.repository }}
+{{- if and $prune.repository (not (contains "://" $place)) }}
+{{- fail "each entry of prunes needs a repository such as s3://BUCKET/PREFIX" }}
+{{- end }}
+{{- if empty $prune.rules }}
+{{- fail "each entry of prunes needs `rules`, such as [--keep-days=7]" }}
+{{- end }}
+{{- $values := set (deepCopy $.Values) "envFrom" (hasKey $prune "envFrom" | ternary $prune.envFrom $.Values.envFrom) }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "quorate.name" $ | trunc 39 | trimSuffix "-" }}-prune-{{ sha256sum $place | trunc 6 }}
+  labels: {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  schedule: {{ $prune.schedule | default "47 3 * * *" | quote }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      activeDeadlineSeconds: 21600
+      template:
+        metadata:
+          labels: {{- include "quorate.labels" $ | nindent 12 }}
+            app.kubernetes.io/component: prune
+        spec:
+          restartPolicy: Never
+          serviceAccountName: {{ include "quorate.name" $ }}-prune
+          {{- include "quorate.pod" $ | nindent 10 }}
+          containers:
+          - name: prune
+            command: {{ concat (list "quorate" "snapshot" "prune" "--yes") $prune.rules (list "--" $place) | toJson }}
+            # It is empty: a directory with the name of the cluster would be pruned instead of its repository.
+            workingDir: /tmp
+            resources: {{ toJson $.Values.backup.resources }}
+            {{- include "quorate.container" (dict "Chart" $.Chart "Values" $values) | nindent 12 }}
+            - {name: scratch, mountPath: /tmp}
+          volumes: {{- include "quorate.volumes" $ | nindent 10 }}
+          - {name: scratch, emptyDir: {sizeLimit: {{ $.Values.backup.scratchSize }}}}
+{{- end }}
