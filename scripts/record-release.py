@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from recording import files, interface, labs
+from recording import containers, files, interface, labs, repositories, runs
 from recording.site import SERVERS, RecordingError
 
 # Set in the process that has a host name of its own.
@@ -25,6 +25,10 @@ def record_release(program: Path, directory: Path) -> None:
     labs.record_lab(program, directory)
     for backend in SERVERS:
         labs.record_recovery(program, directory, backend)
+        repositories.record_repositories(program, directory, backend)
+    runs.record_restart(program, directory)
+    runs.record_packed_recovery(program, directory)
+    containers.record_container_runs(program, directory)
     files.record_files(program, directory)
 
 

@@ -167,6 +167,9 @@ def record_recovery(program: Path, directory: Path, backend: str) -> None:
         refuse_steps_with_owner(site)
         site.record("recover status -o json", None)
         expected = {"keys": KEYS, "late_keys": late_keys, "running": running}
+        if backend == "zookeeper":
+            # Its plan takes the newest disk, also that of a member that is assumed dead.
+            expected |= {"keys": KEYS + late_keys, "late_keys": []}
         site.write_json("expected.json", {"version": SERVERS[backend], **expected})
         archive = directory / f"recovery-{backend}.tar.gz"
         site.pack(archive)

@@ -22,6 +22,12 @@ PORTS = {
     "zookeeper": 18140,
     "consul": 18160,
     "files": 18180,
+    "restart": 18200,
+    "packed": 18220,
+    "repository-etcd": 18240,
+    "repository-zookeeper": 18260,
+    "repository-consul": 18280,
+    "containers": 18300,
 }
 
 CHECKOUT = Path(__file__).resolve().parents[2]
