@@ -9,3 +9,5 @@ mod outputs;
 mod stored_files;
 mod lab;
 mod journals;
+mod plan_versions;
+mod repositories;

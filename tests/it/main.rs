@@ -44,6 +44,7 @@ mod gate_settings;
 mod hazards;
 mod hints;
 mod host;
+mod keys;
 mod kubernetes;
 mod layers;
 mod machines;

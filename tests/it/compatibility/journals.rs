@@ -9,7 +9,7 @@ use crate::cluster::{CommandResult, wait};
 use serde_json::Value;
 
 /// As the release left it: the run is unfinished, and the members that were running are running.
-fn open_killed_run(release: &Release, backend: &str) -> Site {
+pub(super) fn open_killed_run(release: &Release, backend: &str) -> Site {
     let site = Site::open_recovery(release, backend);
     let status = site.files.list_invocations("recover status").remove(0);
     let today = site.files.replay(&status).exits(status.code).json();
@@ -27,12 +27,12 @@ fn open_killed_run(release: &Release, backend: &str) -> Site {
     site
 }
 
-fn recover(site: &Site, verb: &str) -> CommandResult {
+pub(super) fn recover(site: &Site, verb: &str) -> CommandResult {
     site.files.run(&["recover", verb, "--yes", "--config=lab/quorate.toml"])
 }
 
-fn read_run(site: &Site) -> Value {
-    site.files.run(&["recover", "status", "-o", "json"]).exits(0).json()["runs"][0].take()
+pub(super) fn read_run(site: &Site) -> Value {
+    site.files.run(&["recover", "status", "--all", "-o", "json"]).exits(0).json()["runs"][0].take()
 }
 
 /// ZooKeeper has no id, and Consul keeps its own.

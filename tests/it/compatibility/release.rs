@@ -26,6 +26,17 @@ pub(super) fn list_releases() -> Vec<Release> {
     releases
 }
 
+/// For files that earlier releases did not write.
+pub(super) fn list_releases_since(first: &str) -> Vec<Release> {
+    let numbers = |version: &str| -> Vec<u32> {
+        version.split('.').map(|number| number.parse().expect("a version")).collect()
+    };
+    let mut releases = list_releases();
+    releases.retain(|release| numbers(&release.version) >= numbers(first));
+    assert!(!releases.is_empty(), "tests/releases has no release since {first}");
+    releases
+}
+
 impl Release {
     pub(super) fn read_lines(&self, name: &str) -> Vec<String> {
         let text = std::fs::read_to_string(self.dir.join(name)).expect("a file of the release");
@@ -43,6 +54,11 @@ impl Release {
 
     /// The files that work in any directory.
     pub(super) fn open_files(&self) -> Unpacked {
+        self.open_archive("files")
+    }
+
+    /// In a temporary directory: its lab cannot be started there.
+    pub(super) fn open_archive(&self, name: &str) -> Unpacked {
         let home = Home::new();
         let dir = home.path("files");
         std::fs::create_dir(&dir).expect("a directory");
@@ -50,7 +66,7 @@ impl Release {
         for path in [&home.path(""), &dir] {
             std::fs::set_permissions(path, Permissions::from_mode(0o700)).expect("our directory");
         }
-        self.unpack("files", &dir);
+        self.unpack(name, &dir);
         Unpacked { home, dir }
     }
 }

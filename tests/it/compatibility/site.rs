@@ -62,6 +62,11 @@ impl Site {
         Site::open(release, &format!("recovery-{backend}"), backend)
     }
 
+    pub(super) fn open_repositories(release: &Release, backend: &str) -> Site {
+        let name = format!("repository-{backend}");
+        Site::open(release, &name, &name)
+    }
+
     fn open(release: &Release, archive: &str, name: &str) -> Site {
         let name = format!("quorate-release-{name}");
         let dir = Path::new("/tmp").join(&name);
