@@ -6,6 +6,7 @@ mod compacted;
 mod etcd_moments;
 mod faulty_proxy;
 mod holes;
+mod lives;
 mod other_moments;
 mod real_stores;
 mod saved;
