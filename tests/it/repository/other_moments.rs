@@ -47,6 +47,25 @@ fn zookeeper_has_the_same_tree_at_each_moment_across_epochs() {
 }
 
 #[test]
+fn zookeeper_writes_just_before_an_unseen_election_are_not_taken_for_shipped() {
+    let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 3, &[]));
+    cluster.wait_for_quorum_state("healthy");
+    let follower = vault.follow(&cluster, &[]);
+    follower.wait_for("saved s3://");
+    let pid = rustix::process::Pid::from_child(&follower.process.0);
+    rustix::process::kill_process(pid, rustix::process::Signal::STOP).expect("a signal");
+    Store::open(cluster.endpoints()[0]).fill("unseen");
+    let time = mark_time();
+    let leader = cluster.with_role("leader").remove(0);
+    cluster.lab("kill", &[&leader]);
+    cluster.lab("start", &[&leader, "--wait"]);
+    rustix::process::kill_process(pid, rustix::process::Signal::CONT).expect("a signal");
+    wait("a snapshot of the new epoch", || vault.count_snapshots() > 1);
+    let rebuilt = super::shippers::rebuild(&vault, &["--to-time", &time]);
+    assert_eq!(rebuilt["rebuilt"]["shortfall"], "not-shipped", "{rebuilt:#}");
+}
+
+#[test]
 fn consul_is_saved_when_it_has_changed_and_rebuilt_from_the_last_snapshot() {
     let (vault, cluster) = (Vault::start(), Cluster::of("consul", "1.14.11", 1, &[]));
     let store = Store::open(cluster.endpoints()[0]);

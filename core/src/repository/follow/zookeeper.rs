@@ -8,6 +8,7 @@ use crate::facts::{BackendKind, Facts};
 use crate::format::changes::{Change, ChangeKind, MAX_BODY_BYTES};
 use crate::format::zookeeper::{FILE_HEADER_BYTES, FileName, LogReader, Zxid};
 use crate::host::{HOST_TIMEOUT, Host, OUTPUT_LIMIT, open_host};
+use crate::lock::open_locks;
 use crate::repository::rebuild::LOG_HEADER;
 use crate::repository::segment::SegmentHeader;
 use crate::snapshot::save::SnapshotCandidate;
@@ -53,11 +54,24 @@ pub(super) async fn open_source(
     let dir = files.find_log_dir(config.map_err(|error| lost(error.to_string()))?.as_ref()).join("version-2");
     let server = Zookeeper::open(follower.target.clone()).map_err(|error| lost(error.to_string()))?;
     let asked_at = (follower.clock)();
-    let applied = server
-        .fetch_applied_zxid(&member.endpoint, Deadline::after(ASK_TIMEOUT))
-        .await
-        .map_err(lost)?
-        .cast_signed();
+    let fetch_applied = async || {
+        server
+            .fetch_applied_zxid(&member.endpoint, Deadline::after(ASK_TIMEOUT))
+            .await
+            .map(Zxid)
+            .map_err(lost)
+    };
+    let mut applied = fetch_applied().await?;
+    // A snapshot of an epoch without a transaction ends in the epoch before, and would not fit this history. A session is one.
+    if last.is_none() && applied.counter() == 0 {
+        let locks = open_locks(&follower.target).map_err(|error| lost(error.to_string()))?;
+        locks.list_names(Deadline::after(ASK_TIMEOUT)).await.map_err(|error| lost(error.to_string()))?;
+        applied = fetch_applied().await?;
+        if applied.counter() == 0 {
+            return Err(lost(format!("the epoch {} has no transaction yet", applied.epoch())));
+        }
+    }
+    let applied = applied.0.cast_signed();
     let header = last.cloned().unwrap_or_else(|| SegmentHeader::begin_at(applied, asked_at));
     let source = ServerLog {
         server,
@@ -210,11 +224,11 @@ impl ChangeSource for ServerLog {
             self.server.fetch_applied_zxid(&self.member.endpoint, Deadline::after(ASK_TIMEOUT)).await;
         let (applied, last) =
             (Zxid(applied.map_err(|why| self.describe_loss(why))?), Zxid(batch.header.last.cast_unsigned()));
-        if applied.epoch() > last.epoch() && applied.counter() > 0 {
+        // The last transactions of the old epoch may not have been shipped, and no server says how far it went.
+        if applied.epoch() > last.epoch() {
             return Err(SourceEnd::Broken(format!("the epoch {} has begun", applied.epoch())));
         }
-        // A new leader reports its epoch before that has a transaction.
-        let applied = if applied.epoch() > last.epoch() { last.0 } else { applied.0 }.cast_signed();
+        let applied = applied.0.cast_signed();
         while batch.header.last < applied && !batch.is_full() && self.read_on(applied, batch).await? {
             self.patience = Deadline::after(STALL_TIMEOUT);
         }
