@@ -154,7 +154,11 @@ impl Repository {
             let segments = coverage
                 .find_chain(base)
                 .map(|(index, chain)| index.list_segments_after(chain, base.position()));
-            let recipe = Recipe { base, segments: segments.unwrap_or_default(), moment: request.moment };
+            let recipe = Recipe {
+                base,
+                segments: segments.unwrap_or_default(),
+                moment: way.limit_replay(request.moment),
+            };
             match rebuild(&recipe) {
                 Ok((data, added)) => {
                     let rebuilt = self.judge_rebuild(&coverage, &way, shortfall, &added, request)?;
@@ -184,7 +188,7 @@ impl Repository {
         }
     }
 
-    fn explain_no_way(&self, coverage: &Coverage<'_>, moment: Moment) -> Failure {
+    pub(super) fn explain_no_way(&self, coverage: &Coverage<'_>, moment: Moment) -> Failure {
         let bases = coverage.bases();
         let damaged =
             bases.iter().rev().filter(|base| base.is_before(moment)).find_map(|base| base.trouble.as_ref());

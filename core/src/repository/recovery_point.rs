@@ -20,7 +20,7 @@ const FIRST_SNAPSHOT_TIME: SignedDuration = SignedDuration::from_mins(5);
 const MOST_HOLES: usize = 3;
 
 impl Repository {
-    /// `None` without a usable snapshot of the cluster. `position` is that of the cluster, from before the repository was read.
+    /// `None` without a snapshot of the cluster. `position` is that of the cluster, from before the repository was read.
     pub(super) fn read_recovery_point(
         &self,
         store: &SnapshotStore,
@@ -42,7 +42,9 @@ impl Repository {
         windows.extend(self.find_history_without_base(store, &backups)?.map(|name| (name, Window::END)));
         let histories = self.open_histories(&windows)?;
         let coverage = Coverage::new(backups, histories.into_iter().map(|history| history.index).collect());
-        let Some(way) = coverage.choose_way(Moment::Newest) else { return Ok(None) };
+        let way = coverage
+            .choose_way(Moment::Newest)
+            .ok_or_else(|| self.explain_no_way(&coverage, Moment::Newest))?;
         let base = &coverage.bases()[way.base];
         let mut holes = coverage.list_holes();
         holes.retain(|hole| now.duration_since(hole.from.time) > FIRST_SNAPSHOT_TIME || !hole.lacks_base);

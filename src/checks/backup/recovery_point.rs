@@ -14,6 +14,11 @@ const CRITICAL: Threshold = Threshold {
     source: "our own: a daily snapshot would lose less",
 };
 
+/// A shipper may write while the repository is read.
+const CLOCK_TOLERANCE_S: i64 = 60;
+
+const SET_CLOCKS: &str = "Compare the clocks of this machine and of those that save the backups.";
+
 const REMEDY: &str = "Read the log of `quorate snapshot follow`, and start it if it does not run: it goes on where the \
                       repository ends. If you have stopped it for good, this finding ends when its snapshots are pruned.";
 
@@ -66,6 +71,12 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     };
     let mut tally = Tally::new();
     tally.add_problems(find_lag(point, policy));
+    let newest = point.time.max(point.shipped_until.unwrap_or(point.time));
+    if newest.duration_since(point.observed_at).as_secs() > CLOCK_TOLERANCE_S {
+        let problem =
+            Problem::new(Severity::Warning, "the backups are dated up to {time}, so their age is unknown");
+        tally.add_problem(problem.with_value("time", Value::Time(newest)).with_remedy(SET_CLOCKS));
+    }
     for hole in &point.holes {
         let problem = Problem::new(Severity::Warning, "the repository has a hole: {hole}");
         tally.add_problem(problem.with_value("hole", hole.as_str()).with_remedy(SAVE_AGAIN));
@@ -83,9 +94,12 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
     tally.into_outcome()
 }
 
-/// Without shipped changes, the limits of snapshot-age apply.
+/// Without shipped changes, the limits of snapshot-age apply, unless the config file sets this one.
 fn find_lag(point: &RecoveryPoint, policy: &Policy) -> Option<Problem> {
-    let shipped_until = point.shipped_until?;
+    if point.shipped_until.is_none() && policy.override_origin(&WARN).is_none() {
+        return None;
+    }
+    let shipped_until = point.shipped_until.unwrap_or(point.observed_at);
     let behind_ms = point.count_seconds_behind() as f64 * 1000.0;
     let silent_ms = point.observed_at.duration_since(shipped_until).as_secs() as f64 * 1000.0;
     let limit = policy.value(&WARN);
@@ -184,6 +198,7 @@ mod tests {
         let warns = |change: fn(&mut Backups, &mut RecoveryPoint)| {
             assert_problems(&CHECK, &shipped(1, Some(0), change), &[Severity::Warning]);
         };
+        warns(|_, point| point.shipped_until = Some(point.time + SignedDuration::from_hours(2)));
         warns(|_, point| point.holes.push("a segment is missing".into()));
         warns(|_, point| point.fall = Some("the cluster was wiped".into()));
         warns(|backups, _| backups.configured_keys = Some(Observed::Known(vec!["age1new".into()])));

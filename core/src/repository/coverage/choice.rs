@@ -59,6 +59,13 @@ pub(in crate::repository) struct Way {
     caught_up: Option<(Point, Point)>,
 }
 
+impl Way {
+    /// The times of late changes are by another clock than those before them, so they decide nothing.
+    pub(in crate::repository) fn limit_replay(&self, moment: Moment) -> Moment {
+        self.caught_up.map_or(moment, |_| Moment::Position(self.reach.position, None))
+    }
+}
+
 impl Base<'_> {
     pub(in crate::repository) fn is_before(&self, moment: Moment) -> bool {
         match moment {
@@ -76,7 +83,7 @@ impl Coverage<'_> {
         let base = &self.bases()[at];
         let chain = self.find_chain(base).map(|(_, chain)| chain);
         let end = self.find_end(base);
-        let earliest = chain.map_or(base.taken_at, |chain| chain.end.time.max(base.taken_at));
+        let earliest = chain.map_or(base.taken_at, |chain| chain.confirmed_at.max(base.taken_at));
         let way = Way { base: at, reach: end, earliest, is_exact: false, caught_up: None };
         match moment {
             Moment::Newest => way,

@@ -33,6 +33,8 @@ pub(super) struct Base<'s> {
     /// Its data is that of some instant between these two.
     pub(super) taken_at: Timestamp,
     pub(super) complete_at: Timestamp,
+    /// Whether the clock that dated it was ahead of ours.
+    is_in_future: bool,
     /// Why it cannot be used, as a clause that names it.
     pub(super) trouble: Option<String>,
 }
@@ -53,6 +55,7 @@ impl<'s> Base<'s> {
             manifest,
             taken_at,
             complete_at: taken_at.checked_add(window).ok()?,
+            is_in_future: kept.age_seconds.is_some_and(|age| age < -60),
             trouble,
         })
     }
@@ -132,15 +135,16 @@ impl<'s> Coverage<'s> {
         }
     }
 
-    /// Whether a snapshot is from a member that had fallen behind what an earlier backup has. It then says nothing of its own time.
+    /// Whether a snapshot is from a member that had fallen behind what an earlier backup has, or is dated after a backup with more
+    /// data by a clock that is ahead. It then says nothing of its own time.
     fn is_superseded(&self, at: usize) -> bool {
         let own = &self.bases()[at];
         let has_more = |earlier: &Base<'_>| {
             earlier.manifest.cluster_id == own.manifest.cluster_id
-                && self.find_end(earlier).position > own.position()
+                && self.find_end(earlier).position > self.find_end(own).position
         };
-        own.may_be_stale()
-            && self.bases()[..at].iter().rfind(|base| !base.may_be_stale()).is_some_and(has_more)
+        let is_trusted = |base: &&Base<'_>| !base.may_be_stale() && !base.is_in_future;
+        !is_trusted(&own) && self.bases()[..at].iter().rfind(is_trusted).is_some_and(has_more)
     }
 
     /// As the system writes it.

@@ -27,6 +27,8 @@ pub(in crate::repository) struct Chain {
     pub(in crate::repository) runs: Vec<RangeInclusive<u64>>,
     pub(in crate::repository) start: Point,
     pub(in crate::repository) end: Point,
+    /// It has every change from before this time. That is before its end if the shipper was still catching up.
+    pub(in crate::repository) confirmed_at: Timestamp,
     /// Where the times of the changes are not known; ascending.
     pub(in crate::repository) caught_up: Vec<(Point, Point)>,
 }
@@ -95,11 +97,19 @@ impl SegmentIndex {
             };
             if chains.last().is_none_or(|chain| chain.end.position != first.after) {
                 let start = Point { time: first.until, position: first.after };
-                chains.push(Chain { runs: Vec::new(), start, end: start, caught_up: Vec::new() });
+                chains.push(Chain {
+                    runs: Vec::new(),
+                    start,
+                    end: start,
+                    confirmed_at: start.time,
+                    caught_up: Vec::new(),
+                });
             }
             if let Some(chain) = chains.last_mut() {
                 chain.runs.push(run.clone());
                 chain.end = find_end(last);
+                chain.confirmed_at =
+                    last.stretch.filter(|own| own.is_late).map_or(last.until, |own| own.since);
                 self.add_caught_up(run, &mut chain.caught_up);
             }
         }

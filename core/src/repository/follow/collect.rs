@@ -10,6 +10,7 @@ use crate::repository::segment::{SegmentHeader, pack_changes};
 use crate::snapshot::sanitise_name;
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::transport::Deadline;
+use crate::value::format_millis;
 use async_trait::async_trait;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub(super) struct Batch {
     pub(super) header: SegmentHeader,
     /// Whether a change may have been made well before the time in its record.
     pub(super) is_late: bool,
+    /// Whether the cluster was seen to have nothing more.
+    pub(super) is_current: bool,
 }
 
 impl Batch {
@@ -165,6 +168,14 @@ impl Follower {
                 cursor.insert(Cursor { history, next_number: 0, header: header.clone() })
             }
         };
+        if let Ok(ahead) = Duration::try_from(header.until.duration_since((self.clock)()))
+            && ahead > SEGMENT_TIME
+        {
+            let ahead = format_millis(ahead.as_secs_f64() * 1000.0);
+            (self.notify)(&format!(
+                "warning: the repository ends {ahead} in the future: compare the clocks of the machines"
+            ));
+        }
         cursor.header = header;
         complaint.0 = None;
         let position =
@@ -202,7 +213,7 @@ impl Follower {
                 encrypted: !self.recipients.is_empty(),
                 ..cursor.header.clone()
             };
-            let mut batch = Batch { records: Vec::new(), header, is_late: false };
+            let mut batch = Batch { records: Vec::new(), header, is_late: false, is_current: false };
             let hurries =
                 is_last || cursor.next_number == 0 || cursor.header.stretch.is_some_and(|own| own.is_late);
             let collected = source.collect(&mut batch, Deadline::after(SEGMENT_TIME), hurries).await;
@@ -210,7 +221,7 @@ impl Follower {
                 Ok(()) => complaint.0 = None,
                 Err(why) => complaint.raise(self, why),
             }
-            if batch.header.until > cursor.header.until {
+            if batch.is_current || batch.header.last > cursor.header.last {
                 progress.note_progress();
             }
             batch.header.auth.clone_from(&progress.auth.borrow());

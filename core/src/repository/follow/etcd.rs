@@ -91,7 +91,7 @@ pub(super) async fn open_source(
             ..SegmentHeader::begin_at(now.revision, asked_at)
         },
     };
-    let mut arrivals = Arrivals::new(header.until, now.revision);
+    let mut arrivals = Arrivals::new(header.until.min(asked_at), now.revision);
     arrivals.add_reading(asked_at, now.revision);
     let source = WatchSource {
         reading: read_later(watched.clone(), follower.clock.clone(), READ_PAUSE),
@@ -170,7 +170,7 @@ impl WatchSource {
                     .encode_into(&mut batch.records);
                 self.used_leases.extend(Some(change.lease).filter(|lease| *lease != 0));
             }
-            batch.is_late |= self.arrivals.is_late(revision, time);
+            batch.is_late |= self.arrivals.is_late(revision, (self.clock)());
             (header.last, header.until) = (revision, header.until.max(time));
         } else if revision != header.last {
             return Err(SourceEnd::Broken(format!("revision {revision} follows {}", header.last)));
@@ -191,7 +191,8 @@ impl WatchSource {
                 format_bytes(limit as u64)
             ))),
             WatchMessage::Changes(changes) => {
-                let time = (self.clock)();
+                // This clock may be behind that of the shipper before.
+                let time = (self.clock)().max(batch.header.until);
                 let mut revisions = changes.chunk_by(|one, other| one.revision == other.revision);
                 revisions.try_for_each(|changes| self.add_revision(changes, time, batch))
             }
@@ -211,6 +212,7 @@ impl WatchSource {
         self.arrivals.add_reading(asked_at, position.revision);
         batch.header.term = batch.header.term.max(position.term);
         let is_waiting = position.revision > batch.header.last || self.expects_tail;
+        batch.is_current |= !is_waiting;
         self.reads_without_changes = if is_waiting { self.reads_without_changes + 1 } else { 0 };
         // Another watch would load a member in the same way.
         if self.reads_without_changes > MOST_READS_WITHOUT_CHANGES {

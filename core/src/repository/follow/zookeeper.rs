@@ -234,7 +234,7 @@ impl ChangeSource for ServerLog {
         }
         self.is_behind = batch.is_full();
         if batch.header.last == applied {
-            batch.header.until = batch.header.until.max(asked_at);
+            (batch.header.until, batch.is_current) = (batch.header.until.max(asked_at), true);
             self.patience = Deadline::after(STALL_TIMEOUT);
         } else if self.patience.remaining().is_zero() {
             return Err(SourceEnd::Broken(format!(

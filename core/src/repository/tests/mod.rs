@@ -240,3 +240,28 @@ fn the_newest_moment_of_a_long_history_takes_few_requests() {
         content.reads - reads
     );
 }
+
+#[test]
+fn a_shipper_that_ends_while_it_catches_up_is_not_taken_for_current() {
+    let mut own = Followed::start();
+    own.write(2);
+    let away_since = own.cluster.now();
+    own.cluster.shippers.clear();
+    own.write(300);
+    own.cluster.start_shipper(true);
+    own.store.content().objects.remove(&name_segment(&own.history(), 4));
+    let (store, origin) = (own.cluster.read_snapshots(), own.cluster.origin());
+    let point = own.store.open().read_recovery_point(&store, &origin, Some(900), own.cluster.now());
+    let point = point.expect("read").expect("a snapshot");
+    assert_eq!((point.time, point.count_seconds_behind()), (away_since, 600));
+}
+
+#[test]
+fn a_snapshot_from_a_clock_that_was_ahead_is_not_the_newest() {
+    let mut own = Followed::start();
+    own.cluster.pass(7200);
+    own.cluster.save(None);
+    own.cluster.pass(-7200);
+    own.write(3);
+    own.assert_exact(Moment::Newest, 5);
+}
