@@ -8,6 +8,7 @@ mod directory;
 mod fetch;
 pub mod follow;
 mod history;
+mod key_count;
 mod keys;
 mod listing;
 mod moment;

@@ -262,7 +262,7 @@ impl Repository {
 }
 
 fn find_fall(coverage: &Coverage<'_>, way: &Way, added: &AddedChanges, point: Point) -> Option<EarlierFall> {
-    if let Some((what, before)) = added.keys.find_fall() {
+    if let Some((what, before)) = added.keys.and_then(|keys| keys.find_fall()) {
         return Some(EarlierFall { what, offer: coverage.name_moment(way.base, before) });
     }
     let own = coverage.describe_base(way.base);
@@ -270,7 +270,8 @@ fn find_fall(coverage: &Coverage<'_>, way: &Way, added: &AddedChanges, point: Po
         time: point.time.max(way.earliest.min(way.reach.time)),
         position: point.position.max(own.point.position),
     };
-    let fall = coverage.find_fall(way.base, &DataState { point, keys: added.keys.count(), ..own })?;
+    let fall =
+        coverage.find_fall(way.base, &DataState { point, keys: added.keys.map(|keys| keys.count), ..own })?;
     let older = coverage.bases().iter().rposition(|base| base.complete_at <= fall.before.time)?;
     Some(EarlierFall { offer: coverage.name_moment(older, fall.before.point()), what: fall.what })
 }

@@ -237,6 +237,7 @@ impl<'a> Pruning<'a> {
         running: Option<&str>,
     ) -> Option<usize> {
         let bases = coverage.bases();
+        let at_falls = coverage.list_bases_at_falls();
         let newest = coverage.choose_way(Moment::Newest).map(|way| way.base);
         for (at, base) in bases.iter().enumerate().rev().filter(|(_, base)| base.is_usable()) {
             let is_neighbour = |other: &&Base<'_>| other.history() == base.history() && other.is_usable();
@@ -251,6 +252,8 @@ impl<'a> Pruning<'a> {
                 "moments that are kept are rebuilt from it"
             } else if next.is_none() && running.is_some() && base.history() == running {
                 "the changes that `snapshot follow` ships are added to it"
+            } else if at_falls.contains(&at) {
+                "the cluster has lost its data next to it: remove it yourself if that was intended"
             } else if newest == Some(at) {
                 "the newest moment is rebuilt from it"
             } else {

@@ -133,7 +133,13 @@ impl Rebuild<'_> {
         let mut log: Option<BufWriter<File>> = None;
         let moment = self.recipe.moment;
         let read = self.repository.read_segments(self.recipe, self.identities, &mut |part| {
-            let SegmentPart::Change(change) = part else { return Ok(ControlFlow::Continue(())) };
+            let change = match part {
+                SegmentPart::Change(change) => change,
+                SegmentPart::End(header) => {
+                    added.end_segment(header, self.recipe);
+                    return Ok(ControlFlow::Continue(()));
+                }
+            };
             if change.kind != ChangeKind::Transaction || change.position != added.position + 1 {
                 return Err(describe_damage(format!(
                     "0x{:x} does not follow 0x{:x}",

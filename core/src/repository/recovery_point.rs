@@ -57,6 +57,7 @@ impl Repository {
             .chain(unusable.map(|shortfall| shortfall.why));
         let is_same_cluster = cluster.id.as_ref().is_none_or(|id| *id == base.manifest.cluster_id);
         let chains = coverage.histories.iter().flat_map(|(_, chains)| chains);
+        let counted = coverage.find_chain(base).and_then(|(_, chain)| Some(chain.fall.clone()?.0));
         let state = DataState { point: way.reach, ..coverage.describe_base(way.base) };
         Ok(Some(RecoveryPoint {
             observed_at: now,
@@ -71,7 +72,7 @@ impl Repository {
                 .or(base.history().map(|_| base.complete_at)),
             holes: holes.take(MOST_HOLES).collect(),
             searched_from: searched_from.min(way.earliest),
-            fall: coverage.find_fall(way.base, &state).map(|fall| fall.what),
+            fall: counted.or_else(|| coverage.find_fall(way.base, &state).map(|fall| fall.what)),
             recipients: base.manifest.stored.iter().flat_map(|stored| stored.recipients.clone()).collect(),
         }))
     }

@@ -1,6 +1,7 @@
 //! Reads the changes after a snapshot in order, and counts those up to a moment.
 
-use super::coverage::{Base, Moment, Point, count_keys, is_emptied};
+use super::coverage::{Base, Moment, Point, count_keys};
+use super::key_count::KeyCount;
 use super::segment::{MAX_SEGMENT_BYTES, SegmentHeader, name_segment, open_changes, parse_segment};
 use super::{Identities, READS_AT_A_TIME, Repository, map_in_parallel};
 use crate::failure::Failure;
@@ -50,36 +51,6 @@ impl RebuildError {
     }
 }
 
-/// Follows the number of keys through the changes, to find where most of them were deleted.
-#[derive(Debug, Default)]
-pub(super) struct KeyCount {
-    count: Option<u64>,
-    peak: u64,
-    /// The last moment with nearly as many keys as the peak.
-    last_full: Option<Point>,
-}
-
-impl KeyCount {
-    pub(super) fn count(&self) -> Option<u64> {
-        self.count
-    }
-
-    /// All changes up to this moment have been counted.
-    fn note_moment(&mut self, point: Point) {
-        let Some(count) = self.count else { return };
-        self.peak = self.peak.max(count);
-        if count >= self.peak - self.peak / 100 {
-            self.last_full = Some(point);
-        }
-    }
-
-    /// What fell, and the last moment before.
-    pub(super) fn find_fall(&self) -> Option<(String, Point)> {
-        let count = self.count.filter(|count| is_emptied(self.peak, *count))?;
-        Some((format!("the number of keys fell from {} to {count}", self.peak), self.last_full?))
-    }
-}
-
 #[derive(Debug)]
 pub(super) struct AddedChanges {
     pub(super) count: u64,
@@ -88,7 +59,7 @@ pub(super) struct AddedChanges {
     /// Whether the history goes on after the moment.
     pub(super) is_reached: bool,
     pub(super) hash_revision: Option<i64>,
-    pub(super) keys: KeyCount,
+    pub(super) keys: Option<KeyCount>,
     pub(super) keys_with_unknown_ttl: u64,
     /// Whether the users of etcd at the moment were not those of the snapshot.
     pub(super) has_other_users: bool,
@@ -105,8 +76,7 @@ pub(super) enum SegmentPart<'a> {
 
 impl AddedChanges {
     pub(super) fn new(base: &Base<'_>) -> AddedChanges {
-        let mut keys = KeyCount { count: count_keys(base.manifest), ..KeyCount::default() };
-        keys.note_moment(base.point());
+        let keys = count_keys(base.manifest).map(|count| KeyCount::new(count, base.point()));
         AddedChanges {
             count: 0,
             position: base.position(),
@@ -130,7 +100,9 @@ impl AddedChanges {
         // A clock may go back: no revision is split, and none is taken after one that was left out.
         if change.position != self.position && !self.is_reached {
             if let Some(time) = self.time_ms.and_then(|ms| Timestamp::from_millisecond(ms).ok()) {
-                self.keys.note_moment(Point { time, position: self.position });
+                self.keys
+                    .iter_mut()
+                    .for_each(|keys| keys.note_moment(Point { time, position: self.position }));
             }
             self.is_reached = match moment {
                 Moment::Newest => false,
@@ -141,14 +113,16 @@ impl AddedChanges {
         if !self.is_reached {
             (self.count, self.position, self.time_ms) =
                 (self.count + 1, change.position, Some(change.time_ms));
-            self.keys.count =
-                self.keys.count.map(|count| count.saturating_add_signed(change.count_new_keys()));
+            self.keys.iter_mut().for_each(|keys| keys.add(change.count_new_keys()));
         }
         !self.is_reached
     }
 
     /// Takes what a segment says of the cluster, if it is from up to the moment.
     pub(super) fn end_segment(&mut self, header: &SegmentHeader, recipe: &Recipe<'_>) {
+        if let Some((own, theirs)) = self.keys.as_mut().zip(header.keys.as_ref()) {
+            own.adopt_peak(theirs, self.position);
+        }
         let has_changes = std::mem::replace(&mut self.before_segment, self.position) != self.position;
         let is_before = match recipe.moment {
             Moment::Newest => true,

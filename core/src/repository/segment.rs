@@ -1,5 +1,6 @@
 //! One object of shipped changes: a line of JSON, the changes after zstd and age, and the SHA-256 of both. The line needs no key.
 
+use super::key_count::KeyCount;
 use super::seal::ZSTD_LEVEL;
 use super::{Identities, Recipients};
 use crate::failure::Failure;
@@ -39,6 +40,8 @@ pub struct SegmentHeader {
     pub(super) compacted: Option<i64>,
     /// A hash of the users and roles of etcd, and of whether it asks for a login.
     pub(super) auth: Option<String>,
+    /// At `last`; `None` before the first full snapshot.
+    pub(super) keys: Option<KeyCount>,
 }
 
 impl SegmentHeader {
@@ -56,6 +59,7 @@ impl SegmentHeader {
             stretch: None,
             compacted: None,
             auth: None,
+            keys: None,
         }
     }
 

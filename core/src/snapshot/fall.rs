@@ -47,7 +47,7 @@ pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Opti
 }
 
 /// Whether the newer snapshot begins another history, which never has the data of the older one.
-pub(super) fn has_gone_back(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+pub(crate) fn has_gone_back(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
     has_lower_position(older, newer) || has_other_lineage(older, newer)
 }
 

@@ -31,6 +31,7 @@ pub use compare::{
 };
 pub use descent::has_other_lineage;
 pub use error::SaveError;
+pub(crate) use fall::has_gone_back;
 pub use fall::{describe_fall, find_previous};
 pub use identify::identify_backend;
 pub(crate) use packed::strip_packing_suffixes;

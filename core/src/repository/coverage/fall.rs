@@ -1,6 +1,6 @@
 //! Whether a moment comes after the cluster has lost its data: it was wiped, went back, or lost most of its keys.
 
-use super::{Coverage, Point, SpanEnd};
+use super::{Base, Coverage, Point, SpanEnd};
 use crate::facts::BackendKind;
 use crate::offline::SnapshotManifest;
 use crate::snapshot::has_other_lineage;
@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// A weekend. Data that stays small for longer is meant to be.
-const FALL_LASTS: SignedDuration = SignedDuration::from_hours(72);
+pub(in crate::repository) const FALL_LASTS: SignedDuration = SignedDuration::from_hours(72);
 
 /// Fewer keys than this come and go with locks and elections.
 const FEWEST_LOST_KEYS: u64 = 10;
@@ -119,13 +119,55 @@ impl<'s> Coverage<'s> {
         })
     }
 
+    fn list_all_steps(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.bases().len().checked_sub(1).into_iter().flat_map(|last| self.list_steps(last))
+    }
+
+    /// Those that shippers have counted, each with the snapshot from which the moment before it is rebuilt.
+    fn list_counted_falls(&self) -> impl Iterator<Item = (usize, Fall)> {
+        let chains =
+            self.histories.iter().flat_map(|(index, chains)| chains.iter().map(move |chain| (index, chain)));
+        chains.filter_map(|(index, chain)| {
+            let (what, before) = chain.fall.clone()?;
+            let is_before =
+                |base: &Base<'_>| base.history() == Some(&index.name) && base.position() <= before.position;
+            let backend = self.backups.backend;
+            let fall = Fall {
+                cluster: self.backups.name.to_owned(),
+                before: SpanEnd::precise(backend, before),
+                after: SpanEnd::precise(backend, chain.end),
+                what,
+            };
+            Some((self.bases().iter().rposition(is_before)?, fall))
+        })
+    }
+
     /// The oldest first.
     pub(in crate::repository) fn list_falls(&self) -> Vec<Fall> {
-        let steps = self.bases().len().checked_sub(1).into_iter().flat_map(|last| self.list_steps(last));
+        let counted: Vec<(usize, Fall)> = self.list_counted_falls().collect();
+        let is_counted = |older: usize, newer: usize| {
+            self.bases()[older].history() == self.bases()[newer].history()
+                && counted.iter().any(|(base, _)| *base == older)
+        };
+        let steps = self.list_all_steps().filter(|(older, newer)| !is_counted(*older, *newer));
         let mut falls: Vec<Fall> =
             steps.filter_map(|(older, newer)| self.find_step_down(older, newer)).collect();
-        falls.reverse();
+        falls.extend(counted.into_iter().map(|(_, fall)| fall));
+        falls.sort_by_key(|fall| fall.after.time);
         falls
+    }
+
+    /// The snapshots whose changes are the last copy of lost data, and the first after a wipe, which alone shows it. Manifests do not
+    /// show what came and went between two snapshots.
+    pub(in crate::repository) fn list_bases_at_falls(&self) -> Vec<usize> {
+        let is_wipe = |(older, newer): &(usize, usize)| {
+            let after = &self.bases()[*newer];
+            let reached = self.find_reached(*older, after.taken_at);
+            self.describe_base(*newer).point.position < reached.position
+                && self.find_step_down(*older, *newer).is_some()
+        };
+        let wipes = self.list_all_steps().filter(is_wipe).flat_map(|(older, newer)| [older, newer]);
+        wipes.chain(self.list_counted_falls().map(|(base, _)| base)).collect()
     }
 
     /// The fall from which the data of a moment has not come back. `base` is the snapshot from which the moment is rebuilt.

@@ -8,7 +8,7 @@ mod spans;
 pub use choice::{Moment, ShortfallKind};
 pub(super) use choice::{Shortfall, Way};
 pub use fall::Fall;
-pub(super) use fall::{DataState, count_keys, is_emptied};
+pub(super) use fall::{DataState, FALL_LASTS, count_keys, is_emptied};
 pub(super) use segments::{Chain, SegmentIndex};
 pub use spans::{CoveredSpan, Span, SpanEnd, SpanKind};
 

@@ -29,6 +29,8 @@ pub(in crate::repository) struct Chain {
     pub(in crate::repository) end: Point,
     /// It has every change from before this time. That is before its end if the shipper was still catching up.
     pub(in crate::repository) confirmed_at: Timestamp,
+    /// A loss of keys that lasts at its end, and the last moment before that.
+    pub(in crate::repository) fall: Option<(String, Point)>,
     /// Where the times of the changes are not known; ascending.
     pub(in crate::repository) caught_up: Vec<(Point, Point)>,
 }
@@ -102,12 +104,14 @@ impl SegmentIndex {
                     start,
                     end: start,
                     confirmed_at: start.time,
+                    fall: None,
                     caught_up: Vec::new(),
                 });
             }
             if let Some(chain) = chains.last_mut() {
                 chain.runs.push(run.clone());
                 chain.end = find_end(last);
+                chain.fall = last.keys.and_then(|keys| keys.find_fall());
                 chain.confirmed_at =
                     last.stretch.filter(|own| own.is_late).map_or(last.until, |own| own.since);
                 self.add_caught_up(run, &mut chain.caught_up);

@@ -3,6 +3,7 @@
 use super::{Base, Chain, Coverage, Point, SegmentIndex, format_position};
 use crate::facts::BackendKind;
 use crate::repository::segment::name_segment;
+use crate::snapshot::{describe_fall, has_gone_back};
 use crate::value::format_rfc3339;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -265,13 +266,13 @@ impl Coverage<'_> {
     fn list_holes_of(&self, index: &SegmentIndex, chains: &[Chain]) -> Vec<CoveredSpan> {
         let mut holes = Vec::new();
         let mut defects = Defects::default();
-        let mut next = None;
+        let (mut next, mut earlier) = (None, None);
         for chain in chains {
             let first = *chain.numbers().start();
             if next.is_none() {
-                let earlier =
+                let older =
                     self.list_bases_of(index).filter(|(_, base)| base.position() < chain.start.position);
-                defects.from = earlier.last().map(|(_, base)| base.point());
+                defects.from = older.last().map(|(_, base)| base.point());
             }
             // Which numbers came before the first one that is left is not known.
             let lowest = index.unreadable.first().map_or(first, |(numbers, _)| *numbers.start());
@@ -289,15 +290,29 @@ impl Coverage<'_> {
                 // `prune` deletes the beginning of a history, and also a middle part if it keeps a snapshot from before a fall.
                 let is_pruned = !defects.is_unreadable
                     && index.is_cut_at(chain, base.position())
-                    && (next.is_none() || !self.list_falls().is_empty());
+                    && (next.is_none() || earlier.is_some_and(|earlier| self.is_kept_apart(earlier, base)));
                 let ended =
                     std::mem::replace(&mut defects, Defects { from: Some(chain.end), ..Defects::default() });
                 holes.extend(self.make_hole(ended, base.point()).filter(|_| !is_pruned));
             }
+            earlier = self
+                .list_bases_of(index)
+                .filter(|(_, base)| chain.contains(base.position()))
+                .last()
+                .map(|(at, _)| at);
             next = Some(chain.numbers().end() + 1);
         }
         holes.extend(self.find_last_hole(index, chains, defects));
         holes
+    }
+
+    /// Whether `prune` has a reason to keep an older snapshot with its changes, and to delete what lies between it and a newer one.
+    fn is_kept_apart(&self, older: usize, newer: &Base<'_>) -> bool {
+        let own = self.bases()[older].manifest;
+        let before = older.checked_sub(1).map(|before| self.bases()[before].manifest);
+        describe_fall(own, newer.manifest).is_some()
+            || before.is_some_and(|before| has_gone_back(before, own))
+            || self.list_bases_at_falls().contains(&older)
     }
 
     /// What follows the last moment that can be rebuilt from a history.

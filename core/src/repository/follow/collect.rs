@@ -1,5 +1,6 @@
 //! Collects the changes of one member after the other into segments.
 
+use super::counting::KeyCounter;
 use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
 use crate::facts::{BackendKind, Facts};
@@ -197,6 +198,7 @@ impl Follower {
         outbox: &Outbox,
     ) -> Result<(), SourceEnd> {
         let mut quiet = Deadline::after(Duration::ZERO);
+        let mut counter = KeyCounter::new(cursor.header.last);
         let mut written_until = cursor.header.until;
         let mut complaint = Complaint::default();
         loop {
@@ -224,6 +226,14 @@ impl Follower {
             if batch.is_current || batch.header.last > cursor.header.last {
                 progress.note_progress();
             }
+            counter.count(
+                &mut batch,
+                progress
+                    .saved
+                    .borrow()
+                    .as_ref()
+                    .filter(|saved| saved.history.as_ref() == Some(&cursor.history)),
+            );
             batch.header.auth.clone_from(&progress.auth.borrow());
             batch.header.hash = progress.hash.take();
             if is_last && collected.is_ok() && self.target.backend == BackendKind::Etcd {

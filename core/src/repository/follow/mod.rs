@@ -4,6 +4,7 @@
 
 mod arrivals;
 mod collect;
+mod counting;
 mod election;
 mod etcd;
 pub(super) mod outbox;

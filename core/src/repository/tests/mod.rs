@@ -265,3 +265,35 @@ fn a_snapshot_from_a_clock_that_was_ahead_is_not_the_newest() {
     own.write(3);
     own.assert_exact(Moment::Newest, 5);
 }
+
+#[test]
+fn keys_that_came_and_went_between_two_snapshots_are_a_loss_that_prune_respects() {
+    let mut own = Followed::start();
+    own.cluster.write(900);
+    own.write(1);
+    own.cluster.write(-900);
+    for _ in 0..3 {
+        own.write(2);
+        own.save();
+    }
+    own.write(1);
+    own.cluster.prune(RetentionRule { keep: Some(1), ..RetentionRule::default() });
+    own.assert_refused(Moment::Newest, &["fell from 1001 to 108", "--to-revision 4 "]);
+    own.assert_exact(Moment::Position(4, None), 4);
+    assert_eq!(own.list_kinds(), [SpanKind::Exact, SpanKind::NotShipped, SpanKind::Exact]);
+}
+
+#[test]
+fn prune_keeps_the_changes_from_before_a_wipe_that_the_manifests_do_not_show() {
+    let mut own = Followed::start();
+    own.cluster.has_lineage = false;
+    let before = own.write(5);
+    own.cluster.pass(10);
+    own.cluster.wipe();
+    own.cluster.write(100);
+    own.cluster.ship();
+    own.cluster.start_shipper(true);
+    own.save();
+    own.cluster.prune(RetentionRule { keep: Some(1), ..RetentionRule::default() });
+    own.assert_exact(Moment::Time(before), 6);
+}

@@ -9,8 +9,10 @@ use crate::format::changes::{Change, ChangeKind};
 use crate::offline::{
     ClusterOrigin, ClusterTraits, Lineage, SnapshotManifest, StoredFile, format_file_timestamp,
 };
+use crate::repository::coverage::Point;
 use crate::repository::follow::outbox::{QueuedSegment, append_to_history};
 use crate::repository::history::Window;
+use crate::repository::key_count::KeyCount;
 use crate::repository::moment::MomentRequest;
 use crate::repository::replay::{AddedChanges, RebuildError, Recipe, SegmentPart};
 use crate::repository::segment::{SegmentHeader, build_segment, name_segment, pack_changes};
@@ -256,7 +258,12 @@ impl ModelCluster {
         let shipper = &mut self.shippers[at];
         let is_late = shipper.shipped < shipper.backlog && self.backend == BackendKind::Etcd;
         let mut records = Vec::new();
+        let find_point = |state: &State| Point { time: state.time, position: state.position };
+        let begin = &self.states[shipper.shipped];
+        let mut keys = shipper.header.keys.unwrap_or(KeyCount::new(begin.keys, find_point(begin)));
         for state in &self.states[shipper.shipped + 1..] {
+            keys.count = state.keys;
+            keys.note_moment(find_point(state));
             let time_ms = if is_late { now } else { state.time }.as_millisecond();
             for (kind, body) in state.changes.iter().flatten() {
                 Change { kind: *kind, position: state.position, time_ms, body }.encode_into(&mut records);
@@ -268,6 +275,7 @@ impl ModelCluster {
             last: self.states[last].position,
             until: now,
             tail: Some(last.to_string()),
+            keys: Some(keys),
             stretch: Some(shipper.header.continue_stretch(shipper.next_number, is_late)),
             ..shipper.header.clone()
         };
