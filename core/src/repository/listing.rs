@@ -104,7 +104,9 @@ impl Repository {
         for (file, manifest) in
             described.iter().zip(map_in_parallel(&described, |file| self.read_manifest(&file.name)))
         {
-            store.kept.extend(StoredSnapshot::new(&file.name, file.bytes, manifest?, now));
+            let gone = || io::Error::other("it was listed, and cannot be found");
+            let manifest = manifest?.and_then(|manifest| manifest.ok_or_else(gone)).map(Some);
+            store.kept.extend(StoredSnapshot::new(&file.name, file.bytes, manifest, now));
         }
         store.sort_newest_first();
         let mut others = OtherFiles::default();

@@ -72,6 +72,10 @@ struct Pruning<'a> {
     fates: BTreeMap<&'a str, Retention>,
     /// Each is read whole at most once.
     intact: BTreeMap<String, bool>,
+    /// By the manifest of a snapshot that is gone, its history.
+    orphans: BTreeMap<&'a str, String>,
+    /// Histories that stay whole, because the snapshot for their first promised moments may come back.
+    in_doubt: BTreeSet<String>,
 }
 
 impl Repository {
@@ -93,8 +97,21 @@ impl Repository {
             is_all || files.contains(kept.file.as_str()) || kept.manifest.is_none() && is_named(&kept.file)
         };
         let selected: Vec<&StoredSnapshot> = store.kept.iter().filter(is_selected).collect();
-        let mut pruning =
-            Pruning { repository: self, store, rule, now, fates: BTreeMap::new(), intact: BTreeMap::new() };
+        let mut orphans = BTreeMap::new();
+        for name in &store.orphans {
+            let manifest = self.read_manifest(name.strip_suffix(".json").unwrap_or(name))??;
+            orphans.extend(manifest.and_then(|manifest| Some((name.as_str(), manifest.history?))));
+        }
+        let mut pruning = Pruning {
+            repository: self,
+            store,
+            rule,
+            now,
+            fates: BTreeMap::new(),
+            intact: BTreeMap::new(),
+            orphans,
+            in_doubt: BTreeSet::new(),
+        };
         let own =
             SnapshotStore { kept: selected.iter().copied().cloned().collect(), ..SnapshotStore::default() };
         let fates = plan_prune(&own, rule, now, &mut |kept| pruning.is_intact(&kept.file));
@@ -116,14 +133,20 @@ impl Repository {
         }
         for name in unnamed {
             let history = self.open_history(name, Window::Whole)?;
-            let stays =
-                history.is_newer || pruning.may_be_written(&history) || pruning.has_unknown_base(name);
+            let since = promises.iter().map(|(_, since)| *since).min().unwrap_or(Timestamp::MIN);
+            let is_in_doubt = pruning.has_unknown_base(name) || pruning.has_lost_base(&history, since);
+            pruning.in_doubt.extend(is_in_doubt.then(|| name.to_owned()));
+            let stays = history.is_newer || pruning.may_be_written(&history) || is_in_doubt;
             changes.push(ChangesFate::new(&history, Some(ALL).filter(|_| stays).as_slice()));
         }
         changes.sort_by(|one, other| one.history.cmp(&other.history));
+        let is_needed =
+            |name: &str| pruning.orphans.get(name).is_some_and(|history| pruning.in_doubt.contains(history));
+        let orphans =
+            store.orphans.iter().filter(|name| is_named(name) && !is_needed(name)).cloned().collect();
         Ok(PrunePlan {
             snapshots: store.kept.iter().map(|kept| pruning.fates.remove(kept.file.as_str())).collect(),
-            orphans: store.orphans.iter().filter(|name| is_named(name)).cloned().collect(),
+            orphans,
             changes,
             promises,
         })
@@ -171,6 +194,12 @@ impl<'a> Pruning<'a> {
             .kept
             .iter()
             .any(|kept| kept.manifest.is_none() && kept.trouble.is_some() && !is_of_other(&kept.file))
+    }
+
+    /// Whether a snapshot of a history with promised moments is gone.
+    fn has_lost_base(&self, history: &History<'_>, since: Timestamp) -> bool {
+        let has_promised = history.index.headers.values().any(|header| header.until > since);
+        has_promised && self.orphans.values().any(|own| *own == history.index.name)
     }
 
     /// The time from which every moment stays; `None` if no changes were shipped.
@@ -273,7 +302,7 @@ impl<'a> Pruning<'a> {
 
     /// A snapshot that keeps its changes keeps them up to the next snapshot that stays and can be used.
     fn list_kept_segments(
-        &self,
+        &mut self,
         history: &mut History<'_>,
         coverage: &Coverage<'_>,
         since: Timestamp,
@@ -300,11 +329,14 @@ impl<'a> Pruning<'a> {
             }
         }
         kept.extend(first.map(|number| number..=u64::MAX));
-        // A snapshot that is archived now may be restored, and be the only one for the oldest moments.
+        // A snapshot that is archived or moved away may come back, and be the only one for the oldest moments.
         let has_start = bases.iter().any(|base| keeps(base) && base.complete_at <= since);
-        let is_in_doubt = self.has_unknown_base(&name) || bases.iter().any(|base| !base.is_usable());
+        let is_in_doubt = self.has_unknown_base(&name)
+            || self.has_lost_base(history, since)
+            || bases.iter().any(|base| !base.is_usable());
         if history.is_newer || is_in_doubt && !has_start {
             kept.push(ALL);
+            self.in_doubt.insert(name);
         }
         Ok(kept)
     }

@@ -92,6 +92,9 @@ fn write_list_report(report: &ListReport, page: &mut Page) {
         false => render::write_stored_snapshots(&report.snapshots, page),
     }
     write_coverage(report, page);
+    for name in &report.orphans {
+        page.field("MISSING", &format!("the snapshot of {name}"));
+    }
     let shown = page.visible_rows(report.passed_over.len(), MAX_PASSED_OVER);
     for entry in &report.passed_over[..shown] {
         page.field("passed over", entry);

@@ -297,3 +297,16 @@ fn prune_keeps_the_changes_from_before_a_wipe_that_the_manifests_do_not_show() {
     own.cluster.prune(RetentionRule { keep: Some(1), ..RetentionRule::default() });
     own.assert_exact(Moment::Time(before), 6);
 }
+
+#[test]
+fn prune_leaves_what_a_missing_snapshot_would_give_back() {
+    let mut own = Followed::start();
+    let file = own.cluster.read_snapshots().kept.remove(0).file;
+    let early = own.write(3);
+    own.write(1);
+    own.save();
+    let moved = own.store.content().objects.remove(&file).expect("saved");
+    own.cluster.prune(RetentionRule { keep_days: Some(2), ..RetentionRule::default() });
+    own.store.content().objects.insert(file, moved);
+    own.assert_exact(Moment::Time(early), 4);
+}
