@@ -113,17 +113,14 @@ pub(super) struct NamedPlace {
 
 impl NamedPlace {
     /// A file or a directory wins over a cluster of the same name.
-    pub(super) fn find(given: &Path, context: &Context) -> NamedPlace {
-        let declared = || {
-            let name = given.to_str().filter(|_| !given.exists())?;
-            let cluster = load_config(context).ok()?.clusters.remove(name)?;
-            let origin = find_declared_origin(name, &cluster, context);
-            Some(NamedPlace {
-                path: cluster.snapshots?,
-                cluster: Some(DeclaredCluster::new(origin, context).ok()?),
-            })
-        };
-        declared().unwrap_or_else(|| NamedPlace { path: given.to_owned(), cluster: None })
+    pub(super) fn find(given: &Path, context: &Context) -> Result<NamedPlace, Failure> {
+        let as_path = NamedPlace { path: given.to_owned(), cluster: None };
+        let is_name = |text: &&str| *text != "-" && !text.contains('/') && !given.exists();
+        let Some(name) = given.to_str().filter(is_name) else { return Ok(as_path) };
+        let Some(cluster) = load_config(context)?.clusters.remove(name) else { return Ok(as_path) };
+        let origin = find_declared_origin(name, &cluster, context);
+        let Some(path) = cluster.snapshots else { return Ok(as_path) };
+        Ok(NamedPlace { path, cluster: Some(DeclaredCluster::new(origin, context)?) })
     }
 
     pub(super) fn to_filter(&self) -> ClusterFilter<'_> {

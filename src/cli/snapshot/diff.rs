@@ -138,7 +138,7 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
     let now = context.now();
     let (from, to) =
         (choose_moment(args.from_time, args.from_revision, now)?, args.moment.to_moment(context)?);
-    let place = NamedPlace::find(&args.file, context);
+    let place = NamedPlace::find(&args.file, context)?;
     let mut reader = BackupReader::new(&args.keys, context)?;
     reader.cluster = place.to_filter();
     let read = |path: &Path, moment| ComparedFile::read(reader.fetch(path, moment)?, context);

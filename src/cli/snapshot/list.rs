@@ -58,7 +58,7 @@ pub(crate) struct ListReport {
 }
 
 pub(super) fn run_list(args: &ListArgs, context: &Context) -> Result<u8, Failure> {
-    let place = NamedPlace::find(&args.dir, context);
+    let place = NamedPlace::find(&args.dir, context)?;
     let repository = Repository::open(&place.path, &context.repository_access())?;
     let (store, others) = repository.read_all(context.now())?;
     let others = others?;

@@ -107,7 +107,7 @@ pub(crate) struct PrunedFile {
 }
 
 pub(super) fn run_prune(args: &PruneArgs, context: &Context) -> Result<u8, Failure> {
-    let (place, now) = (NamedPlace::find(&args.dir, context), context.now());
+    let (place, now) = (NamedPlace::find(&args.dir, context)?, context.now());
     let repository = &Repository::open(&place.path, &context.repository_access())?;
     let (store, others) = repository.read_all(now)?;
     // They are only named: an error there must not stop the pruning.

@@ -73,7 +73,7 @@ pub(super) fn run_rebuild(args: &RebuildArgs, context: &Context) -> Result<u8, F
             .hint("create it first"));
     }
     place.check_writable(false)?;
-    let named = NamedPlace::find(&args.repository, context);
+    let named = NamedPlace::find(&args.repository, context)?;
     let mut reader = BackupReader::new(&args.keys, context)?;
     reader.cluster = args.cluster.as_deref().map_or(named.to_filter(), ClusterFilter::Named);
     reader.scratch = Some(place.directory());

@@ -81,7 +81,7 @@ fn verify_files(
 ) -> Result<u8, Failure> {
     let now = context.now();
     let verifies = matches!(detail, FilesDetail::Summary);
-    let place = NamedPlace::find(&args.path, context);
+    let place = NamedPlace::find(&args.path, context)?;
     let mut reader = BackupReader::new(&args.keys, context)?;
     reader.cluster = place.to_filter();
     if verifies {
