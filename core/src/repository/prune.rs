@@ -311,18 +311,21 @@ impl<'a> Pruning<'a> {
         let bases: Vec<&Base<'_>> =
             coverage.bases().iter().filter(|base| base.history() == Some(&name)).collect();
         let keeps = |base: &Base<'_>| base.is_usable() && self.keeps_changes(base);
+        // The last readable segment that does not go beyond a snapshot, and the first that does.
         let mut find_place = |base: &Base<'_>| {
-            let first = history.find_first(|header| header.last > base.position())?;
-            Ok::<_, Failure>(first.or(history.index.runs.last().map(|run| run.end() + 1)).unwrap_or(0))
+            let after = history.find_first(|header| header.last > base.position())?.unwrap_or(u64::MAX);
+            let before = history.index.runs.iter().rfind(|run| *run.start() < after);
+            let before = before.map(|run| (after - 1).min(*run.end()));
+            Ok::<_, Failure>((before.unwrap_or(0), after))
         };
         let mut kept = Vec::new();
         let mut first = None;
-        for (at, base) in bases.iter().enumerate().filter(|(_, base)| base.is_usable()) {
+        for base in bases.iter().filter(|base| base.is_usable()) {
             match first {
                 // The last segment before it shows how long nothing has changed, and is where a shipper goes on.
-                None if keeps(base) => first = Some(find_place(base)?.saturating_sub(1)),
+                None if keeps(base) => first = Some(find_place(base)?.0),
                 Some(number) if !keeps(base) => {
-                    kept.push(number..=find_place(bases[at])?);
+                    kept.push(number..=find_place(base)?.1);
                     first = None;
                 }
                 _ => {}
