@@ -58,6 +58,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           (cd dist && sha256sum --check SHA256SUMS)
+          if grep -qx '## Unreleased' CHANGELOG.md; then echo "CHANGELOG.md still has the heading Unreleased" >&2 && exit 1; fi
           awk '/^## / { section++; next } section == 1' CHANGELOG.md >notes.md
           options=(--verify-tag --title "quorate ${GITHUB_REF_NAME#v}" --notes-file notes.md)
           [[ $GITHUB_REF_NAME != *-* ]] || options+=(--prerelease)

@@ -25,8 +25,10 @@ fn the_version_names_the_commit() {
 }
 
 #[test]
-fn the_changelog_begins_with_this_version() {
-    let newest = include_str!("../../CHANGELOG.md").lines().find(|line| line.starts_with("## "));
+fn the_newest_release_in_the_changelog_is_this_version() {
+    let newest = include_str!("../../CHANGELOG.md")
+        .lines()
+        .find(|line| line.starts_with("## ") && *line != "## Unreleased");
     assert_eq!(newest, Some(concat!("## ", env!("CARGO_PKG_VERSION"))));
 }
 
