@@ -18,7 +18,7 @@ const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 pub(super) const VALUE_HEAD_BYTES: usize = 1024;
 
 /// Locks and marks of quorate say nothing about the data, and a new cluster gets them too.
-const OWN_PREFIX: &[u8] = b"quorate.";
+const OWN_PREFIXES: [&[u8]; 2] = [b"quorate.", b"snapshot-follow-"];
 
 /// The hash of the name of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +27,8 @@ pub(super) struct KeyHash(u64);
 impl KeyHash {
     /// `None` for a key of quorate.
     pub(super) fn new(key: &[u8]) -> Option<KeyHash> {
-        if key.strip_prefix(b"/").unwrap_or(key).starts_with(OWN_PREFIX) {
+        let name = key.strip_prefix(b"/").unwrap_or(key);
+        if OWN_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
             return None;
         }
         let mut hash = key.len() as u64;
@@ -207,6 +208,7 @@ mod tests {
     fn keys_of_quorate_are_no_data() {
         let store =
             ModelStore::default().with_keys("quorate.lock/a", 2, "").with_keys("/quorate.lock", 2, "");
+        let store = store.with_keys("snapshot-follow-0a1b2c3d/", 1, "");
         assert!(store.to_landmarks().is_without_data());
         assert!(!store.with_keys("a", 1, "").to_landmarks().is_without_data());
         assert!(!Landmarks::default().is_without_data(), "nothing was read");

@@ -6,6 +6,9 @@ use crate::facts::{KeyWrites, Landmark, Landmarks};
 /// If so many keys are newer than all that both states have, and the later state has none of them, it may never have had them.
 const MOST_UNCONFIRMED_KEYS: usize = 2;
 
+/// Half of what a recovery adds to the position. A new epoch of ZooKeeper adds more.
+pub const RECOVERY_JUMP: u64 = 500_000_000;
+
 /// What two samples say about each other.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SharedPast {
@@ -105,7 +108,12 @@ pub fn judge_ancestry(
     }
     let lasting = member.marks.iter().filter(|mark| !mark.is_leased && backup.limits.covers(mark));
     let unconfirmed = lasting.filter(|mark| mark.created > past.last_agreed).count();
+    // A recovery to an older backup has the common past too, and a higher position.
+    let may_be_restored = backup.position.saturating_sub(member.position.max(log.until)) >= RECOVERY_JUMP;
+    let has_later_write =
+        log.writes.iter().any(|(position, _, value)| value.is_some() && *position > past.last_agreed);
     match (past.contradicted, past.is_certain) {
+        (0, _) if may_be_restored && (unconfirmed > 0 || has_later_write) => Ancestry::Unknown,
         (0, true) => Ancestry::Ancestor,
         (0, false) if past.has_equal_value && unconfirmed <= MOST_UNCONFIRMED_KEYS => Ancestry::Ancestor,
         (0, false) => Ancestry::Unknown,
@@ -186,6 +194,19 @@ mod tests {
         assert_eq!(judge(&at(1), &at(1).with_keys("k", 10, "later")), Ancestry::Ancestor);
         assert_eq!(judge(&at(2), &at(1).with_keys("k", 10, "later")), Ancestry::Unrelated);
         assert_eq!(judge(&at(1).with_keys("a", 1, ""), &at(1).with_keys("b", 5, "")), Ancestry::Forked);
+    }
+
+    #[test]
+    fn a_recovery_to_an_older_backup_does_not_continue_the_member() {
+        for time in [None, Some(1)] {
+            let mut old = ModelStore::default();
+            old.time = time;
+            let old = old.with_keys("k", 10, "v");
+            let mut restored = old.clone();
+            restored.position += 2 * RECOVERY_JUMP;
+            assert_eq!(judge(&old, &restored), Ancestry::Ancestor);
+            assert_eq!(judge(&old.with_keys("added", 1, "v"), &restored), Ancestry::Unknown);
+        }
     }
 
     #[test]

@@ -15,7 +15,7 @@ mod snapshot_report;
 pub mod consul;
 pub mod zookeeper;
 
-pub use ancestry::{Ancestry, SharedPast, judge_ancestry};
+pub use ancestry::{Ancestry, RECOVERY_JUMP, SharedPast, judge_ancestry};
 pub use etcd::{
     ComputedDigest, EntryAtRisk, EntryDetail, EntryFate, Playback, PossibleLoss, RankError, RankedCopy,
     Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,

@@ -159,6 +159,7 @@ impl ClusterOrigin {
     /// Whether the other one is at the addresses of this one, or is the same.
     pub fn is_same_or_successor(&self, other: &ClusterOrigin) -> bool {
         self.backend == other.backend
+            && self.describe_other_platform(other).is_none()
             && (self.shares_endpoint(other) || self.compare(other) == OriginMatch::Same)
     }
 
@@ -399,6 +400,10 @@ mod tests {
     fn one_chart_in_two_networks_is_not_taken_for_one_cluster() {
         let chart = |endpoint| origin(BackendKind::Etcd, "c1", "etcd-0.etcd:2380", endpoint, "m1");
         assert_eq!(verdict(&chart("prod:2379"), &chart("staging:2379")), "unknown");
+        let pods =
+            |platform| origin(BackendKind::Etcd, "c1", "etcd-0.etcd:2380", "etcd-0.etcd:2379", platform);
+        assert!(pods("https://a:6443").is_same_or_successor(&pods("https://a:6443")));
+        assert!(!pods("https://a:6443").is_same_or_successor(&pods("https://b:6443")));
         let tunnel = |peer| origin(BackendKind::Zookeeper, "", peer, "127.0.0.1:2181", "m1");
         assert_eq!(verdict(&tunnel("prod:2888"), &tunnel("staging:2888")), "different");
     }

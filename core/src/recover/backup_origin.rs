@@ -36,7 +36,7 @@ impl Situation {
         let doubt = match compare_origins(&origin.cluster, &own) {
             _ if self.has_backup_from_before_recovery() => " A recovery has changed its id since.".to_owned(),
             _ if self.has_backup_with_other_id(&self.facts.common) => {
-                " It has the same addresses and another id, as across a recovery.".to_owned()
+                " It has the same addresses and another id, as across a recovery or a wipe.".to_owned()
             }
             OriginMatch::Same => String::new(),
             OriginMatch::Unknown(why) => format!(" It is not proven that this is {cluster}: {why}."),

@@ -4,12 +4,9 @@
 use super::fall::{has_lower_position, list_earlier};
 use super::store::StoredSnapshot;
 use crate::facts::{BackendKind, Landmarks};
-use crate::offline::{ClusterOrigin, Lineage, SharedPast, SnapshotManifest, StoredLandmarks};
+use crate::offline::{ClusterOrigin, Lineage, RECOVERY_JUMP, SharedPast, SnapshotManifest, StoredLandmarks};
 use crate::value::format_hex;
 use sha2::{Digest, Sha256};
-
-/// Half of what a recovery adds to the position.
-const RECOVERY_JUMP: u64 = 500_000_000;
 
 /// A new etcd has its first write, revision 2, at raft index 4 or later. No entry adds more than one revision.
 const FIRST_SPARE_ENTRIES: i64 = 2;

@@ -14,8 +14,14 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     if let Some((cluster, _)) = &latest {
         common.cluster_ids = vec![cluster.clone()];
     }
-    // A recovery elsewhere has outdated what this machine remembers, or the backup: either way, only the backup is left.
-    let is_outdated = is_only_remembered(situation) && situation.has_backup_with_other_id(&common);
+    // A recovery lies between the remembered ids and those of the backup. Either can be the older ones, so a remembered member
+    // that the backup lacks keeps the list: it must still be proven dead.
+    let is_in_backup = |member: &Member| {
+        situation.backup.iter().flat_map(|backup| backup.members()).any(|theirs| theirs.name == member.name)
+    };
+    let is_outdated = is_only_remembered(situation)
+        && situation.has_backup_with_other_id(&common)
+        && common.members.iter().all(is_in_backup);
     if let Some((_, copy)) = latest.filter(|(_, copy)| !copy.membership.members.is_empty()) {
         common.members =
             copy.membership.members.iter().map(|known| member_from_copy(known, situation)).collect();
