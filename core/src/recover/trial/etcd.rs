@@ -1,6 +1,8 @@
 //! The trial of an etcd snapshot.
 
-use super::etcd_accounts::{EtcdLogin, compare_accounts, describe_switch, has_authentication, judge_login};
+use super::etcd_accounts::{
+    EtcdLogin, compare_accounts, describe_switch, has_authentication, judge_login, logs_in_without_root,
+};
 use super::etcd_quota::{find_quota, fits};
 use super::server::{
     REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, confirm_exit, limit_for, undecided,
@@ -31,6 +33,7 @@ impl Trial<'_> {
         let database = database.ok_or_else(|| self.refuse("it has no database"))?;
         let path = files.backup.path();
         let accounts = read_file_accounts(path).map_err(|why| self.refuse(&why.to_string()))?;
+        self.check_usual_login(&accounts)?;
         let client_name = self.read_client_name();
         let login = match (self.login(), &client_name) {
             (Some(Auth::Password { user, password, .. }), _) => EtcdLogin::Password(user, password),
@@ -61,6 +64,20 @@ impl Trial<'_> {
         // Go takes the last one.
         let name = certificate.subject().iter_common_name().last().and_then(|name| name.as_str().ok());
         Some(name.unwrap_or_default().to_owned())
+    }
+
+    /// The run sends the login of the backup only where the usual one is rejected.
+    fn check_usual_login(&self, accounts: &Accounts) -> Result<(), Failure> {
+        match &self.target.auth {
+            Some(Auth::Password { user, password, .. }) if logs_in_without_root(accounts, user, password) => {
+                let why = format!("its user `{user}` lacks the role root, which a recovery needs");
+                Err(self.refuse(&why).hint(
+                    "log in as root: --user root --password-file FILE (if its password has changed since the backup, also \
+                     --backup-password-file FILE)",
+                ))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn refuse_login(&self, why: &str) -> Failure {

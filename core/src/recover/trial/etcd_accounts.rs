@@ -46,6 +46,15 @@ pub(super) fn judge_login(accounts: &Accounts, login: EtcdLogin<'_>) -> Result<S
     }
 }
 
+/// Whether etcd accepts the password of a user who may not recover.
+pub(super) fn logs_in_without_root(accounts: &Accounts, name: &str, password: &Secret) -> bool {
+    accounts.is_enabled
+        && accounts.users.get(name).is_some_and(|account| {
+            !account.roles.iter().any(|role| role == ROOT_ROLE)
+                && account.accepts_password(password.expose()) == Some(true)
+        })
+}
+
 /// By the members, else by their disks.
 pub(super) fn has_authentication(situation: &Situation) -> Option<bool> {
     let reported = situation.facts.native.etcd().and_then(|etcd| etcd.auth_enabled.known().copied());
@@ -148,6 +157,16 @@ mod tests {
             assert!(found.unwrap_or_default().contains(problem.unwrap_or_default()), "{problem:?}");
             assert!(judge_login(&Accounts::default(), login).is_ok());
         }
+    }
+
+    #[test]
+    fn only_an_accepted_password_logs_in_without_root() {
+        let accounts = build_accounts(&[("root", HASH, "root"), ("ops", HASH, "reader")]);
+        let logs_in = |name: &str, password: &'static str| {
+            logs_in_without_root(&accounts, name, &Secret::new(password))
+        };
+        assert!(logs_in("ops", "U*U"));
+        assert!(!logs_in("ops", "new") && !logs_in("root", "U*U") && !logs_in("ann", "U*U"));
     }
 
     #[test]
