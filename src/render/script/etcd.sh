@@ -188,7 +188,7 @@ only_our_writes() {
 }
 
 # Revisions that only write keys of a shipper, of a restart or of a probe, or delete those again. A watch has no end: what
-# it has not sent in time is not counted. The deletion of a lock from the snapshot is in the record of the locks.
+# it has not sent in time is not counted. The deletion of any other lock from the snapshot is in the record of the locks.
 count_own_revisions() { # $1 client URL, $2 first and $3 last revision
     timeout 3 "$ETCDCTL" --endpoints="$1" watch --prefix '' --rev="$2" -w fields 2>/dev/null </dev/null 9>&- |
         awk -v last="$3" '
@@ -196,7 +196,7 @@ count_own_revisions() { # $1 client URL, $2 first and $3 last revision
             $1 == "\"Key\"" { key = $0; sub(/^"Key" : /, "", key) }
             $1 == "\"ModRevision\"" && $3 + 0 <= last + 0 {
                 named = key ~ /^"snapshot-follow-[0-9a-f]+\// && index(key, "/") == 26
-                if (type == "PUT" && (named || key ~ /^"quorate\.(upkeep"$|probe\/)/)) own[key] = 1
+                if (named || (type == "PUT" && key ~ /^"quorate\.(upkeep"$|probe\/)/)) own[key] = 1
                 seen[$3] = 1
                 if (!(key in own)) theirs[$3] = 1
             }
@@ -359,7 +359,8 @@ end_locks() { # $1 client URL, $2 decimal cluster id, $3 key, $4 epoch of fencin
         created=$(created_at "$1" "$key")
         [ "${created:-0}" -lt "$began" ] || continue
         ctl "$1" lease revoke "$lease" >/dev/null
-        writes=$((writes + 1))
+        # count_own_revisions counts that of a shipper, which may have taken its lock after the restore.
+        printf '%s\n' "$key" | grep -q '^snapshot-follow-[0-9a-f]\{8\}/' || writes=$((writes + 1))
     done
     write_file "$5" 600 "{\"writes\":$writes}"
 }
