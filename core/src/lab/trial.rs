@@ -61,6 +61,8 @@ pub(crate) enum TrialEnd {
     Refused(Trouble),
     /// It has ended by itself, with this line in its log.
     Exited(String),
+    /// It was given the data and has not served, which can also be the fault of this machine.
+    Failed(String),
     /// Nothing follows about the data.
     Undecided(String),
 }
@@ -180,9 +182,7 @@ impl TrialServer {
                     Ok(answer) => return Ok(answer),
                     Err(trouble) if is_final(&trouble) => return Err(TrialEnd::Refused(trouble)),
                     Err(trouble) if deadline.remaining().is_zero() => {
-                        return Err(TrialEnd::Undecided(format!(
-                            "the server did not serve in time: {trouble}"
-                        )));
+                        return Err(TrialEnd::Failed(format!("the server did not serve in time: {trouble}")));
                     }
                     Err(_) => tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await,
                 }

@@ -150,7 +150,7 @@ impl Trial<'_> {
         };
         server.start()?;
         server.repeat(limit_for(0), |_| false, &write).await.map_err(|end| match end {
-            TrialEnd::Exited(why) => describe_unusable(&why),
+            TrialEnd::Exited(why) | TrialEnd::Failed(why) => describe_unusable(&why),
             end => end,
         })?;
         let deadline = limit_for(snapshot.state_bytes);
@@ -162,7 +162,8 @@ impl Trial<'_> {
         };
         let restored = server.repeat(deadline, |_| false, &restore).await?;
         server.repeat(deadline, |_| false, &write).await?;
-        restored.map_err(|trouble| undecided(format!("the restore failed in the sandbox: {trouble}")))?;
+        restored
+            .map_err(|trouble| TrialEnd::Failed(format!("the restore failed in the sandbox: {trouble}")))?;
         if !tries_token {
             return Ok("accepts a write".to_owned());
         }

@@ -224,7 +224,7 @@ async fn restore_snapshot(
     let messages = String::from_utf8_lossy(&output.stderr);
     match output.status.success() {
         true => Ok(()),
-        false => Err(undecided(format!(
+        false => Err(TrialEnd::Failed(format!(
             "{} failed: {}",
             tool.display(),
             messages.trim().lines().last().unwrap_or("no message")

@@ -127,6 +127,12 @@ impl Trial<'_> {
                 ));
                 return Ok(());
             }
+            Err(TrialEnd::Failed(why)) => {
+                report.warnings.push(format!(
+                    "The backup may not serve: its trial with {server} has failed ({why}). Checked only in the file: {from_file}."
+                ));
+                return Ok(());
+            }
             Err(TrialEnd::Exited(why)) => format!("in a sandbox, {server} exits on it ({why})"),
             Err(TrialEnd::Refused(trouble)) => format!("in a sandbox, {server} answers: {trouble}"),
         };
