@@ -58,7 +58,12 @@ impl Trial<'_> {
             return Ok(describe(bytes));
         }
         let compacted = match self.compact(path, database) {
-            Err(_) if fits(bytes, quota) => return Ok(describe(bytes)),
+            Err(error) if fits(bytes, quota) => {
+                report.warnings.push(format!(
+                    "The backup takes more than 80% of the quota, and is restored with its history: {error}."
+                ));
+                return Ok(describe(bytes));
+            }
             compacted => compacted?,
         };
         let needed = compacted.files.size_bytes.min(bytes);
