@@ -39,12 +39,14 @@ fn judge_token(
     token: Option<&Secret>,
     stored: &StoredTokens,
 ) -> TokenVerdict {
-    let supplies =
-        |setup: &&ConsulSetup| setup.is_secondary || token.is_some() && setup.initial_token.as_ref() == token;
+    let creates = |setup: &&ConsulSetup| token.is_some() && setup.initial_token.as_ref() == token;
     match has_acls {
         Some(false) => TokenVerdict::NotNeeded,
         _ if stored.has_secret => TokenVerdict::InBackup,
-        _ if setups.iter().any(supplies) => TokenVerdict::FromElsewhere,
+        _ if setups.iter().any(|setup| setup.is_secondary) => TokenVerdict::FromElsewhere,
+        _ if !setups.is_empty() && setups.iter().all(creates) => TokenVerdict::FromElsewhere,
+        // It depends on which server leads.
+        _ if setups.iter().any(creates) => TokenVerdict::Unknown,
         None if stored.accessors.is_empty() && token.is_none() => TokenVerdict::NotNeeded,
         // Without a token, that of the agent counts. A backup without any may be of a secondary datacenter.
         Some(true) if token.is_some() && !(setups.is_empty() && stored.accessors.is_empty()) => {
@@ -237,6 +239,7 @@ mod tests {
             [judge(Some(true), &[&initial], &other), judge(Some(true), &[&secondary], &empty)],
             [FromElsewhere; 2]
         );
+        assert_eq!(judge(Some(true), &[&initial, &plain], &other), Unknown);
         assert_eq!([judge(None, &[], &other), judge(Some(true), &[], &empty)], [Unknown; 2]);
         assert_eq!([judge(Some(false), &[], &other), judge_token(None, &[], None, &empty)], [NotNeeded; 2]);
     }
