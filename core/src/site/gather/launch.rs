@@ -104,7 +104,13 @@ fn to_dirs<'a>(
 /// Of a server that runs.
 pub(super) async fn dirs_of_process(process: &Process, host: &dyn Host, deadline: Deadline) -> ServerDirs {
     let paths = PathMap::of_process(host, process.id.pid, deadline).await;
-    find_dirs(&LaunchCommand::from_process(process), &paths, host, deadline).await
+    let launch = LaunchCommand::from_process(process);
+    let mut dirs = find_dirs(&launch, &paths, host, deadline).await;
+    // It can be in a variable that could not be read.
+    if process.env.is_none() && launch.flag(QUOTA_FLAG).is_none() && launch.flag("config-file").is_none() {
+        dirs.quota = None;
+    }
+    dirs
 }
 
 /// The data directory, or the file of settings that names it, in the very words of arguments or variables.
