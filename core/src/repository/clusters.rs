@@ -2,7 +2,7 @@
 
 use super::coverage::{Base, ClusterBackups, LostSnapshot, SpanKind};
 use crate::failure::Failure;
-use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
+use crate::offline::{ClusterOrigin, OriginMatch};
 use crate::quote::command_line;
 use crate::snapshot::{SnapshotStore, sanitise_name};
 use jiff::Timestamp;
@@ -20,15 +20,6 @@ pub enum ClusterFilter<'a> {
     Preferred(&'a ClusterOrigin, &'a [String]),
 }
 
-/// A recovery gives etcd another id, and a wipe may give any system one.
-fn is_at_one_place(one: &ClusterOrigin, other: &ClusterOrigin) -> bool {
-    one.backend == other.backend && (one.compare(other) == OriginMatch::Same || one.shares_endpoint(other))
-}
-
-fn find_lineage(manifest: &SnapshotManifest) -> Option<&str> {
-    manifest.lineage.as_ref().map(|lineage| lineage.id.as_str())
-}
-
 /// The time in the name of a snapshot or a history of this cluster: `CLUSTER-TIME-…`.
 pub(super) fn parse_time_in_name(name: &str, cluster: &str) -> Option<Timestamp> {
     let text = name.strip_prefix(&sanitise_name(cluster))?.strip_prefix('-')?.split('-').next()?;
@@ -44,10 +35,9 @@ struct Group<'s> {
 }
 
 impl<'s> Group<'s> {
-    fn accepts(&self, origin: &ClusterOrigin, base: &Base<'_>) -> bool {
-        let lineage = find_lineage(base.manifest);
-        self.origins.iter().any(|own| is_at_one_place(own, origin))
-            || lineage.is_some() && self.newest_first.iter().any(|own| find_lineage(own.manifest) == lineage)
+    /// A recovery gives etcd another id, and a wipe may give any system one.
+    fn accepts(&self, origin: &ClusterOrigin) -> bool {
+        self.origins.iter().any(|own| own.is_same_or_successor(origin))
     }
 
     fn into_backups(mut self, store: &SnapshotStore) -> Option<ClusterBackups<'s>> {
@@ -77,7 +67,7 @@ fn group_bases<'s>(bases: impl Iterator<Item = Base<'s>>) -> Vec<Group<'s>> {
     let mut groups: Vec<Group<'s>> = Vec::new();
     for base in bases {
         let origin = ClusterOrigin::from_manifest(base.manifest);
-        let at = groups.iter().position(|group| group.accepts(&origin, &base)).unwrap_or_else(|| {
+        let at = groups.iter().position(|group| group.accepts(&origin)).unwrap_or_else(|| {
             groups.push(Group::default());
             groups.len() - 1
         });
@@ -94,7 +84,7 @@ fn group_bases<'s>(bases: impl Iterator<Item = Base<'s>>) -> Vec<Group<'s>> {
 fn select_declared<'s>(all: &[Base<'s>], cluster: &ClusterOrigin, others: &[String]) -> Vec<Group<'s>> {
     let possible = all.iter().filter(|base| base.manifest.content.backend == cluster.backend);
     let is_named = |base: &Base<'_>| base.manifest.cluster == cluster.name;
-    let is_here = |group: &Group<'_>| group.origins.iter().any(|origin| is_at_one_place(origin, cluster));
+    let is_here = |group: &Group<'_>| group.accepts(cluster);
     let possible = possible.filter(|base| !others.contains(&base.manifest.cluster));
     let (here, elsewhere): (Vec<_>, Vec<_>) = group_bases(possible.cloned()).into_iter().partition(is_here);
     if here.is_empty() {

@@ -106,6 +106,8 @@ fn group_by_cluster(store: &SnapshotStore) -> Vec<ClusterSnapshots<'_>> {
         let continues = |other: &Candidate<'_>| {
             let lineages = manifest.lineage.as_ref().zip(other.manifest.lineage.as_ref());
             lineages.is_some_and(|(own, theirs)| own.id == theirs.id)
+                && origin.compare_without_id(&ClusterOrigin::from_manifest(other.manifest))
+                    == OriginMatch::Same
         };
         let is_own = |cluster: &&mut ClusterSnapshots<'_>| {
             cluster.origins.iter().any(is_same) || cluster.newest_first.iter().any(continues)
