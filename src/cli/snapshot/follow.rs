@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::interrupt;
 use crate::lock::LockRequest;
 use crate::repository::follow::Follower;
-use crate::repository::{Repository, is_bucket};
+use crate::repository::{Access, Notify, Repository, is_bucket};
 use crate::value::{format_hex, format_rfc3339};
 use clap::Args;
 use std::path::{Path, PathBuf};
@@ -79,7 +79,12 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         Failure::usage("no repository is given")
             .hint("give a directory or s3://BUCKET/PREFIX after the target")
     })?;
-    let repository = Repository::open(&place, &context.repository_access())?;
+    let log = context.clone();
+    let notify = move |line: &str| {
+        log.notify(&format!("{} {}", format_rfc3339(log.now()), crate::render::escape(line)))
+    };
+    let access = Access { notify: Notify::new(notify.clone()), ..context.repository_access() };
+    let repository = Repository::open(&place, &access)?;
     if !is_bucket(&place) && !place.is_dir() {
         return Err(
             Failure::usage(format!("there is no directory {}", place.display())).hint("create it first")
@@ -91,7 +96,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     // A standby learns of a wrong bucket now, and not on the day that it is needed.
     repository.check_access()?;
     let usual = Duration::from_secs(if target.backend == BackendKind::Consul { 300 } else { 3600 });
-    let (clock, log) = (context.clone(), context.clone());
+    let clock = context.clone();
     let (keys, name, own) = (args.recipients.clone(), target.name.clone(), context.clone());
     let follower = Follower {
         target: target.clone(),
@@ -102,9 +107,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         hash_every: args.hash_every,
         machine: context.host_name(),
         clock: Arc::new(move || clock.now()),
-        notify: Arc::new(move |line| {
-            log.notify(&format!("{} {}", format_rfc3339(log.now()), crate::render::escape(line)))
-        }),
+        notify: Arc::new(notify),
     };
     interrupt::catch_ctrl_c_and_term();
     let locks = settings.open_locks(target)?;
