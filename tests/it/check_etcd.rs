@@ -119,7 +119,10 @@ fn what_was_seen_can_be_judged_again() {
     let again = cluster.home.run(&["check", "--facts", facts, "-o", "json"]).exits(0).json();
     // Saved facts do not say how the user names the cluster in a command.
     let text = seen.to_string().replace(&format!(" --config {}", cluster.config()), "");
-    seen = serde_json::from_str(&text.replace("member update etcd ", "member update ")).expect("JSON");
+    let text = text
+        .replace("member update etcd ", "member update ")
+        .replace("quorate check etcd ", "quorate check ");
+    seen = serde_json::from_str(&text).expect("JSON");
     for key in ["quorum", "members", "findings", "verdict"] {
         assert_eq!(seen["clusters"][0][key], again["clusters"][0][key], "{key}");
     }
