@@ -41,7 +41,11 @@ impl TemporaryFile {
                 .prefix(PREFIX)
                 .suffix(SUFFIX)
                 .rand_bytes(RANDOM_CHARS)
-                .tempfile_in(dir)?;
+                .make_in(dir, |path| {
+                    File::options().read(true).write(true).create_new(true).mode(0o600).open(path)
+                })
+                // Without the random name: a shipper logs an error again only when its text changes.
+                .map_err(|error| io::Error::new(error.kind(), format!("{error} in {}", dir.display())))?;
             flock(file.as_file(), FlockOperation::LockExclusive)?;
             if file.as_file().metadata()?.nlink() > 0 {
                 return Ok(TemporaryFile { file });

@@ -150,6 +150,7 @@ fn a_shipper_without_the_store_hands_over(backend: &str, version: &str) {
         _ => Store::open(cluster.endpoints()[0]).fill("late"),
     }
     first.wait_for("giving up the lock");
+    assert_eq!(first.read_log().matches("changes are not shipped: cannot write").count(), 1);
     second.wait_for("elected");
     let count_changes = || {
         vault.shell("rm -rf new new.json");
