@@ -129,8 +129,10 @@ impl<'a> Election<'a> {
             }
             if interrupt::is_requested() {
                 self.outbox.wait_until_empty().await;
+                return Ok(());
             }
-            if interrupt::is_requested() || held.is_none() {
+            if held.is_none() {
+                self.notify("no longer writing: this shipper does not have the lock");
                 return Ok(());
             }
         }
@@ -172,7 +174,7 @@ impl<'a> Election<'a> {
                 Ok(lock) => *held = Some(lock),
                 Err(NotAcquired::Failed(error)) => return explain_lock_error(&error),
                 Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => {
-                    self.notify("no longer writing: another shipper has the lock");
+                    self.notify("another shipper has the lock");
                     progress.must_end.set(true);
                     return pending().await;
                 }
