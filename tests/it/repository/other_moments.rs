@@ -50,15 +50,22 @@ fn zookeeper_has_the_same_tree_at_each_moment_across_epochs() {
 fn zookeeper_writes_just_before_an_unseen_election_are_not_taken_for_shipped() {
     let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 3, &[]));
     cluster.wait_for_quorum_state("healthy");
+    // Only a leader reports an epoch without a transaction. The shipper must read the next one, and n1 has the lowest id.
+    cluster.lab("kill", &["n1"]);
+    wait("a write", || Store::open(cluster.endpoints()[1]).put("first"));
     let follower = vault.follow(&cluster, &[]);
     follower.wait_for("saved s3://");
+    cluster.lab("start", &["n1", "--wait"]);
+    cluster.wait_for_quorum_state("healthy");
+    let leader = cluster.with_role("leader").remove(0);
+    let next = if leader == "n2" { "n3" } else { "n2" };
+    follower.wait_for(&format!("shipping the changes of {next}"));
     let pid = rustix::process::Pid::from_child(&follower.process.0);
     rustix::process::kill_process(pid, rustix::process::Signal::STOP).expect("a signal");
     Store::open(cluster.endpoints()[0]).fill("unseen");
     let time = mark_time();
-    let leader = cluster.with_role("leader").remove(0);
     cluster.lab("kill", &[&leader]);
-    cluster.lab("start", &[&leader, "--wait"]);
+    wait("the next leader", || cluster.with_role("leader") == [next]);
     rustix::process::kill_process(pid, rustix::process::Signal::CONT).expect("a signal");
     wait("a snapshot of the new epoch", || vault.count_snapshots() > 1);
     let rebuilt = super::shippers::rebuild(&vault, &["--to-time", &time]);
