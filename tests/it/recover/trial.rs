@@ -203,6 +203,15 @@ fn a_backup_is_refused_for_an_exit_only_if_the_server_starts_without_it() {
     };
     plan_if("[ -e data/member/snap/db ]").exits(4).says(&["exits on it (panic: on demand)", "--skip-trial"]);
     plan_if("[ $1 != --version ]").exits(0).prints_phrase("does not start in a sandbox, even without data");
+
+    std::fs::remove_file(cluster.home.path("etcdutl")).expect("removed");
+    let script = format!(
+        "#!/bin/sh\ncase \"$*\" in *quorate-trial*) echo on demand >&2; exit 1; esac\nexec {} \"$@\"\n",
+        real.with_file_name("etcdutl").display()
+    );
+    std::fs::set_permissions(cluster.home.file("etcdutl", &script), PermissionsExt::from_mode(0o755))
+        .expect("a mode");
+    plan_if("false").exits(4).says(&["not proven that the backup serves", "on demand", "--skip-trial"]);
     assert_untouched(&cluster);
 }
 

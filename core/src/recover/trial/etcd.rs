@@ -192,7 +192,7 @@ fn is_final(trouble: &Trouble) -> bool {
             .any(|words| trouble.detail.contains(words))
 }
 
-/// A failure proves nothing: it may be that of this machine, and the run restores too before it replaces data.
+/// A failure may be that of this machine.
 async fn restore_snapshot(
     program: &TrialProgram,
     path: &Path,

@@ -1,7 +1,7 @@
 //! Proves that a backup serves before a member is stopped for it, and says what it changes.
 //!
-//! The file is judged first. Then a server starts from it in a sandbox, if this machine can do that. A backup is refused only for
-//! what is proven: a trial that cannot be made becomes a note of the plan.
+//! The file is judged first. Then a server starts from it in a sandbox, if this machine can do that. A trial that
+//! cannot be made becomes a note of the plan.
 
 mod changes;
 mod consul;

@@ -127,6 +127,13 @@ impl Trial<'_> {
                 ));
                 return Ok(());
             }
+            // This machine can be the cause, so only data that would be replaced is worth a refusal.
+            Err(TrialEnd::Failed(why)) if is_same && self.situation.replaces_data => {
+                return Err(Failure::refused(format!(
+                    "it is not proven that the backup serves: its trial with {server} has failed ({why}). Nothing was stopped"
+                ))
+                .hint("use another backup; or, if this machine is the cause, add --skip-trial"));
+            }
             Err(TrialEnd::Failed(why)) => {
                 report.warnings.push(format!(
                     "The backup may not serve: its trial with {server} has failed ({why}). Checked only in the file: {from_file}."
@@ -149,13 +156,15 @@ impl Trial<'_> {
     }
 }
 
-/// An exit is the fault of the backup only if the same server serves without it.
+/// An exit or a timeout is the fault of the backup only if the same server serves without it.
 pub(super) async fn confirm_exit(
     ended: Result<String, TrialEnd>,
-    serve_empty: impl AsyncFnOnce() -> Result<(), TrialEnd>,
+    serve_empty: impl AsyncFn() -> Result<(), TrialEnd>,
 ) -> Result<String, TrialEnd> {
     match ended {
-        Err(TrialEnd::Exited(why)) if serve_empty().await.is_err() => Err(describe_unusable(&why)),
+        Err(TrialEnd::Exited(why) | TrialEnd::Failed(why)) if serve_empty().await.is_err() => {
+            Err(describe_unusable(&why))
+        }
         ended => ended,
     }
 }
