@@ -23,6 +23,13 @@ pub(super) fn check_like_survivor(member: &Member, site: &Site, survivor: &Site)
 }
 
 impl ServerConfig {
+    /// `jute.maxbuffer`, and the bytes that a record may have beyond it.
+    pub(in crate::recover) fn read_record_limits(&self) -> (u64, u64) {
+        let size = |key: &str| parse_java_number(&self.find_property(key)?);
+        let limit = size("jute.maxbuffer").unwrap_or(DEFAULT_MAX_BUFFER);
+        (limit, size("zookeeper.jute.maxbuffer.extrasize").unwrap_or(limit).max(MIN_EXTRA_BYTES))
+    }
+
     /// A setting that zoo.cfg has and the server does not know becomes a property with the prefix `zookeeper.`.
     pub(super) fn find_property(&self, key: &str) -> Option<String> {
         let in_file = key.strip_prefix("zookeeper.").and_then(|key| parse_settings(&self.text).remove(key));
@@ -89,9 +96,7 @@ fn find_missing_option(config: &ServerConfig, files: &ZookeeperFiles) -> Option<
     }
     let values = files.tree.iter().flat_map(|tree| &tree.biggest_values).map(|value| value.bytes);
     let longest = values.chain(files.logs.iter().map(|log| log.longest_bytes)).max()?;
-    let size = |key: &str| parse_java_number(&config.find_property(key)?);
-    let limit = size("jute.maxbuffer").unwrap_or(DEFAULT_MAX_BUFFER);
-    let extra = size("zookeeper.jute.maxbuffer.extrasize").unwrap_or(limit).max(MIN_EXTRA_BYTES);
+    let (limit, extra) = config.read_record_limits();
     (longest > limit.saturating_add(extra)).then(|| format!("jute.maxbuffer={}", longest + MIN_EXTRA_BYTES))
 }
 

@@ -21,8 +21,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const VERSION_DIR: &str = "version-2";
-/// The plan has compared the largest record with the limit of each member.
-const NO_RECORD_LIMIT: &str = "-Djute.maxbuffer=268435456";
+/// `jute.maxbuffer` and its extra bytes where those of the members are unknown, so that a guess refuses no backup.
+const WIDE_RECORD_LIMITS: (u64, u64) = (256 << 20, 256 << 20);
 
 impl Trial<'_> {
     pub(super) async fn try_zookeeper(
@@ -49,12 +49,25 @@ impl Trial<'_> {
             Err(end) => Err(end),
         };
         self.conclude(ended, "all its records can be read", report)?;
+        if self.find_record_limits().is_none() {
+            report.notes.push(
+                "The jute.maxbuffer of the members is not known. It must allow the largest znode.".to_owned(),
+            );
+        }
         let tree = read.tree.as_ref();
         let compared = self.compare_zookeeper(files, dir, tree, report).await;
         let contents = tree
             .map_or_else(|| "an unknown number of nodes".to_owned(), |tree| format_count(tree.nodes, "node"));
         self.add_changes(compared, &contents, report);
         Ok(())
+    }
+
+    /// The tightest of the members.
+    fn find_record_limits(&self) -> Option<(u64, u64)> {
+        let configs = self.situation.sites.values().filter_map(|site| site.server_config.known());
+        configs
+            .map(|config| config.read_record_limits())
+            .min_by_key(|(limit, extra)| limit.saturating_add(*extra))
     }
 
     async fn serve_zookeeper(
@@ -64,7 +77,7 @@ impl Trial<'_> {
         (dir, bytes): (&Path, u64),
         read: &ZookeeperFiles,
     ) -> Result<String, TrialEnd> {
-        let arguments = list_settings(read);
+        let arguments = list_settings(read, self.find_record_limits().unwrap_or(WIDE_RECORD_LIMITS));
         let settings =
             ServerSettings { arguments: &arguments, client_name: MEMBER_NAME, ..ServerSettings::default() };
         let mut server = self.prepare_server(files, "server", program, &settings)?;
@@ -119,9 +132,13 @@ impl Trial<'_> {
     }
 }
 
-fn list_settings(read: &ZookeeperFiles) -> Vec<String> {
-    // The AdminServer would send all data to any client.
-    let mut settings = vec![NO_RECORD_LIMIT.to_owned(), "-Dzookeeper.admin.enableServer=false".to_owned()];
+fn list_settings(read: &ZookeeperFiles, (limit, extra): (u64, u64)) -> Vec<String> {
+    let mut settings = vec![
+        format!("-Djute.maxbuffer={limit}"),
+        format!("-Dzookeeper.jute.maxbuffer.extrasize={extra}"),
+        // The AdminServer would send all data to any client.
+        "-Dzookeeper.admin.enableServer=false".to_owned(),
+    ];
     if read.tree.as_ref().is_some_and(|tree| tree.ttl_nodes > 0) {
         settings.push("-Dzookeeper.extendedTypesEnabled=true".to_owned());
     }
