@@ -180,6 +180,7 @@ async fn inspect_site(
         program: Observed::unknown("its host was not queried"),
         tool: Observed::unknown("its host was not queried"),
         quota: None,
+        client_cert_auth: None,
         image: None,
         liveness_probe: None,
         image_programs: Vec::new(),
@@ -239,6 +240,7 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     let (process, dirs) = server::find_server(site, host, deadline).await;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
     site.quota = dirs.quota;
+    site.client_cert_auth = dirs.client_cert_auth;
     let wal_dir = match &member.wal_dir {
         Some(declared) if process.is_none() => {
             server::compare_wal_dir(site, declared, &dirs, host, deadline).await;

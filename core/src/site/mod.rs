@@ -84,6 +84,8 @@ pub struct Site {
     pub tool: Observed<(PathBuf, String)>,
     /// What etcd is started with there, if its process or its unit shows that.
     pub quota: Option<crate::facts::Quota>,
+    /// Whether etcd takes the name in a client certificate as a login; known in the same way.
+    pub client_cert_auth: Option<bool>,
     /// The image of its static pod, if the tool was not found.
     pub image: Option<String>,
     /// ZooKeeper and Consul: that of its static pod, and where the manifest is now.

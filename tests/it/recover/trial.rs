@@ -183,6 +183,23 @@ fn the_name_of_a_client_certificate_must_be_a_user_of_the_backup() {
         .exits(0);
 }
 
+#[test]
+fn the_name_of_a_client_certificate_is_not_a_login_without_client_cert_auth() {
+    let cluster = Cluster::etcd_with("3.6.16", 1, &["--tls", "--server-arg=--client-cert-auth=false"]);
+    let ctl = Ctl::new(&cluster, 0);
+    for user in ["root", "quorate"] {
+        ctl.does(&["user", "add", &format!("{user}:pw")]);
+        ctl.does(&["user", "grant-role", user, "root"]);
+    }
+    ctl.does(&["auth", "enable"]);
+    let login = ["--user=root", "--password-file", &write_secret(&cluster, "pw", "pw")];
+    let backup = save(&cluster, "closed.db", &login);
+    ctl.user("root:pw").does(&["auth", "disable"]);
+    go_back(&cluster, &backup, &[]).exits(4).says(&["n1 lacks --client-cert-auth", "--user root"]);
+    assert_untouched(&cluster);
+    go_back(&cluster, &backup, &login).exits(0);
+}
+
 /// No backup is known that passes the checks of its file and ends a real server, so a script ends in its place.
 #[test]
 fn a_backup_is_refused_for_an_exit_only_if_the_server_starts_without_it() {

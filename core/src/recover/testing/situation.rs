@@ -182,6 +182,7 @@ fn sample_site(name: &str) -> Site {
         program: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
         tool: Observed::Known(("/bin/etcdutl".into(), "3.6.16".into())),
         quota: None,
+        client_cert_auth: None,
         image: None,
         liveness_probe: None,
         image_programs: Vec::new(),

@@ -41,6 +41,9 @@ impl Trial<'_> {
             (_, None) => EtcdLogin::Missing,
         };
         let logs_in = judge_login(&accounts, login).map_err(|why| self.refuse_login(&why))?;
+        if accounts.is_enabled && matches!(login, EtcdLogin::Certificate(_)) {
+            self.check_certificate_login(report)?;
+        }
         let has_room = self.check_quota(path, database, report)?;
         let tried = match &report.compacted {
             Some(compacted) => (compacted.copy.path(), compacted.files.size_bytes),
@@ -78,6 +81,22 @@ impl Trial<'_> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// The server of the trial always has `--client-cert-auth`, so it does not prove this.
+    fn check_certificate_login(&self, report: &mut TrialReport) -> Result<(), Failure> {
+        let sites = &self.situation.sites;
+        if let Some((name, _)) = sites.iter().find(|(_, site)| site.client_cert_auth == Some(false)) {
+            return Err(self.refuse_login(&format!(
+                "it has authentication on, and {name} lacks --client-cert-auth, so a certificate is not a login there"
+            )));
+        }
+        if sites.values().any(|site| site.client_cert_auth.is_none()) {
+            report.notes.push(
+                "It is not known whether every member has --client-cert-auth. Without it, the run needs --user and --password-file.".to_owned(),
+            );
+        }
+        Ok(())
     }
 
     fn refuse_login(&self, why: &str) -> Failure {

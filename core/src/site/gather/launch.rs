@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 const SETTINGS_LIMIT: u64 = 1 << 20;
 
 const QUOTA_FLAG: &str = "quota-backend-bytes";
+const CERT_AUTH_FLAG: &str = "client-cert-auth";
 
 /// `Known(None)`: the log is in the data directory.
 pub(super) type WalDir = Observed<Option<PathBuf>>;
@@ -30,6 +31,8 @@ pub(super) struct ServerDirs {
     pub(super) given_path: Option<PathBuf>,
     /// `None` if it is not known.
     pub(super) quota: Option<Quota>,
+    /// `None` if it is not known.
+    pub(super) client_cert_auth: Option<bool>,
 }
 
 impl ServerDirs {
@@ -40,6 +43,7 @@ impl ServerDirs {
             wal_dir: Observed::unknown(why),
             given_path: None,
             quota: None,
+            client_cert_auth: None,
         }
     }
 }
@@ -58,6 +62,7 @@ async fn find_dirs(
     match read_settings(&launch.resolve(file), paths, host, deadline).await {
         Ok(file) => ServerDirs {
             quota: Some(Quota::from_setting(file[QUOTA_FLAG].as_f64().unwrap_or(0.0))),
+            client_cert_auth: Some(file["client-transport-security"][CERT_AUTH_FLAG] == true),
             ..to_dirs(launch, paths, |flag| file[flag].as_str().filter(|value| !value.is_empty()))
         },
         Err(why) => ServerDirs::unknown(format!("its settings could not be read: {why}")),
@@ -98,6 +103,12 @@ fn to_dirs<'a>(
         },
         given_path: find_given_path(launch),
         quota: find(QUOTA_FLAG).unwrap_or("0").parse().ok().map(Quota::from_setting),
+        client_cert_auth: Some(
+            launch
+                .flag(CERT_AUTH_FLAG)
+                .or_else(|| find(CERT_AUTH_FLAG))
+                .is_some_and(|value| !value.starts_with(['0', 'f', 'F'])),
+        ),
     }
 }
 
@@ -106,9 +117,10 @@ pub(super) async fn dirs_of_process(process: &Process, host: &dyn Host, deadline
     let paths = PathMap::of_process(host, process.id.pid, deadline).await;
     let launch = LaunchCommand::from_process(process);
     let mut dirs = find_dirs(&launch, &paths, host, deadline).await;
-    // It can be in a variable that could not be read.
-    if process.env.is_none() && launch.flag(QUOTA_FLAG).is_none() && launch.flag("config-file").is_none() {
-        dirs.quota = None;
+    // They can be in variables that could not be read.
+    if process.env.is_none() && launch.flag("config-file").is_none() {
+        dirs.quota = launch.flag(QUOTA_FLAG).and(dirs.quota);
+        dirs.client_cert_auth = launch.flag(CERT_AUTH_FLAG).and(dirs.client_cert_auth);
     }
     dirs
 }
@@ -145,6 +157,7 @@ async fn dirs_of_command(
         let why = || format!("{} does not start etcd itself", manager.kind().describe());
         dirs.data_dir = Observed::unknown(why());
         dirs.quota = None;
+        dirs.client_cert_auth = None;
         if launch.etcd_setting("wal-dir").is_none() {
             dirs.wal_dir = Observed::unknown(why());
         }
@@ -265,6 +278,19 @@ mod tests {
             read_dirs("    - etcd\n    - --quota-backend-bytes=-1\n", "").await.quota,
             Some(Quota::Disabled)
         );
+        for (command, settings, is_on) in [
+            (command, "name: a\n", false),
+            (command, "client-transport-security: {client-cert-auth: true}\n", true),
+            ("    - etcd\n    - --peer-client-cert-auth\n", "", false),
+            ("    - etcd\n    - --client-cert-auth=false\n", "", false),
+            ("    - etcd\n    - --client-cert-auth\n", "", true),
+        ] {
+            assert_eq!(
+                read_dirs(command, settings).await.client_cert_auth,
+                Some(is_on),
+                "{command}{settings}"
+            );
+        }
     }
 
     #[test]
