@@ -82,7 +82,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
         RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes, shows_steps: true };
     let ended = work.run_to_end(journal, &consent, &run_dirs, context);
     remove_unused_copies(&target, context);
-    ended
+    ended.map_err(|failure| args.backup_login.add_logins_to_hints(&args.target, failure))
 }
 
 pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {

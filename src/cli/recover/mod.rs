@@ -324,7 +324,8 @@ enum StatusFormat {
 pub(super) fn run(verb: &RecoverCommand, context: &Context) -> Result<u8, Failure> {
     match verb {
         RecoverCommand::Plan(args) => show_plan(args, context),
-        RecoverCommand::Run(args) => start_recovery(args, context),
+        RecoverCommand::Run(args) => start_recovery(args, context)
+            .map_err(|failure| args.what.backup_login.add_logins_to_hints(&args.what.target, failure)),
         RecoverCommand::Resume(args) => execute::continue_run(args, RunMode::Resume, context),
         RecoverCommand::Rollback(args) => execute::continue_run(args, RunMode::Rollback, context),
         RecoverCommand::Abandon(args) => execute::abandon_run(args, context),

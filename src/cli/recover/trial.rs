@@ -2,8 +2,9 @@
 
 use super::PlanningArgs;
 use super::fetched::{find_copies_dir, has_unfinished_run};
+use crate::address::redact_user;
 use crate::checks::{self, Selection};
-use crate::cli::settings::{load_config, read_secret, token_auth};
+use crate::cli::settings::{TargetArgs, load_config, read_secret, token_auth};
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts};
@@ -12,6 +13,7 @@ use crate::finding::{Severity, Status};
 use crate::input::InputPurpose;
 use crate::lab::servers::ServerSearch;
 use crate::private;
+use crate::quote::shell_join;
 use crate::recover::situation::Situation;
 use crate::recover::trial::{Trial, TrialReport};
 use crate::target::{Auth, Target};
@@ -37,6 +39,34 @@ pub(super) struct BackupLoginArgs {
 }
 
 impl BackupLoginArgs {
+    /// A run stores no login, so the commands that continue or undo it need those of this command line.
+    pub(super) fn add_logins_to_hints(&self, usual: &TargetArgs, mut failure: Failure) -> Failure {
+        let path = |file: &Option<PathBuf>| Some(file.as_ref()?.display().to_string());
+        let name = |user: &Option<String>| Some(redact_user(user.as_ref()?).into_owned());
+        let options = [
+            ("--user=", name(&usual.user)),
+            ("--password-file=", path(&usual.password_file)),
+            ("--token-file=", path(&usual.token_file)),
+            ("--jaas-file=", path(&usual.jaas_file)),
+            ("--cacert=", path(&usual.cacert)),
+            ("--cert=", path(&usual.cert)),
+            ("--key=", path(&usual.key)),
+            ("--backup-user=", name(&self.backup_user)),
+            ("--backup-password-file=", path(&self.backup_password_file)),
+            ("--backup-token-file=", path(&self.backup_token_file)),
+        ];
+        for hint in &mut failure.hints {
+            // A cluster that is named by its URL has the usual login already.
+            let missing = options.iter().filter(|(flag, _)| !hint.contains(flag));
+            let words = missing.filter_map(|(flag, value)| Some(format!("{flag}{}", value.as_ref()?)));
+            let words: String = words.map(|word| shell_join(&[word]) + " ").collect();
+            for verb in ["`quorate recover resume ", "`quorate recover rollback "] {
+                *hint = hint.replace(verb, &format!("{verb}{words}"));
+            }
+        }
+        failure
+    }
+
     pub(super) fn read_login(&self, target: &Target) -> Result<Option<Auth>, Failure> {
         match (&self.backup_password_file, &self.backup_token_file, target.backend, &target.auth) {
             (None, None, ..) => Ok(None),

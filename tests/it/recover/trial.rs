@@ -153,7 +153,10 @@ fn a_changed_password_needs_both_logins(version: &str, members: usize) {
         "`root` has this password and the role root. No server was tried, because no sandbox can be created",
     );
     runs_until(&cluster, "verify-online: done", &options);
-    cluster.run(&[&["recover", "rollback", "--yes"], &both[..]].concat()).exits(0);
+    let refused = go_back(&cluster, &backup, &both).exits(4).stderr;
+    let rollback =
+        refused.split('`').find(|part| part.starts_with("quorate recover rollback")).expect("a hint");
+    cluster.home.run(&rollback.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>()).exits(0);
     assert_eq!(Ctl::new(&cluster, 0).user("root:new").keys("/app/").len(), 1);
     go_back(&cluster, &backup, &both).exits(0);
     (0..members)
