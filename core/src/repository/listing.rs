@@ -142,7 +142,7 @@ impl Repository {
 
     fn may_have_older_base(&self, store: &SnapshotStore, cluster: &ClusterOrigin) -> Result<bool, Failure> {
         match find_own_backups(store, cluster) {
-            Some(backups) => Ok(self.find_history_without_base(store, &backups)?.is_some()),
+            Some(backups) => Ok(!self.list_new_histories_without_base(store, &backups)?.is_empty()),
             None => Ok(true),
         }
     }

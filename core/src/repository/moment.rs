@@ -108,7 +108,8 @@ impl Repository {
     ) -> Result<Coverage<'s>, Failure> {
         let mut windows = choose_windows(backups, moment);
         if moment == Moment::Newest {
-            windows.extend(self.find_history_without_base(store, backups)?.map(|name| (name, Window::END)));
+            let without_base = self.list_histories_without_base(store, backups)?;
+            windows.extend(without_base.into_iter().map(|name| (name, Window::END)));
         }
         let mut histories = self.open_histories(&windows)?;
         for history in &mut histories {

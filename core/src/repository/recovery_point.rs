@@ -39,7 +39,8 @@ impl Repository {
                 break;
             }
         }
-        windows.extend(self.find_history_without_base(store, &backups)?.map(|name| (name, Window::END)));
+        let without_base = self.list_new_histories_without_base(store, &backups)?;
+        windows.extend(without_base.into_iter().map(|name| (name, Window::END)));
         let histories = self.open_histories(&windows)?;
         let coverage = Coverage::new(backups, histories.into_iter().map(|history| history.index).collect());
         let way = coverage

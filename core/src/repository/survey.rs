@@ -12,6 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Two shippers may have written side by side, and the history before a wipe shows how far the cluster had got.
 const HISTORIES_FOR_A_MOMENT: usize = 3;
 
+/// Each takes a listing, and a shipper that cannot save a snapshot leaves one at each start.
+const HISTORIES_WITHOUT_BASE: usize = 10;
+
 /// What `snapshot list` shows of all clusters that were asked for.
 #[derive(Debug, Default)]
 pub struct CoverageReport {
@@ -72,17 +75,28 @@ impl Repository {
         windows.iter().map(|(name, window)| self.open_history(name, *window)).collect()
     }
 
-    /// The history that a shipper writes now, if its snapshot is not saved yet, or is gone.
-    pub(super) fn find_history_without_base(
+    /// Those whose snapshot is not saved yet, or is gone. The one that began last need not be the one that goes furthest.
+    pub(super) fn list_histories_without_base(
         &self,
         store: &SnapshotStore,
         backups: &ClusterBackups<'_>,
-    ) -> Result<Option<String>, Failure> {
+    ) -> Result<Vec<String>, Failure> {
         let histories = self.list_histories()?;
+        let newest = list_unnamed_histories(store, backups, &histories).into_iter().rev();
+        Ok(newest.take(HISTORIES_WITHOUT_BASE).map(|(_, name)| name.to_owned()).collect())
+    }
+
+    /// For a `store` that may have only the recent manifests: the snapshot of an older history may be among the others.
+    pub(super) fn list_new_histories_without_base(
+        &self,
+        store: &SnapshotStore,
+        backups: &ClusterBackups<'_>,
+    ) -> Result<Vec<String>, Failure> {
         let named = backups.bases.iter().filter_map(Base::history);
         let newest = named.filter_map(|name| parse_time_in_name(name, backups.name)).max();
-        let last = list_unnamed_histories(store, backups, &histories).pop();
-        Ok(last.filter(|(begun, _)| Some(*begun) >= newest).map(|(_, name)| name.to_owned()))
+        let mut histories = self.list_histories_without_base(store, backups)?;
+        histories.retain(|name| parse_time_in_name(name, backups.name) >= newest);
+        Ok(histories)
     }
 
     /// It lists every segment.
@@ -94,7 +108,7 @@ impl Repository {
         let mut report = CoverageReport::default();
         for backups in select_clusters(store, filter) {
             let named = backups.bases.iter().filter_map(Base::history).map(str::to_owned);
-            let names = named.chain(self.find_history_without_base(store, &backups)?);
+            let names = named.chain(self.list_histories_without_base(store, &backups)?);
             let histories = self.open_histories(&names.map(|name| (name, Window::Whole)).collect())?;
             report.files.extend(backups.bases.iter().map(|base| base.file.to_owned()));
             let coverage =

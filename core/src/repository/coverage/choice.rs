@@ -152,13 +152,25 @@ impl Coverage<'_> {
         self.list_holes().into_iter().chain(damaged).chain(lost).collect()
     }
 
+    /// An equal position is not enough: a wiped cluster has each one again.
+    fn ends_with_same_data(&self, span: &CoveredSpan, way: &Way) -> bool {
+        let own = self.bases()[way.base].manifest;
+        let continues = |base: &Base<'_>| match (&own.lineage, &base.manifest.lineage) {
+            _ if own.history.is_some() && own.history == base.manifest.history => true,
+            (Some(own), Some(other)) => own.id == other.id,
+            _ => false,
+        };
+        let mut later = self.bases()[way.base + 1..].iter().filter(|base| base.complete_at <= span.to.time);
+        !span.is_open && !span.lacks_base && span.to.revision == way.reach.position && later.all(continues)
+    }
+
     /// One that lies between what can be rebuilt and the moment.
     fn find_defect(&self, way: &Way, moment: Moment) -> Option<CoveredSpan> {
         let reach = way.reach;
         let is_between = |span: &CoveredSpan| {
             // A snapshot that is known only by its name has no position.
             let is_later = span.to.time > reach.time || span.is_open && span.to.point() == reach;
-            let has_more = is_later && (span.is_open || span.to.revision != reach.position);
+            let has_more = is_later && !self.ends_with_same_data(span, way);
             match moment {
                 Moment::Newest => has_more,
                 Moment::Time(time) => has_more && span.from.time <= time,

@@ -354,18 +354,37 @@ impl Life {
     }
 }
 
-fn run_lives(seeds: std::ops::Range<u64>) {
+/// Returns the number of its promises.
+fn run_life(seed: u64) -> usize {
     let mut promised = 0;
+    let mut life = Life::new(seed);
+    life.start_shipper(true);
+    for _ in 0..2 {
+        life.live(20);
+        life.ask(8);
+        promised += life.promised.len();
+    }
+    promised
+}
+
+/// One failure does not hide the others.
+fn run_lives(seeds: std::ops::Range<u64>) {
+    let (mut promised, mut failed) = (0, Vec::new());
     for seed in seeds.clone() {
-        let mut life = Life::new(seed);
-        life.start_shipper(true);
-        for _ in 0..2 {
-            life.live(20);
-            life.ask(8);
-            promised += life.promised.len();
+        match std::panic::catch_unwind(|| run_life(seed)) {
+            Ok(count) => promised += count,
+            Err(_) => failed.push(seed),
         }
     }
+    assert!(failed.is_empty(), "these lives have failed: {failed:?}");
     assert!(promised > seeds.count(), "the lives promise too little to prove anything");
+}
+
+#[test]
+fn lives_with_rare_coincidences_are_exact_or_say_that_they_are_not() {
+    for seed in [1036, 10203] {
+        run_life(seed);
+    }
 }
 
 #[test]
