@@ -65,7 +65,9 @@ fn zookeeper_writes_just_before_an_unseen_election_are_not_taken_for_shipped() {
     Store::open(cluster.endpoints()[0]).fill("unseen");
     let time = mark_time();
     cluster.lab("kill", &[&leader]);
-    wait("the next leader", || cluster.with_role("leader") == [next]);
+    wait("the next leader", || {
+        cluster.run(&["check", "-o", "json"]).json()["clusters"][0]["quorum"]["leader"] == next
+    });
     rustix::process::kill_process(pid, rustix::process::Signal::CONT).expect("a signal");
     wait("a snapshot of the new epoch", || vault.count_snapshots() > 1);
     let rebuilt = super::shippers::rebuild(&vault, &["--to-time", &time]);
