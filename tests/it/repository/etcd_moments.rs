@@ -153,9 +153,23 @@ async fn read_state(client: &mut Client) -> (i64, State) {
     (revision, State { keys, hash: hash.hash(), compacted: hash.compact_version() })
 }
 
+/// A cluster that elects a leader before its last member is up has the version 3.0 for some seconds. The step from there to its own
+/// version makes a shipper save a snapshot.
+fn wait_for_cluster_version(vault: &Vault, cluster: &Cluster, version: &str) {
+    let own = format!("{}.0", version.rsplit_once('.').expect("a patch level").0);
+    for endpoint in cluster.endpoints() {
+        wait("the version of the cluster", || {
+            let page = vault.shell(&format!("curl -s --noproxy '*' {endpoint}/version"));
+            let versions: serde_json::Value = serde_json::from_str(&page).expect("JSON");
+            versions["etcdcluster"] == own && versions.get("storage").is_none_or(|storage| *storage == own)
+        });
+    }
+}
+
 fn a_seeded_history_is_rebuilt_through_all_faults(version: &str, seed: u64, away_s: u64) {
     let (mut vault, cluster) = (Vault::start(), Cluster::etcd(version, 3));
     cluster.wait_for_quorum_state("healthy");
+    wait_for_cluster_version(&vault, &cluster, version);
     let mut work = Workload::new(&cluster, seed);
     work.write(60);
     work.states.clear();

@@ -49,7 +49,7 @@ impl std::fmt::Display for Occasion {
         f.write_str(match self {
             Occasion::First => "the first one",
             Occasion::Due => "it is due",
-            Occasion::Fingerprint => "users or members have changed",
+            Occasion::Fingerprint => "versions, users or members have changed",
             Occasion::OldFingerprint => "authentication may have been switched since the last one",
             Occasion::Damage(why) => why,
         })
