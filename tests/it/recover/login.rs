@@ -49,3 +49,28 @@ fn with_a_password_a_live_survivor_that_is_behind_is_stopped_and_the_recovery_go
 }
 
 for_each_etcd!(with_a_password_a_live_survivor_that_is_behind_is_stopped_and_the_recovery_goes_on);
+
+/// The last member of the new cluster has no quorum when the others have stopped.
+fn with_a_password_a_finished_recovery_is_rolled_back(version: &str) {
+    let cluster = Cluster::etcd(version, 3);
+    cluster.wait_for_quorum_state("healthy");
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.does(&["user", "add", "root:pw"]);
+    ctl.does(&["user", "grant-role", "root", "root"]);
+    ctl.does(&["auth", "enable"]);
+    let ctl = ctl.user("root:pw");
+    let password = cluster.home.file("password", "pw").display().to_string();
+    let run = |args: &[&str]| cluster.run(&[args, &["--user=root", "--password-file", &password]].concat());
+    let backup = cluster.home.path("backup.db").display().to_string();
+    ctl.puts("w/before", 3);
+    run(&["snapshot", "save", "--to", &backup]).exits(0);
+    ctl.puts("w/after", 3);
+    let wrote = ctl.keys("w/");
+    run(&["recover", "run", "--yes", "--replace-data", "--snapshot", &backup]).exits(0);
+    assert_eq!(ctl.keys("w/").len(), 3);
+    run(&["recover", "rollback", "--yes", &super::reseed_rollback::name_last_run(&cluster)]).exits(0);
+    wait("a login", || ctl.run(&["get", "w/"]).status.success());
+    assert_eq!(ctl.keys("w/"), wrote);
+}
+
+for_each_etcd!(with_a_password_a_finished_recovery_is_rolled_back);

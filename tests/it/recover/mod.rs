@@ -1,7 +1,7 @@
 //! Recoveries of real clusters.
 
 mod reseed_refused;
-mod reseed_rollback;
+pub(crate) mod reseed_rollback;
 mod rollback;
 mod tokens;
 mod trial;

@@ -8,7 +8,7 @@ use crate::cluster::{Cluster, wait};
 use crate::consul::WITH_WAL;
 
 /// The option that names the last run.
-pub(super) fn name_last_run(cluster: &Cluster) -> String {
+pub(crate) fn name_last_run(cluster: &Cluster) -> String {
     let status = cluster.run(&["recover", "status", "-o", "json"]).exits(0).json();
     let last = status["runs"].as_array().and_then(|runs| runs.last()).expect("a run");
     format!("--run={}", last["run"].as_str().expect("an id"))

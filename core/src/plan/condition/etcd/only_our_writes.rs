@@ -1,6 +1,7 @@
 //! Whether clients have written to the new cluster: its first member is asked, and where it does not answer, its log is.
 //! What no log holds was never acknowledged.
 
+use crate::backend::etcd::recovery::is_login_without_quorum;
 use crate::facts::{BackendKind, EtcdStatus};
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
@@ -78,16 +79,31 @@ impl Condition for OnlyOurWrites {
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
         let patience = Deadline::after(ANSWER_TIMEOUT);
+        let etcd = driver.etcd()?;
         loop {
-            let trouble =
-                match driver.etcd()?.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
-                    Ok(status) if status.cluster_id != self.cluster_id => {
-                        return self.judge_other_server(driver, &status).await;
+            let trouble = match etcd.fetch_status(&self.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
+                Ok(status) if status.cluster_id != self.cluster_id => {
+                    return self.judge_other_server(driver, &status).await;
+                }
+                Ok(status) => {
+                    match etcd
+                        .fetch_key_version(&self.endpoint, &self.key, Deadline::after(QUERY_TIMEOUT))
+                        .await
+                    {
+                        Ok(version) => {
+                            return self.check_revision_growth(driver, status.revision, version).await;
+                        }
+                        Err(trouble) => trouble,
                     }
-                    Ok(status) => return self.check_revision_growth(driver, status.revision).await,
-                    Err(trouble) => trouble,
-                };
+                }
+                Err(trouble) => trouble,
+            };
             let Some(at) = &self.at else { return Err(error_text(trouble)) };
+            // A rollback has stopped the other members by now. Without a quorum, no write is acknowledged. The log is read again
+            // when this server has stopped too.
+            if is_login_without_quorum(&trouble) {
+                return self.check_log_for_writes(driver).await;
+            }
             let host = driver.find_host(&at.host)?;
             let database = at.dir.join("member/snap/db");
             // Who holds it may acknowledge a write at any moment: nothing that is read then counts.
@@ -160,19 +176,17 @@ impl OnlyOurWrites {
         }
     }
 
-    /// By revisions: each write raises it by one.
-    async fn check_revision_growth(&self, driver: &LiveDriver, revision: u64) -> Result<CheckResult, String> {
-        let ours = match driver
-            .etcd()?
-            .fetch_key_version(&self.endpoint, &self.key, Deadline::after(QUERY_TIMEOUT))
-            .await
-        {
+    /// By revisions: each write raises it by one. `version` is that of the key of this run.
+    async fn check_revision_growth(
+        &self,
+        driver: &LiveDriver,
+        revision: u64,
+        version: i64,
+    ) -> Result<CheckResult, String> {
+        let ours = match version {
             // It was deleted at the end, which is a write too.
-            Ok(0) => {
-                read_count(driver, self.record.as_deref(), "scratch_writes").await?.map_or(0, |own| own + 1)
-            }
-            Ok(writes) => writes,
-            Err(trouble) => return Err(error_text(trouble)),
+            0 => read_count(driver, self.record.as_deref(), "scratch_writes").await?.map_or(0, |own| own + 1),
+            writes => writes,
         };
         let ended = read_count(driver, self.locks.as_deref(), "writes").await?.unwrap_or(0);
         let written = revision.cast_signed() - self.read_first_revision(driver).await? - ours - ended;
