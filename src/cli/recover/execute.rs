@@ -134,7 +134,7 @@ fn open_run(
     target: &Target,
     verb: &str,
 ) -> Result<(Journal, Plan), Failure> {
-    let run = run.map_or_else(|| find_unfinished_run(run_dirs, target), |run| Ok(run.to_owned()))?;
+    let run = run.map_or_else(|| find_unfinished_run(run_dirs, target, verb), |run| Ok(run.to_owned()))?;
     let dir = run_dirs.run_dir(&run);
     if !dir.join(JOURNAL_FILE).is_file() {
         return Err(Failure::usage(format!("there is no run {run}")).hint("see `quorate recover status`"));
@@ -169,7 +169,7 @@ fn open_run(
 }
 
 /// The one run of this cluster that is not at its end.
-fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Failure> {
+fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &str) -> Result<String, Failure> {
     let unfinished = run_dirs.find_unfinished()?;
     let mut runs: Vec<&(String, Plan)> =
         unfinished.intact.iter().filter(|(_, plan)| is_cluster_of(plan, target)).collect();
@@ -189,6 +189,14 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
     }
     match runs.as_slice() {
         [(run, _)] => Ok(run.clone()),
+        [] if verb == "rollback"
+            && let Some(run) = find_finished_recovery(run_dirs, target)? =>
+        {
+            Err(Failure::usage("no run is unfinished").hint(format!(
+                "the last recovery can be undone by its name, until a client writes: {}",
+                next_command(verb, target, &run)
+            )))
+        }
         [] if target.containers.is_some() => Err(Failure::usage("no run is unfinished on this machine")
             .hint(format!(
                 "`{}` names a run of another machine",
@@ -202,6 +210,17 @@ fn find_unfinished_run(run_dirs: &RunDirs, target: &Target) -> Result<String, Fa
             several.iter().map(|(run, _)| run.as_str()).collect::<Vec<_>>().join(", ")
         ))),
     }
+}
+
+/// The last recovery of this cluster, unless it is rolled back.
+fn find_finished_recovery(run_dirs: &RunDirs, target: &Target) -> Result<Option<String>, Failure> {
+    let last = run_dirs.list_runs()?.into_iter().rev().find_map(|run| {
+        let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).ok()?;
+        let plan = recorded_plan(&lines)?;
+        (plan.purpose.is_recovery() && is_cluster_of(plan, target))
+            .then(|| (run, journal::is_rolled_back(&lines)))
+    });
+    Ok(last.filter(|(_, is_rolled_back)| !is_rolled_back).map(|(run, _)| run))
 }
 
 fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Result<Consent, Failure> {

@@ -153,6 +153,7 @@ fn a_finished_recovery_without_writes_is_rolled_back() {
     let old = old(&cluster);
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     let run = super::reseed_rollback::name_last_run(&cluster);
+    cluster.run(&["recover", "rollback", "--yes"]).exits(64).says(&[&run]);
     let end = cluster.run(&["recover", "rollback", "--yes", &run]).exits(0).stdout;
     assert!(end.contains("is as it was before"), "{end}");
     is_back(&cluster, &old);
