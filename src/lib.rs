@@ -24,5 +24,7 @@ pub mod report;
 pub mod drill;
 pub mod survey;
 pub mod render;
+pub mod file_stamps;
+
 pub mod exporter;
 pub mod cli;

@@ -1,9 +1,9 @@
 //! The socket of the exporter: its TLS, its token, and the limits on its clients.
 
-use super::file_stamps::WatchedFiles;
 use super::routes::answer_request;
 use super::{Environment, Exporter, Limits};
 use crate::failure::Failure;
+use crate::file_stamps::WatchedFiles;
 use crate::format::base64::decode_base64;
 use crate::input::{self, InputPurpose};
 use crate::interrupt;

@@ -4,7 +4,6 @@
 
 mod background;
 mod cluster;
-mod file_stamps;
 mod listener;
 mod own_metrics;
 mod probe;
@@ -16,12 +15,12 @@ use crate::backend::Backend;
 use crate::config::Config;
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
+use crate::file_stamps::WatchedFiles;
 use crate::report::ClusterReport;
 use crate::survey::Survey;
 use crate::target::Target;
 use crate::transport::Deadline;
 use cluster::WatchedCluster;
-use file_stamps::WatchedFiles;
 use jiff::Timestamp;
 use own_metrics::Counters;
 use std::cell::{RefCell, RefMut};

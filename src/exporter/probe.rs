@@ -2,7 +2,6 @@
 
 use super::background::{Background, Cached};
 use super::cluster::describe_timeout;
-use super::file_stamps::WatchedFiles;
 use super::{Environment, Exporter};
 use crate::backend::upkeep_mark::has_current_mark;
 use crate::backend::{Backend, ObserveOptions, RunMemory};
@@ -11,6 +10,7 @@ use crate::config::values::{DEFAULT_TIMEOUT, FailOn};
 use crate::config::{ClusterConfig, Config, hash_name};
 use crate::facts::{Backups, Baseline, DataDir, Facts, MemberMachine, Observed};
 use crate::failure::Failure;
+use crate::file_stamps::WatchedFiles;
 use crate::host::HostSpec;
 use crate::quorum::{QuorumState, assess_quorum, mark_vouched_members};
 use crate::report::waivers::note_expired_waivers;

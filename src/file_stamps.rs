@@ -11,14 +11,14 @@ fn read_stamp(path: &Path) -> Stamp {
     Some((about.dev(), about.ino(), about.len(), about.ctime(), about.ctime_nsec()))
 }
 
-pub(super) struct WatchedFiles {
+pub(crate) struct WatchedFiles {
     paths: Vec<PathBuf>,
     in_force: Vec<Stamp>,
     last_seen: Vec<Stamp>,
 }
 
 impl WatchedFiles {
-    pub(super) fn new(paths: impl Iterator<Item = PathBuf>) -> WatchedFiles {
+    pub(crate) fn new(paths: impl Iterator<Item = PathBuf>) -> WatchedFiles {
         let paths: Vec<PathBuf> = paths.collect();
         let stamps: Vec<Stamp> = paths.iter().map(|path| read_stamp(path)).collect();
         WatchedFiles { paths, in_force: stamps.clone(), last_seen: stamps }
@@ -28,12 +28,12 @@ impl WatchedFiles {
         self.paths.iter().map(|path| read_stamp(path)).collect()
     }
 
-    pub(super) fn has_changed(&self) -> bool {
+    pub(crate) fn has_changed(&self) -> bool {
         self.read_stamps() != self.in_force
     }
 
     /// True once for each change, when two calls have seen the same files: the first half of a config file can be valid too.
-    pub(super) fn take_change(&mut self) -> bool {
+    pub(crate) fn take_change(&mut self) -> bool {
         let stamps = self.read_stamps();
         let is_settled = stamps == self.last_seen && stamps != self.in_force;
         if is_settled {
