@@ -178,7 +178,7 @@ impl Follower {
             ));
         }
         cursor.header = header;
-        complaint.0 = None;
+        complaint.forget();
         let position =
             crate::offline::SnapshotContent::new(self.target.backend, cursor.header.last.cast_unsigned())
                 .position();
@@ -220,7 +220,7 @@ impl Follower {
                 is_last || cursor.next_number == 0 || cursor.header.stretch.is_some_and(|own| own.is_late);
             let collected = source.collect(&mut batch, Deadline::after(SEGMENT_TIME), hurries).await;
             match source.complete(&mut batch, progress).await {
-                Ok(()) => complaint.0 = None,
+                Ok(()) => complaint.forget(),
                 Err(why) => complaint.raise(self, why),
             }
             if batch.is_current || batch.header.last > cursor.header.last {

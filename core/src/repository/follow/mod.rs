@@ -25,7 +25,7 @@ use crate::{interrupt, quorum};
 use jiff::Timestamp;
 use outbox::Outbox;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -136,19 +136,34 @@ impl Progress {
     }
 }
 
-/// Says a thing once, until it is over.
+/// Says each thing once, until the trouble is over. Members that are tried in turn fail with different words.
 #[derive(Default)]
-struct Complaint(Option<String>);
+struct Complaint(VecDeque<String>);
 
 impl Complaint {
+    const REMEMBERED: usize = 16;
+
     fn raise(&mut self, follower: &Follower, text: String) {
-        if self.0.as_ref() != Some(&text) {
-            (follower.notify)(&format!("warning: {}", self.0.insert(text)));
+        if !self.0.contains(&text) {
+            (follower.notify)(&format!("warning: {text}"));
+            self.0.truncate(Self::REMEMBERED - 1);
+            self.0.push_front(text);
         }
     }
 
+    fn is_raised(&self) -> bool {
+        !self.0.is_empty()
+    }
+
+    fn forget(&mut self) {
+        self.0.clear();
+    }
+
     fn end(&mut self, follower: &Follower, text: &str) {
-        self.0.take().inspect(|_| (follower.notify)(text));
+        if self.is_raised() {
+            (follower.notify)(text);
+        }
+        self.forget();
     }
 }
 
@@ -196,7 +211,7 @@ impl Follower {
             }
             next_look = Deadline::after(KEYS_INTERVAL);
             match self.find_new_recipients() {
-                Ok(None) => complaint.0 = None,
+                Ok(None) => complaint.forget(),
                 Ok(Some(_)) => {
                     (self.notify)("the public keys have changed: beginning again with a full snapshot");
                     break;

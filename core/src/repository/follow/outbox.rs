@@ -141,7 +141,7 @@ impl Follower {
                 Some(uploaded) => uploaded,
                 None => {
                     let (place, seconds) = (self.repository.place(), SLOW_UPLOAD.as_secs());
-                    if complaint.0.is_none() {
+                    if !complaint.is_raised() {
                         complaint.raise(
                             self,
                             format!("changes are not shipped: {place} has not taken them for {seconds} s"),

@@ -117,7 +117,7 @@ impl Follower {
             match stored {
                 Ok(stored) => {
                     (next, pause) = (Deadline::after(self.every), PAUSES.0);
-                    complaint.0 = None;
+                    complaint.forget();
                     progress.snapshot_stalls_at.set(None);
                     if matches!(why, Occasion::Damage(_)) {
                         next_inspection = Deadline::after(INSPECTION_INTERVAL.min(self.every));
@@ -170,7 +170,7 @@ impl Follower {
         match &fingerprint.blind_because {
             Some(why) => blindness
                 .raise(self, format!("a changed password is saved only with the next full snapshot: {why}")),
-            None => blindness.0 = None,
+            None => blindness.forget(),
         }
         progress.auth.replace(Some(fingerprint.auth.clone()));
         Some(format!("{}-{}", fingerprint.members, fingerprint.auth))
