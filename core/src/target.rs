@@ -122,6 +122,15 @@ impl Target {
         if is_forwarded { usual + FORWARDING_ALLOWANCE } else { usual }
     }
 
+    /// Those of this machine.
+    pub fn list_credential_files(&self) -> impl Iterator<Item = PathBuf> {
+        let login = self.auth.as_ref().and_then(|auth| match auth {
+            Auth::Sasl { file, .. } => Some(file),
+            Auth::Password { file, .. } | Auth::Token { file, .. } => file.as_ref(),
+        });
+        self.tls.list_files().map(|(.., path)| path).chain(login).cloned()
+    }
+
     pub fn describe_workload(&self) -> Option<Workload> {
         Some(self.containers.as_ref()?.platform.describe())
     }

@@ -210,3 +210,32 @@ fn enabled_authentication_is_saved_and_logins_are_renewed() {
     let inspected = vault.run(&["snapshot", "inspect", "rebuilt.db", "-o", "json"]).exits(0).json();
     assert_eq!(inspected["leftovers"]["auth_enabled"], true, "{inspected:#}");
 }
+
+#[test]
+fn a_new_password_is_read_from_its_file() {
+    let (vault, cluster) = (Vault::start(), Cluster::etcd("3.6.16", 1));
+    let log_in = async |password: &str| {
+        let login = ConnectOptions::new().with_user("root", password);
+        Client::connect([cluster.endpoints()[0]], Some(login)).await.expect("logged in")
+    };
+    runtime().block_on(async {
+        let mut client = cluster.client().await;
+        client.user_add("root", "old", None).await.expect("a user");
+        client.user_grant_role("root", "root").await.expect("its role");
+        client.auth_enable().await.expect("enabled");
+    });
+    let password = vault.home.file("password", "old").display().to_string();
+    let follower = vault.follow(&cluster, &["--user=root", "--password-file", &password]);
+    follower.wait_for("saved s3://");
+    let last = runtime().block_on(async {
+        log_in("old").await.user_change_password("root", "new").await.expect("changed");
+        let written = log_in("new").await.put("after", "v", None).await.expect("written");
+        written.header().expect("a header").revision()
+    });
+    follower.wait_for("authentication failed");
+    vault.home.file("password", "new");
+    wait("a snapshot with the new password", || vault.count_snapshots() > 1);
+    vault.wait_until_shipped(last);
+    follower.stop();
+    assert_eq!(rebuild(&vault, &[])["rebuilt"]["exact"], true);
+}

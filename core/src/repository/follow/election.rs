@@ -10,6 +10,7 @@ use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
 use crate::lock::held::HeldLock;
 use crate::lock::{LockError, LockRequest, LockService};
 use crate::transport::Deadline;
+use std::cell::Cell;
 use std::future::pending;
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ struct Election<'a> {
     locks: &'a dyn LockService,
     request: &'a LockRequest,
     outbox: &'a Outbox,
+    /// This shipper leaves the election, to come back with other credentials.
+    has_new_login: Cell<bool>,
 }
 
 fn explain_lock_error(error: &LockError) -> Failure {
@@ -33,11 +36,22 @@ fn explain_lock_error(error: &LockError) -> Failure {
 }
 
 impl Follower {
-    /// Returns after a signal, or with a failure that does not pass by itself.
-    pub async fn run(&self, locks: &dyn LockService, request: &LockRequest) -> Result<(), Failure> {
+    /// Returns after a signal or `new_login`, when its buffer is shipped; or with a failure that does not pass by itself.
+    pub async fn run(
+        &self,
+        locks: &dyn LockService,
+        request: &LockRequest,
+        new_login: impl Future<Output = ()>,
+    ) -> Result<(), Failure> {
         let outbox = &Outbox::default();
+        let election = Election { follower: self, locks, request, outbox, has_new_login: Cell::new(false) };
+        let watch_login = async {
+            new_login.await;
+            election.has_new_login.set(true);
+            pending().await
+        };
         let work = async {
-            let ended = Election { follower: self, locks, request, outbox }.take_turns().await;
+            let ended = election.take_turns().await;
             outbox.wait_until_empty().await;
             ended
         };
@@ -47,6 +61,7 @@ impl Follower {
         };
         tokio::select! {
             ended = work => ended,
+            never = watch_login => never,
             failure = self.upload_segments(outbox) => Err(failure),
             () = overdue => Err(Failure::failed("stopped before the last changes were shipped")
                 .hint("the next shipper ships them, if the cluster still has them")),
@@ -59,13 +74,23 @@ impl<'a> Election<'a> {
         (self.follower.notify)(line);
     }
 
+    fn is_ending(&self) -> bool {
+        self.has_new_login.get() || interrupt::is_requested()
+    }
+
+    async fn wait_for_end(&self) {
+        while !self.is_ending() {
+            tokio::time::sleep(TICK).await;
+        }
+    }
+
     async fn take_turns(&self) -> Result<(), Failure> {
         let mut follower = self.follower.clone();
         let mut patience = PATIENCE.0;
-        while !interrupt::is_requested() {
+        while !self.is_ending() {
             let give_up = async {
                 tokio::select! {
-                    () = interrupt::wait_for_ctrl_c_or_term() => {}
+                    () = self.wait_for_end() => {}
                     () = self.wait_for_vacancy(patience) => {}
                 }
             };
@@ -73,7 +98,7 @@ impl<'a> Election<'a> {
                 match acquire(self.locks, self.request, RULES, give_up, &|line| self.notify(line)).await {
                     Ok(held) => Some(held),
                     Err(NotAcquired::Failed(error)) => return Err(explain_lock_error(&error)),
-                    Err(_) if interrupt::is_requested() => break,
+                    Err(_) if self.is_ending() => break,
                     Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => None,
                 };
             let place = follower.repository.place();
@@ -123,11 +148,17 @@ impl<'a> Election<'a> {
                 follower.recipients = recipients;
             }
             let progress = &Progress::new();
+            let end_turn = async {
+                self.wait_for_end().await;
+                progress.must_end.set(true);
+                pending().await
+            };
             tokio::select! {
                 ended = follower.lead(progress, self.outbox) => ended?,
+                never = end_turn => return never,
                 failure = self.tend_lock(held, progress) => return Err(failure),
             }
-            if interrupt::is_requested() {
+            if self.is_ending() {
                 self.outbox.wait_until_empty().await;
                 return Ok(());
             }
