@@ -59,6 +59,9 @@ pub(super) trait ChangeSource {
         hurries: bool,
     ) -> Result<(), SourceEnd>;
 
+    /// Whether the member is known to have the history that is continued. A wiped or restored one may have its positions again.
+    fn has_history(&self) -> bool;
+
     /// Adds what the changes of the batch need beside them. An error says what is still missing.
     async fn complete(&mut self, _: &mut Batch, _: &Progress) -> Result<(), String> {
         Ok(())
@@ -185,15 +188,14 @@ impl Follower {
         (self.notify)(&format!("shipping the changes of {} after {position}", member.label));
         connection.history = Some(cursor.history.clone());
         progress.position.set(cursor.header.last);
-        progress.connection.replace(Some(connection));
-        self.fill_segments(source.as_mut(), cursor, &member.endpoint, progress, outbox).await
+        self.fill_segments(source.as_mut(), cursor, &connection, progress, outbox).await
     }
 
     async fn fill_segments(
         &self,
         source: &mut dyn ChangeSource,
         cursor: &mut Cursor,
-        endpoint: &str,
+        connection: &Connection,
         progress: &Progress,
         outbox: &Outbox,
     ) -> Result<(), SourceEnd> {
@@ -202,7 +204,11 @@ impl Follower {
         let mut written_until = cursor.header.until;
         let mut complaint = Complaint::default();
         loop {
-            outbox.source.replace(Some((cursor.history.clone(), cursor.header.compacted.unwrap_or(0))));
+            // Snapshots and hashes become part of the history, and the buffer relies on the member to have its changes.
+            if source.has_history() {
+                progress.connection.replace(Some(connection.clone()));
+                outbox.source.replace(Some((cursor.history.clone(), cursor.header.compacted.unwrap_or(0))));
+            }
             while outbox.is_full() && !progress.is_ending() {
                 // Nothing shows meanwhile whether the cluster still has what waits.
                 outbox.source.replace(None);
@@ -234,11 +240,17 @@ impl Follower {
                     .as_ref()
                     .filter(|saved| saved.history.as_ref() == Some(&cursor.history)),
             );
-            batch.header.auth.clone_from(&progress.auth.borrow());
+            if source.has_history() {
+                batch.header.auth.clone_from(&progress.auth.borrow());
+            }
             batch.header.hash = progress.hash.take();
-            if is_last && collected.is_ok() && self.target.backend == BackendKind::Etcd {
+            if is_last
+                && collected.is_ok()
+                && source.has_history()
+                && self.target.backend == BackendKind::Etcd
+            {
                 let asked = Deadline::after(SEGMENT_TIME)
-                    .run(etcd::fetch_hash(&self.target, endpoint, batch.header.last))
+                    .run(etcd::fetch_hash(&self.target, &connection.endpoint, batch.header.last))
                     .await;
                 batch.header.hash = asked.flatten().or(batch.header.hash);
             }

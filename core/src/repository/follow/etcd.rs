@@ -290,6 +290,10 @@ impl ChangeSource for WatchSource {
         Ok(())
     }
 
+    fn has_history(&self) -> bool {
+        !self.expects_tail
+    }
+
     /// An event has only the id of its lease, and no event shows a compaction.
     async fn complete(&mut self, batch: &mut Batch, progress: &Progress) -> Result<(), String> {
         let has_changes = !batch.records.is_empty();

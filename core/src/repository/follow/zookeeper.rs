@@ -71,6 +71,9 @@ pub(super) async fn open_source(
             return Err(lost(format!("the epoch {} has no transaction yet", applied.epoch())));
         }
     }
+    if last.is_some_and(|last| last.tail.is_none()) {
+        return Err(SourceEnd::Broken("no shipped transaction shows that the data is still the same".into()));
+    }
     let applied = applied.0.cast_signed();
     let header = last.cloned().unwrap_or_else(|| SegmentHeader::begin_at(applied, asked_at));
     let source = ServerLog {
@@ -81,7 +84,7 @@ pub(super) async fn open_source(
         clock: follower.clock.clone(),
         place: None,
         expects_tail: header.tail.is_some(),
-        is_behind: false,
+        is_behind: last.is_some(),
         patience: Deadline::after(STALL_TIMEOUT),
     };
     Ok(Some((Box::new(source), header)))
@@ -175,7 +178,9 @@ impl ServerLog {
                     header.last + 1
                 )));
             }
-            if zxid > header.last {
+            if zxid == header.last {
+                header.tail = tail;
+            } else if zxid > header.last {
                 Change {
                     kind: ChangeKind::Transaction,
                     position: zxid,
@@ -192,6 +197,11 @@ impl ServerLog {
         Ok(taken as u64 - FILE_HEADER_BYTES)
     }
 
+    /// Also for the last transaction, by which a later connection recognises the history.
+    fn needs_log(&self, applied: i64, header: &SegmentHeader) -> bool {
+        header.last < applied || header.last == applied && (self.expects_tail || header.tail.is_none())
+    }
+
     /// Returns whether it got further.
     async fn read_on(&mut self, applied: i64, batch: &mut Batch) -> Result<bool, SourceEnd> {
         if let Some((name, offset)) = self.place.clone() {
@@ -202,7 +212,8 @@ impl ServerLog {
                 return Ok(true);
             }
         }
-        let next = self.find_log(batch.header.last + i64::from(!self.expects_tail)).await?;
+        let is_next = !self.expects_tail && batch.header.last < applied;
+        let next = self.find_log(batch.header.last + i64::from(is_next)).await?;
         let next = next.filter(|next| self.place.as_ref().is_none_or(|(name, _)| name != next));
         Ok(next.map(|name| self.place = Some((name, FILE_HEADER_BYTES))).is_some())
     }
@@ -229,11 +240,14 @@ impl ChangeSource for ServerLog {
             return Err(SourceEnd::Broken(format!("the epoch {} has begun", applied.epoch())));
         }
         let applied = applied.0.cast_signed();
-        while batch.header.last < applied && !batch.is_full() && self.read_on(applied, batch).await? {
+        while self.needs_log(applied, &batch.header)
+            && !batch.is_full()
+            && self.read_on(applied, batch).await?
+        {
             self.patience = Deadline::after(STALL_TIMEOUT);
         }
         self.is_behind = batch.is_full();
-        if batch.header.last == applied {
+        if batch.header.last == applied && !self.expects_tail {
             (batch.header.until, batch.is_current) = (batch.header.until.max(asked_at), true);
             self.patience = Deadline::after(STALL_TIMEOUT);
         } else if self.patience.remaining().is_zero() {
@@ -243,5 +257,9 @@ impl ChangeSource for ServerLog {
             )));
         }
         Ok(())
+    }
+
+    fn has_history(&self) -> bool {
+        !self.expects_tail
     }
 }
