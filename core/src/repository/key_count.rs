@@ -15,11 +15,14 @@ pub(super) struct KeyCount {
     /// The last moment with nearly as many keys as the peak.
     full: i64,
     full_at: Timestamp,
+    /// Whether most keys have been gone since the peak. Some may be back.
+    #[serde(default)]
+    has_fallen: bool,
 }
 
 impl KeyCount {
     pub(super) fn new(count: u64, at: Point) -> KeyCount {
-        KeyCount { count, peak: count, full: at.position, full_at: at.time }
+        KeyCount { count, peak: count, full: at.position, full_at: at.time, has_fallen: false }
     }
 
     pub(super) fn add(&mut self, keys: i64) {
@@ -28,12 +31,13 @@ impl KeyCount {
 
     /// All changes up to this moment have been added.
     pub(super) fn note_moment(&mut self, at: Point) {
-        let lasts = if is_emptied(self.peak, self.count) { FALL_LASTS } else { PEAK_LASTS };
+        self.has_fallen |= is_emptied(self.peak, self.count);
+        let lasts = if self.has_fallen { FALL_LASTS } else { PEAK_LASTS };
         if self.count > self.peak || at.time.duration_since(self.full_at) > lasts {
             self.peak = self.count;
         }
         if self.count >= self.peak - self.peak / 100 {
-            (self.full, self.full_at) = (at.position, at.time);
+            (self.full, self.full_at, self.has_fallen) = (at.position, at.time, false);
         }
     }
 
@@ -74,6 +78,13 @@ mod tests {
         assert_eq!(count(lost), Some(2));
         assert_eq!(count(lost.into_iter().chain([(700, 500)])), None);
         assert_eq!(count(lost.into_iter().chain([(5000, 1)])), None);
+    }
+
+    #[test]
+    fn a_loss_shows_again_if_only_half_of_the_keys_had_come_back() {
+        let half_back = [(1, 999), (2, -1000), (3, 510), (200, 0)];
+        assert_eq!(count(half_back), None);
+        assert_eq!(count(half_back.into_iter().chain([(201, -20)])), Some(1));
     }
 
     #[test]
