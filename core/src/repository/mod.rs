@@ -239,11 +239,12 @@ impl Repository {
     /// One that has these bytes already is ours: the answer to an earlier attempt was lost.
     fn create_object(&self, name: &str, bytes: &[u8]) -> Result<(), StoreError> {
         match self.objects.create(name, &mut |into| into.write_all(bytes), &mut |_| {}) {
-            Err(error)
-                if error.kind == StoreErrorKind::Exists
-                    && self.read_object(name, bytes.len() as u64 + 1)? == bytes =>
-            {
-                Ok(())
+            Err(exists) if exists.kind == StoreErrorKind::Exists => {
+                match self.read_object(name, bytes.len() as u64 + 1) {
+                    Ok(stored) if stored == bytes => Ok(()),
+                    Err(error) if error.kind != StoreErrorKind::Archived => Err(error),
+                    _ => Err(exists),
+                }
             }
             created => created,
         }
