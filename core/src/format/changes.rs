@@ -2,7 +2,8 @@
 //! (1 byte), position and time (8 bytes each), the length of its body (4 bytes), and the body. Numbers are big-endian.
 
 use super::etcd::KeyValue;
-use super::zookeeper::{TxnKind, TxnOperation, decode_txn};
+use super::landmarks::KeyHash;
+use super::zookeeper::{TxnKind, TxnOperation, decode_txn, may_write_node};
 use std::io::{self, Read};
 
 const HEAD_BYTES: usize = 21;
@@ -35,17 +36,28 @@ pub struct Change<'a> {
 impl Change<'_> {
     /// By how many it raises the number of keys or znodes.
     pub fn count_new_keys(&self) -> i64 {
-        /// Checksum and length.
-        const LOG_FRAME_BYTES: usize = 12;
         match self.kind {
             ChangeKind::Put => KeyValue::parse(self.body).map_or(0, |put| i64::from(put.version == 1)),
             ChangeKind::Delete => -1,
             ChangeKind::Lease => 0,
-            ChangeKind::Transaction => {
-                let payload = self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1));
-                payload.and_then(decode_txn).map_or(0, |txn| count_new_nodes(&txn.operation))
-            }
+            ChangeKind::Transaction => self.decode_operation().as_ref().map_or(0, count_new_nodes),
         }
+    }
+
+    /// Whether it creates or changes a key of a client.
+    pub fn may_write_key(&self) -> bool {
+        match self.kind {
+            ChangeKind::Put => KeyValue::parse(self.body).map_or(true, |put| KeyHash::new(put.key).is_some()),
+            ChangeKind::Delete | ChangeKind::Lease => false,
+            ChangeKind::Transaction => self.decode_operation().as_ref().is_none_or(may_write_node),
+        }
+    }
+
+    fn decode_operation(&self) -> Option<TxnOperation> {
+        /// Checksum and length.
+        const LOG_FRAME_BYTES: usize = 12;
+        let payload = self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1))?;
+        Some(decode_txn(payload)?.operation)
     }
 
     pub fn encode_into(&self, bytes: &mut Vec<u8>) {

@@ -18,7 +18,8 @@ const IN_MEMORY: SampleSize = SampleSize { by_rank: 2048, by_age: 256 };
 pub(super) const VALUE_HEAD_BYTES: usize = 1024;
 
 /// Locks and marks of quorate say nothing about the data, and a new cluster gets them too.
-const OWN_PREFIXES: [&[u8]; 2] = [b"quorate.", b"snapshot-follow-"];
+const OWN_PREFIXES: [&[u8]; 4] = [b"quorate.", b"quorate/recover/", b"quorate-probe-", SHIPPER_LOCK_PREFIX];
+pub(super) const SHIPPER_LOCK_PREFIX: &[u8] = b"snapshot-follow-";
 
 /// The hash of the name of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,17 +78,23 @@ pub struct LandmarkSampler {
     limits: SampleLimits,
     /// Also by the position of creation: two namespaces of Consul can have one name.
     marks: BTreeMap<(KeyHash, u64), Landmark>,
+    last_write: Option<u64>,
 }
 
 impl Default for LandmarkSampler {
     fn default() -> LandmarkSampler {
-        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new() }
+        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new(), last_write: None }
     }
 }
 
 impl LandmarkSampler {
     pub(super) fn covers(&self, mark: &Landmark) -> bool {
         self.limits.covers(mark)
+    }
+
+    /// For every key, also those that the sample does not cover.
+    pub(super) fn note_write(&mut self, position: u64) {
+        self.last_write = self.last_write.max(Some(position));
     }
 
     pub(super) fn put(&mut self, key: KeyHash, mark: Landmark) {
@@ -115,7 +122,7 @@ impl LandmarkSampler {
     pub fn into_landmarks(self, position: u64) -> Landmarks {
         let mut marks: Vec<Landmark> = self.marks.into_values().collect();
         marks.sort_unstable();
-        Landmarks { position, limits: self.limits, marks, has_other_data: false }
+        Landmarks { position, limits: self.limits, marks, has_other_data: false, last_write: self.last_write }
     }
 }
 
@@ -158,6 +165,7 @@ pub(crate) mod testing {
             let mut mark = hash.to_landmark(created, self.position);
             mark.value = Some(checksum_value(value.as_bytes(), value.len() as u64));
             mark.tag = self.time.map_or(mark.tag, |time| hash.to_unique_tag(time));
+            self.sampler.note_write(self.position);
             self.sampler.put(hash, mark);
         }
 

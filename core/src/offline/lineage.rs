@@ -32,6 +32,9 @@ pub struct StoredLandmarks {
     pub created_before: u64,
     /// `TAG:CREATED:MODIFIED` for each key, in hex, separated by spaces.
     pub marks: String,
+    /// Revision or zxid at which a client last created or changed a key, in the sample or not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_write: Option<u64>,
 }
 
 impl StoredLandmarks {
@@ -46,6 +49,7 @@ impl StoredLandmarks {
             // Some readers of JSON cannot hold the largest number.
             created_before: limits.created_before.min(sample.position.saturating_add(1)),
             marks: marks.join(" "),
+            last_write: sample.last_write,
         }
     }
 
@@ -55,7 +59,13 @@ impl StoredLandmarks {
         let marks = self.marks.split_whitespace().map(|text| parse_landmark(text, limits));
         let mut marks = marks.collect::<Option<Vec<Landmark>>>()?;
         marks.sort_unstable();
-        Some(Landmarks { position: self.position, limits, marks, has_other_data: true })
+        Some(Landmarks {
+            position: self.position,
+            limits,
+            marks,
+            has_other_data: true,
+            last_write: self.last_write,
+        })
     }
 }
 

@@ -42,6 +42,8 @@ pub struct SegmentHeader {
     pub(super) auth: Option<String>,
     /// At `last`; `None` before the first full snapshot.
     pub(super) keys: Option<KeyCount>,
+    /// Where a client last created or changed a key; 0 if none did in this history.
+    pub(super) last_write: Option<i64>,
 }
 
 impl SegmentHeader {
@@ -60,6 +62,7 @@ impl SegmentHeader {
             compacted: None,
             auth: None,
             keys: None,
+            last_write: Some(0),
         }
     }
 

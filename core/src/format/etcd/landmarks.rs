@@ -14,6 +14,7 @@ pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
             let Some(key) = KeyHash::new(kv.key) else { return };
             let mut mark =
                 key.to_landmark(kv.create_revision.cast_unsigned(), kv.mod_revision.cast_unsigned());
+            sampler.note_write(mark.modified);
             if sampler.covers(&mark) {
                 mark.value = checksum_row(&kv);
                 mark.is_leased = kv.lease != 0;

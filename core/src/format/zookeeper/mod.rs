@@ -15,7 +15,7 @@ mod summary;
 mod txn;
 
 pub use fuzzy::FuzzySnapshot;
-pub use landmarks::sample_transaction;
+pub use landmarks::{may_write_node, sample_transaction};
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};

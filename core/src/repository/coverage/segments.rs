@@ -31,6 +31,8 @@ pub(in crate::repository) struct Chain {
     pub(in crate::repository) confirmed_at: Timestamp,
     /// A loss of keys that lasts at its end, and the last moment before that.
     pub(in crate::repository) fall: Option<(String, Point)>,
+    /// See [`SegmentHeader::last_write`].
+    pub(in crate::repository) last_write: Option<i64>,
     /// Where the times of the changes are not known; ascending.
     pub(in crate::repository) caught_up: Vec<(Point, Point)>,
 }
@@ -105,6 +107,7 @@ impl SegmentIndex {
                     end: start,
                     confirmed_at: start.time,
                     fall: None,
+                    last_write: None,
                     caught_up: Vec::new(),
                 });
             }
@@ -112,6 +115,7 @@ impl SegmentIndex {
                 chain.runs.push(run.clone());
                 chain.end = find_end(last);
                 chain.fall = last.keys.and_then(|keys| keys.find_fall());
+                chain.last_write = last.last_write;
                 chain.confirmed_at =
                     last.stretch.filter(|own| own.is_late).map_or(last.until, |own| own.since);
                 self.add_caught_up(run, &mut chain.caught_up);

@@ -1,4 +1,5 @@
-//! Keeps the number of keys in the headers of a history. It is known from the first full snapshot on.
+//! Keeps the number of keys and the last write of a client in the headers of a history. The number is known from the first full
+//! snapshot on.
 
 use super::collect::Batch;
 use crate::format::changes::{ChangeKind, ChangeReader};
@@ -26,6 +27,9 @@ impl KeyCounter {
     pub(super) fn count(&mut self, batch: &mut Batch, base: Option<&SnapshotManifest>) {
         let mut changes = ChangeReader::new(&batch.records[..]);
         while let Ok(Some(change)) = changes.next_change() {
+            if change.may_write_key() {
+                batch.header.last_write = Some(change.position);
+            }
             match self.waiting.last_mut() {
                 _ if change.kind == ChangeKind::Lease => {}
                 Some((point, keys)) if point.position == change.position => *keys += change.count_new_keys(),
