@@ -1,7 +1,7 @@
 //! The lineage of a new snapshot, from its landmarks and the manifests of earlier ones. Ids are derived, so that two machines
 //! that save at once give the same one.
 
-use super::fall::{has_lower_position, list_earlier};
+use super::fall::{find_last_write, has_lower_position, is_rollback, list_earlier};
 use super::store::StoredSnapshot;
 use crate::facts::{BackendKind, Landmarks};
 use crate::offline::{ClusterOrigin, Lineage, RECOVERY_JUMP, SharedPast, SnapshotManifest, StoredLandmarks};
@@ -72,12 +72,18 @@ fn read_landmarks(manifest: &SnapshotManifest) -> Option<Landmarks> {
 }
 
 fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Landmarks) -> Descent {
-    let past = match read_landmarks(old) {
-        Some(before) if before.position <= landmarks.position => SharedPast::compare(&before, landmarks),
-        Some(before) => SharedPast::compare(landmarks, &before),
-        None => SharedPast::default(),
+    let rolled_back_to = find_last_write(old).filter(|last_write| {
+        has_lower_position(old, new) && is_rollback(Some(*last_write), landmarks.last_write)
+    });
+    let past = match (read_landmarks(old), rolled_back_to) {
+        (Some(before), Some(position)) => SharedPast::compare(&Landmarks { position, ..before }, landmarks),
+        (Some(before), None) if before.position <= landmarks.position => {
+            SharedPast::compare(&before, landmarks)
+        }
+        (Some(before), None) => SharedPast::compare(landmarks, &before),
+        (None, _) => SharedPast::default(),
     };
-    let is_restored = was_restored(old, new);
+    let is_restored = was_restored(old, new) || rolled_back_to.is_some() && old.cluster_id != new.cluster_id;
     if past.contradicted > 0 {
         let is_fork = past.is_certain || is_restored && past.agreed >= past.contradicted;
         return if is_fork { Descent::Forked } else { Descent::Unrelated };

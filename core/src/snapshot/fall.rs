@@ -11,7 +11,7 @@ const BUILT_IN_ZNODES: u64 = 5;
 
 /// What fell, as a phrase; `None` if nothing did. A size falls if less than half is left.
 pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Option<String> {
-    if has_lower_position(older, newer) {
+    if has_lost_positions(older, newer) {
         let name = match newer.content.backend {
             BackendKind::Etcd => "revision",
             BackendKind::Zookeeper => "zxid",
@@ -48,11 +48,28 @@ pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Opti
 
 /// Whether the newer snapshot begins another history, which never has the data of the older one.
 pub(crate) fn has_gone_back(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
-    has_lower_position(older, newer) || has_other_lineage(older, newer)
+    has_lost_positions(older, newer) || has_other_lineage(older, newer)
+}
+
+fn has_lost_positions(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+    has_lower_position(older, newer)
+        && (!is_rollback(find_last_write(older), find_last_write(newer)) || has_other_lineage(older, newer))
+}
+
+/// Whether a cluster whose position has fallen has given up no write of a client. A rollback is such a fall: the recovery has raised
+/// the position, and could be rolled back only because no client has written since.
+pub(crate) fn is_rollback(last_write_before: Option<u64>, last_write_now: Option<u64>) -> bool {
+    last_write_before.zip(last_write_now).is_some_and(|(before, now)| before <= now)
+}
+
+/// `None` if unknown, as for a rebuilt snapshot: its landmarks are those of its full snapshot.
+pub(crate) fn find_last_write(manifest: &SnapshotManifest) -> Option<u64> {
+    let landmarks = manifest.lineage.as_ref()?.landmarks.as_ref()?;
+    landmarks.last_write.filter(|_| landmarks.position >= manifest.content.revision.cast_unsigned())
 }
 
 /// Whether the whole cluster is behind the older snapshot. A snapshot of a member that lags does not show that.
-pub(super) fn has_lower_position(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
+pub(crate) fn has_lower_position(older: &SnapshotManifest, newer: &SnapshotManifest) -> bool {
     let own = |manifest: &SnapshotManifest| manifest.content.revision.cast_unsigned();
     // A ZooKeeper server that does not serve reports no zxid.
     let others = |manifest: &SnapshotManifest| {

@@ -31,8 +31,8 @@ pub use compare::{
 };
 pub use descent::has_other_lineage;
 pub use error::SaveError;
-pub(crate) use fall::has_gone_back;
 pub use fall::{describe_fall, find_previous};
+pub(crate) use fall::{find_last_write, has_gone_back, has_lower_position, is_rollback};
 pub use identify::identify_backend;
 pub(crate) use packed::strip_packing_suffixes;
 pub use packed::{OpenError, OpenedBackup, find_saved_name};

@@ -3,7 +3,7 @@
 use super::{Base, Coverage, Point, SpanEnd};
 use crate::facts::BackendKind;
 use crate::offline::SnapshotManifest;
-use crate::snapshot::has_other_lineage;
+use crate::snapshot::{find_last_write, has_other_lineage, is_rollback};
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -69,6 +69,16 @@ impl<'s> Coverage<'s> {
         end.map_or(base.point(), |_| self.find_end(base))
     }
 
+    /// In a snapshot and its changes; `None` if unknown.
+    fn find_last_write(&self, at: usize) -> Option<u64> {
+        let base = &self.bases()[at];
+        let own = find_last_write(base.manifest)?;
+        match self.find_chain(base) {
+            Some((_, chain)) => Some(own.max(chain.last_write?.cast_unsigned())),
+            None => Some(own),
+        }
+    }
+
     fn compare_data(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Option<String> {
         let own = self.describe_base(older);
         let keys = own.keys.zip(newer.keys);
@@ -82,6 +92,9 @@ impl<'s> Coverage<'s> {
             Some(true) if has_gone_back || keys.is_some_and(|(before, now)| now < before) => "was wiped",
             // Consul continues from the index of the backup that is restored.
             Some(false) if self.backups.backend == BackendKind::Consul => return lost_keys,
+            Some(false) if is_rollback(self.find_last_write(older), find_last_write(newer.manifest)) => {
+                return lost_keys;
+            }
             _ if has_gone_back => "went back",
             _ => return lost_keys,
         };
@@ -107,8 +120,10 @@ impl<'s> Coverage<'s> {
         let after = &self.bases()[newer];
         let reached = self.find_reached(older, after.taken_at);
         let what = self.compare_data(older, reached, &self.describe_base(newer))?;
-        // Within one history, the changes after the older snapshot include the loss.
-        let is_one_history = self.bases()[older].history() == after.history();
+        // Within one history, the changes after the older snapshot include the loss. A shipper of 0.2.0 could put the snapshot of a
+        // wiped cluster into the history before the wipe.
+        let is_one_history = self.bases()[older].history() == after.history()
+            && self.bases()[older].position() <= after.position();
         let before = if is_one_history { self.bases()[older].point() } else { reached };
         let backend = self.backups.backend;
         Some(Fall {

@@ -14,8 +14,8 @@ pub use spans::{CoveredSpan, Span, SpanEnd, SpanKind};
 
 use crate::facts::BackendKind;
 use crate::offline::{SnapshotContent, SnapshotManifest};
-use crate::snapshot::StoredSnapshot;
 use crate::snapshot::store::taken_at;
+use crate::snapshot::{StoredSnapshot, has_lower_position};
 use jiff::{SignedDuration, Timestamp};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,7 +78,11 @@ impl<'s> Base<'s> {
 
     /// Whether its member may have lacked changes that the cluster had.
     fn may_be_stale(&self) -> bool {
-        self.manifest.behind_entries > 0 || matches!(self.manifest.quorum.as_str(), "lost" | "unknown")
+        self.manifest.behind_entries > 0 || self.lacked_quorum()
+    }
+
+    fn lacked_quorum(&self) -> bool {
+        matches!(self.manifest.quorum.as_str(), "lost" | "unknown")
     }
 }
 
@@ -139,8 +143,11 @@ impl<'s> Coverage<'s> {
     /// data by a clock that is ahead. It then says nothing of its own time.
     fn is_superseded(&self, at: usize) -> bool {
         let own = &self.bases()[at];
+        // If the leader was behind too, the whole cluster has gone back.
+        let knows_leader = !own.lacked_quorum() && !own.is_in_future && !own.manifest.others.is_empty();
         let has_more = |earlier: &Base<'_>| {
             earlier.manifest.cluster_id == own.manifest.cluster_id
+                && !(knows_leader && has_lower_position(earlier.manifest, own.manifest))
                 && self.find_end(earlier).position > self.find_end(own).position
         };
         let is_trusted = |base: &&Base<'_>| !base.may_be_stale() && !base.is_in_future;

@@ -282,12 +282,16 @@ impl Follower {
             self.repository.read_recent((self.clock)())?.into_iter().filter(|kept| kept.trouble.is_none());
         let is_own = |manifest: &SnapshotManifest| {
             (manifest.history.is_some() || manifest.fingerprint.is_some())
-                && ClusterOrigin::from_manifest(manifest).compare(cluster) == OriginMatch::Same
+                && ClusterOrigin::from_manifest(manifest).is_same_or_successor(cluster)
+        };
+        // After a rollback, the history before the recovery would hide that the cluster has had other data since.
+        let is_same = |manifest: &SnapshotManifest| {
+            ClusterOrigin::from_manifest(manifest).compare(cluster) == OriginMatch::Same
         };
         let has_keys = |manifest: &SnapshotManifest| {
             manifest.stored.as_ref().is_some_and(|stored| stored.recipients == self.recipients.names())
         };
-        let saved = recent.filter_map(|kept| kept.manifest).find(is_own).filter(has_keys);
+        let saved = recent.filter_map(|kept| kept.manifest).find(is_own).filter(is_same).filter(has_keys);
         let Some(name) = saved.as_ref().and_then(|saved| saved.history.clone()) else {
             return Ok((saved, None));
         };

@@ -119,6 +119,23 @@ fn the_same_script_does_not_lead_back_to_an_old_lineage_but_a_restore_does() {
 }
 
 #[test]
+fn a_rollback_keeps_the_lineage_and_is_no_fall_unless_clients_have_written() {
+    let early = ModelCluster::filled("k", 20);
+    let mut late = early.with_keys("late", 10).with_keys("k", 3);
+    late.store.delete("k7");
+    let recovered = early.restore("b", 1_000_000_000).with_keys("quorate/recover/", 1);
+    assert_eq!(ModelPlace::save_all(&[&ModelCluster::filled("", 0), &recovered, &late]), "AAA");
+    for (given_up, is_fall) in [(&recovered, false), (&recovered.with_keys("new", 1), true)] {
+        let mut place = ModelPlace::default();
+        let [_, given_up, back] = [&late, given_up, &late].map(|cluster| place.save(cluster));
+        assert_eq!(
+            (describe_fall(&given_up, &back).is_some(), has_gone_back(&given_up, &back)),
+            (is_fall, is_fall)
+        );
+    }
+}
+
+#[test]
 fn the_raft_log_shows_a_wipe_that_the_names_hide() {
     let old = ModelCluster { spare_entries: 40, ..ModelCluster::filled("k", 200) };
     assert_eq!(ModelPlace::save_all(&[&old, &ModelCluster::filled("k", 300)]), "AB");
