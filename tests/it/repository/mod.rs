@@ -5,6 +5,7 @@ mod bucket_keys;
 mod compacted;
 mod etcd_moments;
 mod faulty_proxy;
+mod gone_back;
 mod holes;
 mod lives;
 mod other_moments;

@@ -2,7 +2,7 @@
 //! shipper has shipped undisturbed, and the rules of `prune` keep, is exact.
 
 use super::store::MemoryStore;
-use super::world::ModelCluster;
+use super::world::{ModelCluster, State};
 use crate::facts::BackendKind;
 use crate::repository::{Moment, Tolerance};
 use crate::snapshot::RetentionRule;
@@ -25,6 +25,8 @@ struct Life {
     /// Of the cluster's snapshots.
     saved_at: Vec<Timestamp>,
     times: Vec<Timestamp>,
+    /// Whether a bit of a segment was flipped, which may be one of its header.
+    has_damaged_segment: bool,
     log: Vec<String>,
 }
 
@@ -45,6 +47,7 @@ impl Life {
             sound: BTreeSet::new(),
             saved_at: Vec::new(),
             times: Vec::new(),
+            has_damaged_segment: false,
             log: Vec::new(),
         }
     }
@@ -90,6 +93,7 @@ impl Life {
             1 if !bytes.is_empty() => {
                 let at = bytes.len() - 1 - place % bytes.len().min(40);
                 bytes[at] ^= 1;
+                self.has_damaged_segment |= name.contains('/');
             }
             2 => drop(content.archived.insert(name.clone())),
             _ => drop(content.objects.remove(name)),
@@ -191,8 +195,11 @@ impl Life {
                 "a wipe".into()
             }
             32 => {
-                let to = self.draw(self.cluster.states.len());
+                let (before, to) = (self.cluster.states.len() - 1, self.draw(self.cluster.states.len()));
                 self.cluster.recover(to);
+                if self.seed % 3 == 2 {
+                    self.roll_back(before);
+                }
                 format!("a recovery to the state {to}")
             }
             33..35 => {
@@ -210,6 +217,19 @@ impl Life {
                 "a shipper starts".into()
             }
         }
+    }
+
+    /// After a shipper has seen the recovered cluster.
+    fn roll_back(&mut self, to: usize) {
+        self.cluster.ship();
+        self.cluster.pass(2);
+        self.start_shipper(true);
+        self.times.push(self.cluster.now() + BETWEEN_EVENTS);
+        self.cluster.pass(4);
+        self.cluster.ship();
+        self.cluster.pass(2);
+        self.cluster.roll_back(to);
+        self.log.push(format!("{}: the following recovery is rolled back", self.cluster.now()));
     }
 
     fn list_steady_histories(&self) -> Vec<String> {
@@ -305,6 +325,9 @@ impl Life {
                 });
             }
         }
+        self.require(rebuilt.fall.is_none() || self.may_have_lost_data(found), || {
+            describe("has a false loss")
+        });
         self.judge_fall(
             now,
             found,
@@ -318,6 +341,19 @@ impl Life {
                 })
                 .collect(),
         );
+    }
+
+    /// Up to a state. Only the last writes in manifests and headers show that a fall was a rollback.
+    fn may_have_lost_data(&self, last: usize) -> bool {
+        let states = &self.cluster.states[..=last];
+        let has_lost = |before: &State, now: &State| {
+            let is_unproven =
+                !self.cluster.has_lineage || before.last_write.is_none() || self.has_damaged_segment;
+            now.lineage != before.lineage
+                || now.keys * 2 < before.keys
+                || now.position < before.position && (is_unproven || now.last_write < before.last_write)
+        };
+        states.iter().enumerate().any(|(at, before)| states[at..].iter().any(|now| has_lost(before, now)))
     }
 
     /// One without a change and without a snapshot has no data.
@@ -343,8 +379,7 @@ impl Life {
         let mut earlier = saved.iter().rev().filter(|at| **at <= found);
         let (Some(last), Some(before)) = (earlier.next(), earlier.next()) else { return };
         let (last, before) = (&states[*last], &states[*before]);
-        let has_lost =
-            |state: &super::world::State| state.keys * 2 < before.keys && before.keys >= state.keys + 10;
+        let has_lost = |state: &State| state.keys * 2 < before.keys && before.keys >= state.keys + 10;
         let is_recent = now.duration_since(last.time) < SignedDuration::from_hours(70);
         if has_lost(last) && has_lost(own) && is_recent && rebuilt.moment.revision == last.position {
             self.require(rebuilt.fall.is_some(), || {
@@ -382,7 +417,7 @@ fn run_lives(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn lives_with_rare_coincidences_are_exact_or_say_that_they_are_not() {
-    for seed in [1036, 10203] {
+    for seed in [1036, 1664, 2403, 10203, 10519] {
         run_life(seed);
     }
 }

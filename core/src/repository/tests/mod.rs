@@ -183,6 +183,30 @@ fn a_moment_after_a_wipe_is_refused_and_a_revision_of_both_lives_needs_a_time() 
 }
 
 #[test]
+fn a_rollback_is_no_loss_but_a_return_after_a_write_is() {
+    for writes in [0, 1] {
+        let mut own = Followed::start();
+        let begin_history = |own: &mut Followed| {
+            own.cluster.ship();
+            own.cluster.pass(10);
+            own.cluster.start_shipper(true);
+            own.save();
+        };
+        own.write(5);
+        own.cluster.recover(2);
+        begin_history(&mut own);
+        own.write(writes);
+        own.cluster.roll_back(6);
+        begin_history(&mut own);
+        own.write(2);
+        match writes {
+            0 => own.assert_exact(Moment::Newest, 10),
+            _ => own.assert_refused(Moment::Newest, &["went back", "--to-revision 1008 "]),
+        }
+    }
+}
+
+#[test]
 fn a_deletion_of_most_keys_is_found_in_the_changes() {
     let mut own = Followed::start();
     own.write(3);

@@ -40,6 +40,7 @@ pub(super) struct State {
     pub(super) data: u64,
     pub(super) keys: u64,
     pub(super) lineage: u32,
+    pub(super) last_write: Option<i64>,
     /// The changes that led to it; `None` after a wipe or a recovery.
     changes: Option<Vec<(ChangeKind, Vec<u8>)>>,
 }
@@ -76,8 +77,15 @@ pub(super) struct ModelCluster {
 impl ModelCluster {
     pub(super) fn new(name: &'static str, backend: BackendKind, store: &MemoryStore) -> ModelCluster {
         let time = store.content().now;
-        let first =
-            State { time, position: 1, data: mix(0, name.as_bytes()), keys: 0, lineage: 0, changes: None };
+        let first = State {
+            time,
+            position: 1,
+            data: mix(0, name.as_bytes()),
+            keys: 0,
+            lineage: 0,
+            last_write: None,
+            changes: None,
+        };
         ModelCluster {
             name,
             backend,
@@ -126,6 +134,7 @@ impl ModelCluster {
             position: last.position + 1,
             data: changes.iter().fold(last.data, |data, (_, body)| mix(data, body)),
             keys: last.keys.saturating_add_signed(keys),
+            last_write: if keys < 0 { last.last_write } else { Some(last.position + 1) },
             changes: Some(changes),
             ..last
         });
@@ -145,6 +154,7 @@ impl ModelCluster {
             data: mix(lineage.into(), self.name.as_bytes()),
             keys: 0,
             lineage,
+            last_write: None,
             ..self.state().clone()
         });
     }
@@ -155,9 +165,17 @@ impl ModelCluster {
         let old = self.states[to].clone();
         self.begin_again(State {
             position: highest + 1000,
-            data: mix(old.data, &self.id.to_be_bytes()),
+            data: mix(old.data, &self.states.len().to_be_bytes()),
             ..old
         });
+    }
+
+    /// Returns to the state before the last recovery. A shipper takes its lock there.
+    pub(super) fn roll_back(&mut self, to: usize) {
+        self.id -= 1;
+        let old = self.states[to].clone();
+        let data = mix(old.data, &self.states.len().to_be_bytes());
+        self.begin_again(State { position: old.position + 1, data, ..old });
     }
 
     fn make_name(&mut self) -> String {
@@ -169,7 +187,11 @@ impl ModelCluster {
     pub(super) fn save(&mut self, history: Option<String>) -> String {
         let (file, state) = (format!("{}.db.zst", self.make_name()), self.state().clone());
         let bytes = state.data.to_be_bytes();
-        let lineage = serde_json::json!({ "id": format!("{}-{}", self.name, state.lineage) });
+        let landmarks = serde_json::json!({
+            "position": state.position, "rank_below": 0, "created_before": 0, "marks": "", "last_write": state.last_write,
+        });
+        let lineage =
+            serde_json::json!({ "id": format!("{}-{}", self.name, state.lineage), "landmarks": landmarks });
         let mut manifest = SnapshotManifest {
             file: file.clone(),
             cluster: self.name.into(),
@@ -276,6 +298,7 @@ impl ModelCluster {
             until: now,
             tail: Some(last.to_string()),
             keys: Some(keys),
+            last_write: Some(self.states[last].last_write.unwrap_or(0)),
             stretch: Some(shipper.header.continue_stretch(shipper.next_number, is_late)),
             ..shipper.header.clone()
         };

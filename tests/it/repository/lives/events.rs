@@ -4,6 +4,7 @@ use super::life::{Life, start_cluster};
 use super::questions::Answer;
 use crate::cluster::wait;
 use crate::keys::{Entry, Keys, Writer, describe_difference};
+use crate::recover::reseed_rollback::name_last_run;
 use crate::repository::finish;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
@@ -24,11 +25,12 @@ pub(super) enum Event {
     NewKey,
     Wipe,
     Recovery,
+    Rollback,
     SecondCluster,
 }
 
 impl Event {
-    pub(super) const ALL: [Event; 12] = [
+    pub(super) const ALL: [Event; 13] = [
         Event::Downtime,
         Event::Compaction,
         Event::Restart,
@@ -40,6 +42,7 @@ impl Event {
         Event::NewKey,
         Event::Wipe,
         Event::Recovery,
+        Event::Rollback,
         Event::SecondCluster,
     ];
 }
@@ -73,6 +76,7 @@ impl Life {
             Event::NewKey => self.change_key(),
             Event::Wipe => self.wipe(),
             Event::Recovery => self.recover(),
+            Event::Rollback => self.roll_back(),
             Event::SecondCluster => self.add_cluster(),
         }
     }
@@ -356,6 +360,41 @@ impl Life {
         self.write_and_mark();
         self.fill();
         self.wait_until_shipped();
+    }
+
+    /// The cluster goes back to the last mark while a shipper runs, and the operator takes that back.
+    fn roll_back(&mut self) {
+        let mark = self.marks.len() - 1;
+        let has_fallen = matches!(self.ask_time(mark), Answer::Exact(rebuilt) if rebuilt["fall"].is_string());
+        self.ship_undisturbed();
+        (self.is_calm, self.writer) = (false, None);
+        self.leases.clear();
+        let [then, now] = [self.marks[mark].state, self.oracle.last_index()]
+            .map(|state| (self.oracle.states[state].position, self.oracle.states[state].keys.clone()));
+        let count_histories = |life: &Life| {
+            life.shippers.iter().map(|shipper| shipper.text().matches("the first one").count()).sum::<usize>()
+        };
+        let histories = count_histories(self);
+        self.oracle.begin_era(then.0, Timestamp::now(), then.1);
+        let mut run =
+            self.command(&["recover", "run", "prod", "--yes", "--replace-data", "--identity=all-keys"]);
+        run.args(["--snapshot", &self.store.place(), &format!("--to-time={}", self.marks[mark].time)]);
+        finish(run.args(has_fallen.then_some("--allow-inexact"))).exits(0);
+        wait("a snapshot of the recovered cluster", || count_histories(self) > histories);
+        self.note("the rollback".to_owned());
+        self.oracle.begin_era(now.0, Timestamp::now(), now.1);
+        self.run(&["recover", "rollback", "prod", "--yes", &name_last_run(&self.cluster)]).exits(0);
+        self.cluster.wait_for_quorum_state("healthy");
+        self.writer = Some(Writer::connect(self.cluster.endpoints()[0]));
+        assert!(self.writer().read_keys() == self.oracle.current().keys, "the rollback has lost a write");
+        self.write_and_mark();
+        self.wait_until_shipped();
+        if let Answer::Exact(rebuilt) = self.ask_newest()
+            && rebuilt["fall"].is_string()
+            && !has_fallen
+        {
+            self.add_fault(format!("a rollback counts as a loss of data: {}", rebuilt["fall"]));
+        }
     }
 
     /// It ships, saves and prunes in the same place. That ends no promise.

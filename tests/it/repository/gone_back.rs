@@ -1,0 +1,87 @@
+//! A cluster whose position falls while a shipper runs: what a recovery takes or offers afterwards.
+
+use super::{Follower, REPOSITORY, Vault, finish, mark_time, recover_from_store};
+use crate::cluster::{Cluster, CommandResult, wait};
+use crate::keys::{Entry, Writer};
+use crate::recover::oracle::data_dir;
+use crate::recover::reseed_rollback::name_last_run;
+
+/// Returns the position after them.
+fn put_keys(cluster: &Cluster, prefix: &str) -> i64 {
+    let mut writer = Writer::connect(cluster.endpoints()[0]);
+    let entry = Entry { value: "v".to_owned(), owner: 0 };
+    (0..30).map(|number| writer.put(&format!("{prefix}{number}"), &entry)).max().expect("a key")
+}
+
+fn count_keys(cluster: &Cluster) -> usize {
+    Writer::connect(cluster.endpoints()[0]).read_keys().len()
+}
+
+fn replace_data(vault: &Vault, cluster: &Cluster, verb: &[&str]) -> CommandResult {
+    let mut command = vault.on(cluster, &["recover"]);
+    finish(command.args(verb).args([
+        "--replace-data",
+        "--snapshot",
+        REPOSITORY,
+        "--identity",
+        &vault.identity,
+    ]))
+}
+
+fn wait_for_first_snapshots(follower: &Follower, count: usize) {
+    wait("the snapshot of another history", || follower.read_log().matches("the first one").count() >= count);
+}
+
+/// The shipper begins on an empty cluster, so that only the recovered one shows what the lineage is.
+fn a_rollback_is_no_loss_of_data(backend: &str, version: &str, members: usize) {
+    let (vault, cluster) = (Vault::start(), Cluster::of(backend, version, members, &[]));
+    cluster.wait_for_quorum_state("healthy");
+    let follower = vault.follow(&cluster, &[]);
+    wait_for_first_snapshots(&follower, 1);
+    put_keys(&cluster, "a");
+    let time = mark_time();
+    vault.wait_until_shipped(put_keys(&cluster, "b"));
+    replace_data(&vault, &cluster, &["run", "--yes", "--to-time", &time]).exits(0);
+    wait_for_first_snapshots(&follower, 2);
+    cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
+    wait_for_first_snapshots(&follower, 3);
+    put_keys(&cluster, "c");
+    let log = follower.read_log();
+    follower.stop();
+
+    recover_from_store(&vault, &cluster, &[]);
+    assert_eq!(count_keys(&cluster), 90);
+    assert_eq!(vault.list()["falls"], serde_json::json!([]));
+    assert!(!log.contains("may have lost data"), "{log}");
+}
+
+cases!(a_rollback_is_no_loss_of_data {
+    etcd("etcd", "3.6.16", 1),
+    zookeeper("zookeeper", "3.9.5", 3),
+});
+
+#[test]
+fn after_a_wipe_of_zookeeper_the_offer_is_the_last_shipped_change() {
+    let one_voter = ["--server-arg=standaloneEnabled=false"];
+    let (vault, cluster) = (Vault::start(), Cluster::zookeeper("3.9.5", 1, &one_voter));
+    cluster.wait_for_quorum_state("healthy");
+    put_keys(&cluster, "a");
+    let follower = vault.follow(&cluster, &["--every=1h"]);
+    follower.wait_for("saved s3://");
+    let last = put_keys(&cluster, "b");
+    vault.wait_until_shipped(last);
+    follower.stop();
+    cluster.lab("kill", &["n1"]);
+    std::fs::remove_dir_all(data_dir(&cluster, 0).join("version-2")).expect("removed");
+    cluster.lab("start", &["n1", "--wait"]);
+    // The wiped server is in the same epoch again, and a snapshot is due as soon as the shipper has connected.
+    let follower = vault.follow(&cluster, &["--every=1s"]);
+    follower.wait_for("beginning again with a full snapshot");
+    wait_for_first_snapshots(&follower, 1);
+    follower.stop();
+
+    let refused = replace_data(&vault, &cluster, &["plan"]).exits(4).says(&["after a loss of data"]);
+    let offer = refused.stderr.split_whitespace().skip_while(|word| *word != "--to-revision").take(4);
+    replace_data(&vault, &cluster, &["run", "--yes"].into_iter().chain(offer).collect::<Vec<_>>()).exits(0);
+    assert_eq!(count_keys(&cluster), 60);
+}
