@@ -15,7 +15,8 @@ use crate::failure::Failure;
 use crate::format::signature::Signature;
 use crate::offline::{SnapshotManifest, detect_backend, manifest_path, read_manifest, read_signature};
 use crate::snapshot::{
-    ClearTextDir, OpenedBackup, check_free_space, is_snapshot_directory, read_store, strip_packing_suffixes,
+    CHANGES_DIR, ClearTextDir, OpenedBackup, SnapshotStore, check_free_space, is_snapshot_directory,
+    read_store, strip_packing_suffixes,
 };
 use crate::value::{format_count, format_rfc3339};
 use crate::{input, private, trust};
@@ -46,11 +47,13 @@ pub struct FetchedBackup {
     pub rebuilt: Option<RebuiltMoment>,
 }
 
-/// Whether a directory has snapshots that quorate has saved, and is no data of a server itself.
+/// Whether a directory has snapshots or changes that quorate has saved, and is no data of a server itself.
 fn is_repository(path: &Path, now: Timestamp) -> bool {
-    let has_snapshots =
-        || read_store(path, now).is_ok_and(|store| store.kept.iter().any(|kept| kept.manifest.is_some()));
-    path.is_dir() && !is_snapshot_directory(path) && has_snapshots() && detect_backend(path).is_none()
+    let has_manifests = |store: SnapshotStore| {
+        !store.orphans.is_empty() || store.kept.iter().any(|kept| kept.manifest.is_some())
+    };
+    let has_backups = || path.join(CHANGES_DIR).is_dir() || read_store(path, now).is_ok_and(has_manifests);
+    path.is_dir() && !is_snapshot_directory(path) && has_backups() && detect_backend(path).is_none()
 }
 
 /// Whether [`open_backup`] makes a copy that the given path does not lead to.
@@ -274,7 +277,11 @@ impl Repository {
     fn rebuild_moment(&self, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
         let BackupRequest { cluster, moment, tolerance, now, notify, .. } = *request;
         let wanted = MomentRequest { cluster, moment, tolerance, now, notify };
-        let (backup, rebuilt) = self.deliver_moment(&self.read_snapshots(now)?, &wanted, |recipe| {
+        let store = self.read_snapshots(now)?;
+        if store.kept.is_empty() {
+            self.check_nothing_is_lost(&store)?;
+        }
+        let (backup, rebuilt) = self.deliver_moment(&store, &wanted, |recipe| {
             let backup = self.fetch_snapshot(recipe.base.file, Some(recipe.base.manifest), request)?;
             let added = self.add_changes(backup.path(), recipe, request.identities)?;
             Ok((backup, added))
@@ -290,6 +297,26 @@ impl Repository {
         rebuilt.fall.iter().for_each(|what| note = format!("{note}. It is after a loss of data: {what}"));
         let backup = backup.rename(&label).with_note(format!("{note}."));
         Ok(FetchedBackup { backup, rebuilt: Some(rebuilt) })
+    }
+
+    /// For a repository without a whole snapshot: fails if it has one half of one.
+    fn check_nothing_is_lost(&self, store: &SnapshotStore) -> Result<(), Failure> {
+        let fail = |name: &str| {
+            Failure::failed(format!("{} has no snapshot that can be used: {name} is missing", self.place))
+                .hint("restore that object, if the store keeps old versions")
+        };
+        if let Some(name) = store.orphans.iter().max().and_then(|name| name.strip_suffix(".json")) {
+            return Err(fail(name));
+        }
+        let list = self.objects.list("")?;
+        let packed =
+            list.files.iter().map(|file| &file.name).filter(|name| strip_packing_suffixes(name) != *name);
+        // Elsewhere, it may be the file of another tool.
+        match packed.max().filter(|_| list.dirs.iter().any(|dir| dir == CHANGES_DIR)) {
+            Some(name) => Err(fail(&format!("{name}.json"))
+                .hint(format!("or use the snapshot without its changes: give {}", self.name_file(name)))),
+            None => Ok(()),
+        }
     }
 
     /// To the plain snapshot at `path`, and to its manifest.

@@ -67,8 +67,16 @@ impl Repository {
 
     /// The newest first. None for a writer that may not read: only a place that takes no snapshot either is an error.
     pub fn read_recent(&self, now: Timestamp) -> Result<Vec<StoredSnapshot>, Failure> {
-        if self.dir.is_some() {
-            return Ok(self.read_snapshots(now).map(|store| store.kept).unwrap_or_default());
+        if let Some(dir) = &self.dir {
+            return match read_store(dir, now) {
+                Ok(store) => Ok(store.kept),
+                Err(error)
+                    if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied) =>
+                {
+                    Ok(Vec::new())
+                }
+                Err(error) => Err(self.describe_unreadable(&error)),
+            };
         }
         match self.read_bucket(RECENT_MANIFESTS, now) {
             Err(error) if error.kind == StoreErrorKind::Denied => Ok(Vec::new()),

@@ -51,11 +51,15 @@ impl Repository {
         holes.retain(|hole| now.duration_since(hole.from.time) > FIRST_SNAPSHOT_TIME || !hole.lacks_base);
         let unusable =
             coverage.find_shortfall(&way, Moment::Newest).filter(|_| coverage.list_holes().is_empty());
-        let holes = holes
-            .iter()
-            .rev()
-            .map(|hole| hole.describe_hole())
-            .chain(unusable.map(|shortfall| shortfall.why));
+        let mut holes: Vec<String> = holes.iter().rev().map(|hole| hole.describe_hole()).collect();
+        holes.extend(unusable.map(|shortfall| shortfall.why));
+        // An earlier snapshot and more changes stand in for such a one, until they are pruned.
+        for defect in coverage.list_unusable_snapshots().filter(|span| span.to.time >= searched_from) {
+            let what = defect.describe_objects();
+            if !holes.iter().any(|hole| hole.contains(&what)) {
+                holes.push(what);
+            }
+        }
         let is_same_cluster = cluster.id.as_ref().is_none_or(|id| *id == base.manifest.cluster_id);
         let chains = coverage.histories.iter().flat_map(|(_, chains)| chains);
         let counted = coverage.find_chain(base).and_then(|(_, chain)| Some(chain.fall.clone()?.0));
@@ -71,7 +75,7 @@ impl Repository {
                 .map(|chain| chain.end.time)
                 .max()
                 .or(base.history().map(|_| base.complete_at)),
-            holes: holes.take(MOST_HOLES).collect(),
+            holes: holes.into_iter().take(MOST_HOLES).collect(),
             searched_from: searched_from.min(way.earliest),
             fall: counted.or_else(|| coverage.find_fall(way.base, &state).map(|fall| fall.what)),
             recipients: base.manifest.stored.iter().flat_map(|stored| stored.recipients.clone()).collect(),

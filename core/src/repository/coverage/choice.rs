@@ -141,15 +141,19 @@ impl Coverage<'_> {
         ways.reduce(|older, newer| self.choose_closer(older, newer, moment))
     }
 
-    /// Holes, and each snapshot that cannot be used as a hole of one moment.
     pub(in crate::repository) fn list_defects(&self) -> Vec<CoveredSpan> {
+        self.list_holes().into_iter().chain(self.list_unusable_snapshots()).collect()
+    }
+
+    /// Each as a hole of one moment.
+    pub(in crate::repository) fn list_unusable_snapshots(&self) -> impl Iterator<Item = CoveredSpan> {
         let damaged = self.bases().iter().filter_map(|base| {
             Some(self.make_lost_moment(SpanKind::Unreadable, base.point(), base.trouble.as_ref()?, false))
         });
         let lost = self.backups.lost.iter().map(|lost| {
             self.make_lost_moment(lost.kind, Point { time: lost.time, position: 0 }, &lost.what, true)
         });
-        self.list_holes().into_iter().chain(damaged).chain(lost).collect()
+        damaged.chain(lost)
     }
 
     /// An equal position is not enough: a wiped cluster has each one again.
