@@ -4,7 +4,8 @@ use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::{
-    BackupReader, GivenTime, IdentityArgs, MomentArgs, NamedPlace, choose_moment, parse_position, parse_time,
+    BackupReader, DeclaredCluster, GivenTime, IdentityArgs, MomentArgs, NamedPlace, choose_moment,
+    parse_position, parse_time,
 };
 use crate::cli::settings::{Settings, hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
@@ -13,11 +14,13 @@ use crate::facts::{BackendKind, EtcdAuth, EtcdDatabase, Role, Trouble};
 use crate::failure::{Failure, FailureKind};
 use crate::format::bbolt::Database;
 use crate::format::etcd::compute_hash_kv;
+use crate::offline::ClusterOrigin;
 use crate::render::{self, Page};
 use crate::repository::{Moment, RebuiltMoment, needs_fetching};
 use crate::snapshot::save::{SnapshotCandidate, rank_candidates};
 use crate::snapshot::{KeyDifferences, compare_keys, is_snapshot_directory};
 use crate::suggest::suggest_command;
+use crate::target::Target;
 use crate::transport::Deadline;
 use crate::value::format_count;
 use clap::Args;
@@ -139,9 +142,6 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
     let (from, to) =
         (choose_moment(args.from_time, args.from_revision, now)?, args.moment.to_moment(context)?);
     let place = NamedPlace::find(&args.file, context)?;
-    let mut reader = BackupReader::new(&args.keys, context)?;
-    reader.cluster = place.to_filter();
-    let read = |path: &Path, moment| ComparedFile::read(reader.fetch(path, moment)?, context);
     let is_backup = |path: &Path| path.is_file() || is_snapshot_directory(path) || needs_fetching(path, now);
     let other = match args.target.targets.as_slice() {
         [other] if is_path(other) || is_backup(other.as_ref()) => Some(Path::new(other)),
@@ -152,10 +152,26 @@ pub(super) fn run_diff(args: &DiffArgs, context: &Context) -> Result<u8, Failure
         }
         _ => None,
     };
-    let file = read(&place.path, from)?;
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    reader.cluster = place.to_filter();
+    let read = |reader: &BackupReader<'_>, path: &Path, moment| {
+        ComparedFile::read(reader.fetch(path, moment)?, context)
+    };
     let report = match other {
-        Some(other) => compare_files(&file, &read(other, to)?, args)?,
-        None => compare_with_cluster(&file, args, context)?,
+        Some(other) => compare_files(&read(&reader, &place.path, from)?, &read(&reader, other, to)?, args)?,
+        None => {
+            let Settings { targets, .. } = load_settings(&args.target, context)?;
+            let [target] = targets.as_slice() else {
+                return Err(Failure::usage("snapshot diff compares with one cluster").hint("name one target"));
+            };
+            let own =
+                DeclaredCluster::new(ClusterOrigin::from_target(target, &context.host_name()), context)?;
+            let mut reader = reader;
+            if !place.is_cluster() {
+                reader.cluster = own.to_preference();
+            }
+            compare_with_cluster(&read(&reader, &place.path, from)?, target, args, context)?
+        }
     };
     context.answer(args.output, &report, |page| write_report(&report, page))?;
     Ok(match report.verdict {
@@ -213,13 +229,10 @@ fn find_other_differences(a: &ComparedDatabase, b: &ComparedDatabase) -> Vec<&'s
 
 fn compare_with_cluster(
     file: &ComparedFile,
+    target: &Target,
     args: &DiffArgs,
     context: &Context,
 ) -> Result<DiffReport, Failure> {
-    let Settings { targets, .. } = load_settings(&args.target, context)?;
-    let [target] = targets.as_slice() else {
-        return Err(Failure::usage("snapshot diff compares with one cluster").hint("name one target"));
-    };
     let backend = backend::open_backend(target)?;
     let (Some(api), ComparedContent::Etcd(database)) = (backend.store_hashes(), &file.content) else {
         let save = suggest_command("snapshot save", target, &["NEW"]);

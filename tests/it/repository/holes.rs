@@ -91,6 +91,25 @@ fn a_missing_segment_shows_in_every_command_until_the_shipper_saves_again() {
 }
 
 #[test]
+fn a_cut_snapshot_and_a_lost_manifest_are_named() {
+    let vault = Vault::start();
+    let own = Configured::start(&vault);
+    let follower = vault.start_follower(&mut own.command(&["snapshot", "follow", "--every=1s"]));
+    follower.wait_for("saved /");
+    put_keys(&own.cluster, "first", 5, None);
+    wait("a second snapshot", || follower.read_log().matches("saved /").count() >= 2);
+    follower.stop();
+    let newest = vault.shell("cd repo; ls *.age | tail -n 1").trim().to_owned();
+    vault.shell(&format!("truncate -s 100 repo/{newest}"));
+    own.check(&["-o=json"]).exits(1).prints(&[&newest]);
+
+    vault.shell("rm repo/*.json");
+    own.run(&["snapshot", "rebuild", own.name(), "new.db"])
+        .exits(2)
+        .says(&[&format!("{newest}.json is missing")]);
+}
+
+#[test]
 fn a_new_key_is_a_finding_until_a_shipper_has_taken_it_up() {
     let vault = Vault::start();
     let own = Configured::start(&vault);
@@ -125,6 +144,7 @@ fn the_name_of_a_cluster_selects_only_its_own_backups() {
         put_keys(&staging.cluster, &at.to_string(), 1, None);
         staging.run(&["snapshot", "save", &repo]).exits(0);
     }
+    prod.run(&["snapshot", "diff", &repo, prod.name()]).exits(0);
     let count = || vault.shell("ls repo/*.age | wc -l").trim().to_owned();
     staging
         .run(&["snapshot", "prune", "staging", "--keep=1", "--yes", "--dry-run"])
