@@ -13,5 +13,6 @@ fuzz_target!(|bytes: &[u8]| {
     let mut reader = ChangeReader::new(bytes);
     while let Ok(Some(change)) = reader.next_change() {
         let _ = Row::parse(b"\0\0\0\0\0\0\0\x02_\0\0\0\0\0\0\0\0", change.body);
+        let _ = (change.count_new_keys(), change.may_write_key());
     }
 });
