@@ -417,7 +417,7 @@ fn run_lives(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn lives_with_rare_coincidences_are_exact_or_say_that_they_are_not() {
-    for seed in [1036, 1664, 2403, 10203, 10519] {
+    for seed in [1036, 1664, 2403, 3736, 6603, 8949, 9225, 10203, 10519, 10689, 10762] {
         run_life(seed);
     }
 }
