@@ -12,18 +12,15 @@ use crate::interrupt;
 use crate::lock::LockRequest;
 use crate::repository::follow::Follower;
 use crate::repository::{Access, Notify, Repository, is_bucket};
-use crate::target::{Auth, Target};
+use crate::target::Auth;
 use crate::value::{format_hex, format_rfc3339};
 use clap::Args;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// Another shipper takes over after it. It loses nothing: it goes on where the repository ends.
 const ELECTION_TTL: Duration = Duration::from_secs(15);
-
-/// Between two looks at the files with credentials. A change counts at the second look, when its writer has finished.
-const LOGIN_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Save snapshots, and every change between them
 ///
@@ -104,11 +101,15 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     let usual = Duration::from_secs(if target.backend == BackendKind::Consul { 300 } else { 3600 });
     let clock = context.clone();
     let (keys, name, own) = (args.recipients.clone(), target.name.clone(), context.clone());
-    let mut follower = Follower {
+    let files = Mutex::new(WatchedFiles::new(target.list_credential_files()));
+    let login = (target_args, target.name.clone(), context.clone());
+    let follower = Follower {
         target: target.clone(),
         repository: Arc::new(repository),
         recipients: Arc::new(recipients),
         read_recipients: Arc::new(move || keys.read(&name, &own)),
+        take_changed_credentials: Arc::new(move || files.lock().is_ok_and(|mut files| files.take_change())),
+        read_login: Arc::new(move || read_login(&login.0, &login.1, &login.2)),
         every: args.every.unwrap_or(usual),
         hash_every: args.hash_every,
         machine: context.host_name(),
@@ -116,34 +117,16 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
         notify: Arc::new(notify),
     };
     interrupt::catch_ctrl_c_and_term();
+    // An error in a file is given with its line in the config file.
+    settings.open_locks(target)?;
     // Each repository has its own writer.
     let place = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, follower.repository.place().as_bytes());
     let name = parse_name(&format!("snapshot-follow-{}", format_hex(&place.as_ref()[..4])))?;
     let request = LockRequest { name, holder: make_holder()?, ttl: ELECTION_TTL };
-    let mut files = WatchedFiles::new(target.list_credential_files());
-    loop {
-        let locks = settings.open_locks(&follower.target)?;
-        let new_login = async {
-            while !files.take_change() {
-                tokio::time::sleep(LOGIN_INTERVAL).await;
-            }
-        };
-        block_on(follower.run(locks.as_ref(), &request, new_login))??;
-        if interrupt::is_requested() {
-            return Ok(0);
-        }
-        (follower.notify)("a file with credentials has changed: connecting again");
-        match read_login(&target_args, &follower.target, context) {
-            Ok(auth) => follower.target.auth = auth,
-            Err(failure) => {
-                (follower.notify)(&format!("warning: the earlier login stays in use: {}", failure.message));
-            }
-        }
-    }
+    block_on(follower.run(&request))?.map(|()| 0)
 }
 
-/// Certificates need no such step: they are read for each connection.
-fn read_login(args: &TargetArgs, own: &Target, context: &Context) -> Result<Option<Auth>, Failure> {
-    let same = load_settings(args, context)?.targets.into_iter().find(|target| target.name == own.name);
-    Ok(same.ok_or_else(|| Failure::usage(format!("{} is not declared now", own.name)))?.auth)
+fn read_login(args: &TargetArgs, name: &str, context: &Context) -> Result<Option<Auth>, Failure> {
+    let same = load_settings(args, context)?.targets.into_iter().find(|target| target.name == name);
+    Ok(same.ok_or_else(|| Failure::usage(format!("{name} is not declared now")))?.auth)
 }

@@ -227,15 +227,37 @@ fn a_new_password_is_read_from_its_file() {
     let password = vault.home.file("password", "old").display().to_string();
     let follower = vault.follow(&cluster, &["--user=root", "--password-file", &password]);
     follower.wait_for("saved s3://");
-    let last = runtime().block_on(async {
-        log_in("old").await.user_change_password("root", "new").await.expect("changed");
-        let written = log_in("new").await.put("after", "v", None).await.expect("written");
-        written.header().expect("a header").revision()
+    let standby = vault.follow(&cluster, &["--user=root", "--password-file", &password]);
+    standby.wait_for("waiting for the lock");
+    let change_password = |old: &str, new: &str| {
+        runtime()
+            .block_on(async { log_in(old).await.user_change_password("root", new).await })
+            .expect("changed");
+    };
+    let write_and_ship = |password: &str| {
+        let written = runtime().block_on(async { log_in(password).await.put("key", password, None).await });
+        vault.wait_until_shipped(written.expect("written").header().expect("a header").revision());
+    };
+    let wait_for_both = |count: usize| {
+        for one in [&follower, &standby] {
+            wait("the new login", || one.read_log().matches("the credentials have changed").count() == count);
+        }
+    };
+
+    vault.home.file("password", "file-first");
+    follower.wait_for("are not used yet");
+    write_and_ship("old");
+    change_password("old", "file-first");
+    wait_for_both(1);
+    write_and_ship("file-first");
+
+    change_password("file-first", "server-first");
+    wait("a shipper that is refused", || {
+        [&follower, &standby].iter().any(|one| one.read_log().contains("waiting for new credentials"))
     });
-    follower.wait_for("authentication failed");
-    vault.home.file("password", "new");
-    wait("a snapshot with the new password", || vault.count_snapshots() > 1);
-    vault.wait_until_shipped(last);
+    vault.home.file("password", "server-first");
+    wait_for_both(2);
+    write_and_ship("server-first");
     follower.stop();
-    assert_eq!(rebuild(&vault, &[])["rebuilt"]["exact"], true);
+    standby.stop();
 }

@@ -1,16 +1,18 @@
 //! Which of several shippers writes. The lock only spares the cluster and the store the same work twice: two writers cannot harm a
 //! history. So a shipper goes on without it until another one has it, and gives it up when it makes no progress.
 
+use super::login::LOGIN_PAUSE;
 use super::outbox::Outbox;
-use super::{Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
+use super::{Complaint, Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::interrupt;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
 use crate::lock::held::HeldLock;
-use crate::lock::{LockError, LockRequest, LockService};
+use crate::lock::{LockError, LockRequest, LockService, open_locks};
+use crate::target::Target;
 use crate::transport::Deadline;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::future::pending;
 use std::time::Duration;
 
@@ -27,8 +29,10 @@ struct Election<'a> {
     locks: &'a dyn LockService,
     request: &'a LockRequest,
     outbox: &'a Outbox,
-    /// This shipper leaves the election, to come back with other credentials.
-    has_new_login: Cell<bool>,
+    /// Whether the cluster has ever accepted the login.
+    was_accepted: Cell<bool>,
+    /// This shipper leaves the election, to come back with it.
+    new_login: RefCell<Option<Target>>,
 }
 
 fn explain_lock_error(error: &LockError) -> Failure {
@@ -36,22 +40,11 @@ fn explain_lock_error(error: &LockError) -> Failure {
 }
 
 impl Follower {
-    /// Returns after a signal or `new_login`, when its buffer is shipped; or with a failure that does not pass by itself.
-    pub async fn run(
-        &self,
-        locks: &dyn LockService,
-        request: &LockRequest,
-        new_login: impl Future<Output = ()>,
-    ) -> Result<(), Failure> {
+    /// Returns after a signal, or with a failure that does not pass by itself.
+    pub async fn run(&self, request: &LockRequest) -> Result<(), Failure> {
         let outbox = &Outbox::default();
-        let election = Election { follower: self, locks, request, outbox, has_new_login: Cell::new(false) };
-        let watch_login = async {
-            new_login.await;
-            election.has_new_login.set(true);
-            pending().await
-        };
         let work = async {
-            let ended = election.take_turns().await;
+            let ended = self.run_with_each_login(request, outbox).await;
             outbox.wait_until_empty().await;
             ended
         };
@@ -61,10 +54,38 @@ impl Follower {
         };
         tokio::select! {
             ended = work => ended,
-            never = watch_login => never,
             failure = self.upload_segments(outbox) => Err(failure),
             () = overdue => Err(Failure::failed("stopped before the last changes were shipped")
                 .hint("the next shipper ships them, if the cluster still has them")),
+        }
+    }
+
+    async fn run_with_each_login(&self, request: &LockRequest, outbox: &Outbox) -> Result<(), Failure> {
+        let mut follower = self.clone();
+        loop {
+            let locks = open_locks(&follower.target)?;
+            let election = Election {
+                follower: &follower,
+                locks: locks.as_ref(),
+                request,
+                outbox,
+                was_accepted: Cell::new(false),
+                new_login: RefCell::default(),
+            };
+            let watch_login = async {
+                let target = follower.wait_for_new_login(request).await;
+                election.new_login.replace(Some(target));
+                pending().await
+            };
+            tokio::select! {
+                ended = election.take_turns() => ended?,
+                never = watch_login => return never,
+            }
+            match election.new_login.into_inner().filter(|_| !interrupt::is_requested()) {
+                Some(target) => follower.target = target,
+                None => return Ok(()),
+            }
+            (self.notify)("the credentials have changed: connecting again");
         }
     }
 }
@@ -75,7 +96,7 @@ impl<'a> Election<'a> {
     }
 
     fn is_ending(&self) -> bool {
-        self.has_new_login.get() || interrupt::is_requested()
+        self.new_login.borrow().is_some() || interrupt::is_requested()
     }
 
     async fn wait_for_end(&self) {
@@ -87,6 +108,8 @@ impl<'a> Election<'a> {
     async fn take_turns(&self) -> Result<(), Failure> {
         let mut follower = self.follower.clone();
         let mut patience = PATIENCE.0;
+        let mut complaint = Complaint::default();
+        drop(self.find_holder().await);
         while !self.is_ending() {
             let give_up = async {
                 tokio::select! {
@@ -97,10 +120,14 @@ impl<'a> Election<'a> {
             let mut held =
                 match acquire(self.locks, self.request, RULES, give_up, &|line| self.notify(line)).await {
                     Ok(held) => Some(held),
-                    Err(NotAcquired::Failed(error)) => return Err(explain_lock_error(&error)),
+                    Err(NotAcquired::Failed(error)) => {
+                        self.await_credentials(&error, &mut complaint).await?;
+                        continue;
+                    }
                     Err(_) if self.is_ending() => break,
                     Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => None,
                 };
+            self.was_accepted.set(true);
             let place = follower.repository.place();
             self.notify(&match held {
                 Some(_) => format!("elected: writing to {place}"),
@@ -134,7 +161,22 @@ impl<'a> Election<'a> {
 
     async fn find_holder(&self) -> Result<Option<String>, LockError> {
         let queue = self.locks.list_queue(&self.request.name, Deadline::after(super::ASK_TIMEOUT)).await?;
+        self.was_accepted.set(true);
         Ok(queue.into_iter().next().map(|entry| entry.holder))
+    }
+
+    /// Pauses if a login that worked is refused now, and its file may get a new one. Any other error is final.
+    async fn await_credentials(&self, error: &LockError, complaint: &mut Complaint) -> Result<(), Failure> {
+        let has_files = self.follower.target.list_credential_files().next().is_some();
+        if !has_files || !self.was_accepted.get() || self.find_holder().await.is_ok() {
+            return Err(explain_lock_error(error));
+        }
+        complaint.raise(
+            self.follower,
+            format!("{}; waiting for new credentials", explain_lock_error(error).message),
+        );
+        Deadline::after(LOGIN_PAUSE).run(self.wait_for_end()).await;
+        Ok(())
     }
 
     /// The holder of the lock begins again where the repository ends: after another writer, and with new keys.
@@ -170,6 +212,7 @@ impl<'a> Election<'a> {
     }
 
     async fn tend_lock(&self, held: &mut Option<HeldLock<'a>>, progress: &Progress) -> Failure {
+        let mut complaint = Complaint::default();
         let find_stall = || self.outbox.find_stall().or_else(|| progress.find_stall());
         loop {
             self.outbox.has_lock.set(held.is_some());
@@ -203,7 +246,12 @@ impl<'a> Election<'a> {
             };
             match acquired {
                 Ok(lock) => *held = Some(lock),
-                Err(NotAcquired::Failed(error)) => return explain_lock_error(&error),
+                Err(NotAcquired::Failed(error)) => match self.await_credentials(&error, &mut complaint).await
+                {
+                    Ok(()) if self.is_ending() => return pending().await,
+                    Ok(()) => continue,
+                    Err(failure) => return failure,
+                },
                 Err(NotAcquired::GivenUp(()) | NotAcquired::TimedOut) => {
                     self.notify("another shipper has the lock");
                     progress.must_end.set(true);

@@ -7,6 +7,7 @@ mod collect;
 mod counting;
 mod election;
 mod etcd;
+mod login;
 pub(super) mod outbox;
 mod snapshots;
 mod zookeeper;
@@ -19,7 +20,7 @@ use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
-use crate::target::Target;
+use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::{interrupt, quorum};
 use jiff::Timestamp;
@@ -49,6 +50,10 @@ pub struct Follower {
     pub recipients: Arc<Recipients>,
     /// Reads them again.
     pub read_recipients: Arc<dyn Fn() -> Result<Recipients, Failure> + Send + Sync>,
+    /// True once after a file with a password, a token or a certificate has changed.
+    pub take_changed_credentials: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Reads the login of the target again. It may block.
+    pub read_login: Arc<dyn Fn() -> Result<Option<Auth>, Failure> + Send + Sync>,
     /// Between two full snapshots.
     pub every: Duration,
     /// Between two hashes of etcd.
