@@ -90,7 +90,17 @@ pub(super) struct DeclaredCluster {
 
 impl DeclaredCluster {
     pub(super) fn new(origin: ClusterOrigin, context: &Context) -> Result<DeclaredCluster, Failure> {
-        let others = load_config(context)?.clusters.into_keys().filter(|name| *name != origin.name).collect();
+        let clusters = load_config(context)?.clusters;
+        // A URL can name a cluster that the config file has under a name.
+        let is_own = |name: &str, cluster| match clusters.contains_key(&origin.name) {
+            true => name == origin.name,
+            false => find_declared_origin(name, cluster, context).shares_endpoint(&origin),
+        };
+        let others = clusters
+            .iter()
+            .filter(|(name, cluster)| !is_own(name, cluster))
+            .map(|(name, _)| name.clone())
+            .collect();
         Ok(DeclaredCluster { origin, others })
     }
 

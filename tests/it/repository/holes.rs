@@ -144,7 +144,9 @@ fn the_name_of_a_cluster_selects_only_its_own_backups() {
         put_keys(&staging.cluster, &at.to_string(), 1, None);
         staging.run(&["snapshot", "save", &repo]).exits(0);
     }
-    prod.run(&["snapshot", "diff", &repo, prod.name()]).exits(0);
+    for target in [prod.name(), &prod.cluster.target()] {
+        prod.run(&["snapshot", "diff", &repo, target]).exits(0);
+    }
     let count = || vault.shell("ls repo/*.age | wc -l").trim().to_owned();
     staging
         .run(&["snapshot", "prune", "staging", "--keep=1", "--yes", "--dry-run"])
