@@ -239,6 +239,9 @@ impl ChangeSource for ServerLog {
         if applied.epoch() > last.epoch() {
             return Err(SourceEnd::Broken(format!("the epoch {} has begun", applied.epoch())));
         }
+        if applied.epoch() < last.epoch() {
+            return Err(SourceEnd::Broken(format!("{} went back, to {applied}", self.member.label)));
+        }
         let applied = applied.0.cast_signed();
         while self.needs_log(applied, &batch.header)
             && !batch.is_full()
