@@ -78,12 +78,12 @@ pub struct LandmarkSampler {
     limits: SampleLimits,
     /// Also by the position of creation: two namespaces of Consul can have one name.
     marks: BTreeMap<(KeyHash, u64), Landmark>,
-    last_write: Option<u64>,
+    last_write: u64,
 }
 
 impl Default for LandmarkSampler {
     fn default() -> LandmarkSampler {
-        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new(), last_write: None }
+        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new(), last_write: 0 }
     }
 }
 
@@ -94,7 +94,7 @@ impl LandmarkSampler {
 
     /// For every key, also those that the sample does not cover.
     pub(super) fn note_write(&mut self, position: u64) {
-        self.last_write = self.last_write.max(Some(position));
+        self.last_write = self.last_write.max(position);
     }
 
     pub(super) fn put(&mut self, key: KeyHash, mark: Landmark) {
@@ -122,7 +122,13 @@ impl LandmarkSampler {
     pub fn into_landmarks(self, position: u64) -> Landmarks {
         let mut marks: Vec<Landmark> = self.marks.into_values().collect();
         marks.sort_unstable();
-        Landmarks { position, limits: self.limits, marks, has_other_data: false, last_write: self.last_write }
+        Landmarks {
+            position,
+            limits: self.limits,
+            marks,
+            has_other_data: false,
+            last_write: Some(self.last_write),
+        }
     }
 }
 

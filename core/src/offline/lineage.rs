@@ -32,7 +32,7 @@ pub struct StoredLandmarks {
     pub created_before: u64,
     /// `TAG:CREATED:MODIFIED` for each key, in hex, separated by spaces.
     pub marks: String,
-    /// Revision or zxid at which a client last created or changed a key, in the sample or not.
+    /// Position at which a client last created or changed a key, in the sample or not; 0 if none did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_write: Option<u64>,
 }

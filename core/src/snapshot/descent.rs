@@ -76,7 +76,13 @@ fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Lan
         has_lower_position(old, new) && is_rollback(Some(*last_write), landmarks.last_write)
     });
     let past = match (read_landmarks(old), rolled_back_to) {
-        (Some(before), Some(position)) => SharedPast::compare(&Landmarks { position, ..before }, landmarks),
+        (Some(before), Some(last_write)) => {
+            let created = before.marks.iter().map(|mark| mark.created).filter(|at| *at <= landmarks.position);
+            SharedPast::compare(
+                &Landmarks { position: created.fold(last_write, u64::max), ..before },
+                landmarks,
+            )
+        }
         (Some(before), None) if before.position <= landmarks.position => {
             SharedPast::compare(&before, landmarks)
         }

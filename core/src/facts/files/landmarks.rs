@@ -52,7 +52,7 @@ pub struct Landmarks {
     pub marks: Vec<Landmark>,
     /// Whether clients have stored something besides keys, such as users or services.
     pub has_other_data: bool,
-    /// Where a client last created or changed a key; `None` if that is not known, or none did.
+    /// Where a client last created or changed a key; 0 if none did, and `None` if that is not known.
     pub last_write: Option<u64>,
 }
 

@@ -148,12 +148,14 @@ impl StateSummary {
         let mut value = None;
         let mut created = None;
         let mut modified = None;
+        let mut times_locked = None;
         read_fields(reader, KEY_VALUE, &mut |reader, name| {
             match name {
                 b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
                 b"Value" => value = Some(read_value(reader, &mut |piece| pem.search_piece(piece))?),
                 b"CreateIndex" => created = reader.read_number()?,
                 b"ModifyIndex" => modified = reader.read_number()?,
+                b"LockIndex" => times_locked = reader.read_number()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -163,6 +165,10 @@ impl StateSummary {
             self.keys.count_private_key(&key);
         }
         if let (Some(hash), Some(created), Some(modified)) = (KeyHash::new(&key), created, modified) {
+            // The servers modify the key of a lock when its session ends.
+            if times_locked.is_none_or(|times| times == 0) {
+                self.sampler.note_write(modified);
+            }
             self.sampler.put(hash, Landmark { value, ..hash.to_landmark(created, modified) });
         }
         Ok(key)

@@ -347,8 +347,7 @@ impl Life {
     fn may_have_lost_data(&self, last: usize) -> bool {
         let states = &self.cluster.states[..=last];
         let has_lost = |before: &State, now: &State| {
-            let is_unproven =
-                !self.cluster.has_lineage || before.last_write.is_none() || self.has_damaged_segment;
+            let is_unproven = !self.cluster.has_lineage || self.has_damaged_segment;
             now.lineage != before.lineage
                 || now.keys * 2 < before.keys
                 || now.position < before.position && (is_unproven || now.last_write < before.last_write)

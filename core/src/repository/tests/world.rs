@@ -40,7 +40,7 @@ pub(super) struct State {
     pub(super) data: u64,
     pub(super) keys: u64,
     pub(super) lineage: u32,
-    pub(super) last_write: Option<i64>,
+    pub(super) last_write: i64,
     /// The changes that led to it; `None` after a wipe or a recovery.
     changes: Option<Vec<(ChangeKind, Vec<u8>)>>,
 }
@@ -83,7 +83,7 @@ impl ModelCluster {
             data: mix(0, name.as_bytes()),
             keys: 0,
             lineage: 0,
-            last_write: None,
+            last_write: 0,
             changes: None,
         };
         ModelCluster {
@@ -134,7 +134,7 @@ impl ModelCluster {
             position: last.position + 1,
             data: changes.iter().fold(last.data, |data, (_, body)| mix(data, body)),
             keys: last.keys.saturating_add_signed(keys),
-            last_write: if keys < 0 { last.last_write } else { Some(last.position + 1) },
+            last_write: if keys < 0 { last.last_write } else { last.position + 1 },
             changes: Some(changes),
             ..last
         });
@@ -154,7 +154,7 @@ impl ModelCluster {
             data: mix(lineage.into(), self.name.as_bytes()),
             keys: 0,
             lineage,
-            last_write: None,
+            last_write: 0,
             ..self.state().clone()
         });
     }
@@ -298,7 +298,7 @@ impl ModelCluster {
             until: now,
             tail: Some(last.to_string()),
             keys: Some(keys),
-            last_write: Some(self.states[last].last_write.unwrap_or(0)),
+            last_write: Some(self.states[last].last_write),
             stretch: Some(shipper.header.continue_stretch(shipper.next_number, is_late)),
             ..shipper.header.clone()
         };
