@@ -1,7 +1,7 @@
 //! Which snapshots of a directory may be deleted. One goes only if a newer one stays that is of the same cluster, is intact,
 //! and does not have much less.
 
-use super::fall::{describe_fall, has_gone_back};
+use super::fall::{describe_fall, has_gone_back, has_lower_position};
 use super::store::{SnapshotStore, StoredSnapshot, taken_at};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
 use crate::value::format_count;
@@ -217,7 +217,8 @@ fn reason_not_replaced(
 ) -> Option<String> {
     let own = candidate.manifest;
     let replaces = |newer: &&Candidate<'_>| {
-        newer.manifest.content.revision >= own.content.revision
+        // A lower position of the whole cluster without a fall is a rollback.
+        (newer.manifest.content.revision >= own.content.revision || has_lower_position(own, newer.manifest))
             && describe_fall(own, newer.manifest).is_none()
     };
     let replacing: Vec<usize> = staying.iter().filter(replaces).map(|newer| newer.at).collect();

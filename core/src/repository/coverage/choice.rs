@@ -258,10 +258,15 @@ impl Coverage<'_> {
     fn find_ambiguity(&self, way: &Way, moment: Moment) -> Option<Shortfall> {
         let Moment::Position(position, None) = moment else { return None };
         let timelines = self.number_timelines();
-        let has_had_it = |timeline: usize| {
-            let mut bases = self.bases().iter().zip(&timelines).filter(|(_, own)| **own == timeline);
-            bases.any(|(base, _)| self.find_end(base).position >= position)
+        // A recovery that was rolled back has jumped over it, and no write followed.
+        let has_passed = |at: usize| {
+            let base = &self.bases()[at];
+            let has_later_write =
+                || self.find_last_write(at).is_none_or(|last| last.cast_signed() >= position);
+            self.find_end(base).position >= position && (base.position() <= position || has_later_write())
         };
+        let has_had_it =
+            |timeline: usize| (0..timelines.len()).any(|at| timelines[at] == timeline && has_passed(at));
         // A recovered cluster goes on far above the positions that it had.
         let other = (0..self.bases().len()).rev().find(|at| {
             timelines[*at] != timelines[way.base]

@@ -70,13 +70,23 @@ impl<'s> Coverage<'s> {
     }
 
     /// In a snapshot and its changes; `None` if unknown.
-    fn find_last_write(&self, at: usize) -> Option<u64> {
+    pub(in crate::repository) fn find_last_write(&self, at: usize) -> Option<u64> {
         let base = &self.bases()[at];
         let own = find_last_write(base.manifest)?;
         match self.find_chain(base) {
             Some((_, chain)) => Some(own.max(chain.last_write?.cast_unsigned())),
             None => Some(own),
         }
+    }
+
+    fn has_data(&self, at: usize) -> bool {
+        self.find_last_write(at) > Some(0) || count_keys(self.bases()[at].manifest) >= Some(FEWEST_LOST_KEYS)
+    }
+
+    /// Whether a recovery has brought back the data from before a snapshot.
+    fn is_earlier_lineage(&self, before: usize, newer: &SnapshotManifest) -> bool {
+        let mut earlier = self.bases()[..before].iter().filter(|base| base.manifest.lineage.is_some());
+        earlier.any(|base| !has_other_lineage(base.manifest, newer))
     }
 
     fn compare_data(&self, older: usize, reached: Point, newer: &DataState<'_>) -> Option<String> {
@@ -90,8 +100,9 @@ impl<'s> Coverage<'s> {
             .then(|| has_other_lineage(own.manifest, newer.manifest));
         let how = match is_other_lineage {
             Some(true) if has_gone_back || keys.is_some_and(|(before, now)| now < before) => "was wiped",
-            // Consul continues from the index of the backup that is restored.
-            Some(false) if self.backups.backend == BackendKind::Consul => return lost_keys,
+            Some(true) if self.has_data(older) && !self.is_earlier_lineage(older, newer.manifest) => {
+                "was wiped"
+            }
             Some(false) if is_rollback(self.find_last_write(older), find_last_write(newer.manifest)) => {
                 return lost_keys;
             }
@@ -101,7 +112,9 @@ impl<'s> Coverage<'s> {
         let (from, to) = (self.format_position(reached.position), self.format_position(newer.point.position));
         let detail = match (lost_keys, keys) {
             (Some(lost_keys), _) => lost_keys,
-            (None, Some((before, now))) if !has_gone_back => format!("it had {before} keys, and then {now}"),
+            (None, Some((before, now))) if !has_gone_back => {
+                format!("it had {before} keys, and then {now} others")
+            }
             (None, _) => format!("its position fell from {from} to {to}"),
         };
         Some(format!("the cluster {how}: {detail}"))

@@ -183,6 +183,27 @@ fn a_moment_after_a_wipe_is_refused_and_a_revision_of_both_lives_needs_a_time() 
 }
 
 #[test]
+fn a_wipe_is_a_loss_however_far_the_new_cluster_is_until_the_data_is_restored() {
+    let mut own = Followed::start();
+    own.write(2);
+    own.cluster.wipe();
+    own.cluster.ship();
+    own.write(5);
+    own.cluster.write(300);
+    own.cluster.start_shipper(true);
+    own.save();
+    own.write(1);
+    own.assert_refused(Moment::Newest, &["was wiped", "--to-revision 4 --to-time"]);
+    own.cluster.recover(3);
+    own.write(1);
+    own.cluster.write(300);
+    own.cluster.start_shipper(true);
+    own.save();
+    own.write(1);
+    own.assert_exact(Moment::Newest, 1011);
+}
+
+#[test]
 fn a_rollback_is_no_loss_but_a_return_after_a_write_is() {
     for writes in [0, 1] {
         let mut own = Followed::start();
@@ -200,7 +221,10 @@ fn a_rollback_is_no_loss_but_a_return_after_a_write_is() {
         begin_history(&mut own);
         own.write(2);
         match writes {
-            0 => own.assert_exact(Moment::Newest, 10),
+            0 => {
+                own.assert_exact(Moment::Newest, 10);
+                own.assert_exact(Moment::Position(9, None), 9);
+            }
             _ => own.assert_refused(Moment::Newest, &["went back", "--to-revision 1008 "]),
         }
     }
