@@ -2,16 +2,20 @@
 
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
+use crate::offline::RECOVERY_JUMP;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
 use crate::quote::shell_join;
-use crate::repository::SpanEnd;
+use crate::repository::{NewestMoment, SpanEnd};
 use crate::value::format_rfc3339;
 use jiff::{SignedDuration, Timestamp};
 use std::path::Path;
 
 /// A repository that ends earlier is more likely that of a predecessor than newer than a member, and is not fetched to find out.
 const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
+
+/// Half of what a recovery adds to the epoch of ZooKeeper.
+const RECOVERY_EPOCHS: u64 = 500;
 
 const IGNORE_HINT: &str = "to continue with the data of the members, add --ignore-repository";
 
@@ -27,15 +31,15 @@ pub fn weigh_repository<'a>(
     plan: &mut Plan,
     (backend, newest_data): (BackendKind, Option<u64>),
     place: &'a Path,
-    read_end: impl FnOnce() -> Result<Option<SpanEnd>, Failure>,
+    read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
     now: Timestamp,
 ) -> Option<NewerBackup<'a>> {
     let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss else { return None };
     let name = place.display();
-    let (end, newest) = match (read_end(), newest_data) {
+    let (NewestMoment { end, last_write }, newest) = match (read_end(), newest_data) {
         (Ok(None), _) => return None,
-        (Ok(Some(end)), Some(newest)) => (end, newest),
-        (Ok(Some(end)), None) => {
+        (Ok(Some(moment)), Some(newest)) => (moment, newest),
+        (Ok(Some(NewestMoment { end, .. })), None) => {
             entries.push(format!(
                 "{name} goes up to {}, and may be newer than the members.",
                 describe_end(&end)
@@ -49,6 +53,15 @@ pub fn weigh_repository<'a>(
     };
     if u64::try_from(end.revision).is_ok_and(|position| position <= newest) {
         plan.notes.push(format!("{name} is not used: it goes only up to {}.", describe_end(&end)));
+        return None;
+    }
+    if is_raised_by_recovery(backend, newest, &end) && last_write.is_some_and(|position| position <= newest) {
+        entries.push(format!(
+            "{name} is not used: it ends at {} with a recovered cluster in which no client has written a key, as after a \
+             rollback. To restore it anyway, add `--snapshot {} --replace-data`.",
+            describe_end(&end),
+            shell_join(&[name.to_string()])
+        ));
         return None;
     }
     let newest = match backend {
@@ -65,6 +78,15 @@ pub fn weigh_repository<'a>(
         return None;
     }
     Some(NewerBackup { place, comparison })
+}
+
+/// Elections do not get as far beyond a member.
+fn is_raised_by_recovery(backend: BackendKind, member: u64, end: &SpanEnd) -> bool {
+    let distance = end.revision.cast_unsigned().saturating_sub(member);
+    match backend {
+        BackendKind::Zookeeper => distance >> 32 >= RECOVERY_EPOCHS,
+        BackendKind::Etcd | BackendKind::Consul => distance >= RECOVERY_JUMP,
+    }
 }
 
 fn describe_end(end: &SpanEnd) -> String {

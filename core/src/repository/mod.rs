@@ -28,7 +28,7 @@ pub use coverage::{CoveredSpan, Fall, Moment, ShortfallKind, Span, SpanEnd, Span
 pub use fetch::{BackupRequest, FetchedBackup, needs_fetching, open_backup};
 pub use keys::{Identities, Recipients};
 pub use listing::observe_backups;
-pub use moment::{RebuiltMoment, Tolerance};
+pub use moment::{NewestMoment, RebuiltMoment, Tolerance};
 pub use prune::{ChangesFate, PrunePlan};
 pub use seal::{StoreOptions, write_sealed};
 pub use segment::parse_segment;

@@ -79,6 +79,12 @@ impl RebuiltMoment {
     }
 }
 
+pub struct NewestMoment {
+    pub end: SpanEnd,
+    /// Where a client last created or changed a key; `None` if unknown.
+    pub last_write: Option<u64>,
+}
+
 pub(super) struct MomentRequest<'a> {
     pub(super) cluster: ClusterFilter<'a>,
     pub(super) moment: Moment,
@@ -127,11 +133,14 @@ impl Repository {
         &self,
         cluster: &ClusterOrigin,
         now: Timestamp,
-    ) -> Result<Option<SpanEnd>, Failure> {
+    ) -> Result<Option<NewestMoment>, Failure> {
         let store = self.read_snapshots(now)?;
         let Some(backups) = find_own_backups(&store, cluster) else { return Ok(None) };
         let coverage = self.read_moment_coverage(&store, &backups, Moment::Newest, &Vec::new())?;
-        Ok(coverage.choose_way(Moment::Newest).map(|way| SpanEnd::new(cluster.backend, way.reach)))
+        Ok(coverage.choose_way(Moment::Newest).map(|way| NewestMoment {
+            end: SpanEnd::new(cluster.backend, way.reach),
+            last_write: coverage.find_last_write(way.base),
+        }))
     }
 
     /// `rebuild` makes the data, and is called again for another way if an object of the first is unusable.

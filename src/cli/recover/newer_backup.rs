@@ -6,7 +6,7 @@ use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::plan::Plan;
 use crate::recover::newer_backup::{NewerBackup, weigh_repository};
-use crate::repository::{Access, Repository, SpanEnd};
+use crate::repository::{Access, NewestMoment, Repository};
 use crate::target::Target;
 use std::path::Path;
 use std::time::Duration;
@@ -30,7 +30,11 @@ pub(super) fn find_newer_backup<'a>(
     }
 }
 
-fn read_newest_moment(place: &Path, target: &Target, context: &Context) -> Result<Option<SpanEnd>, Failure> {
+fn read_newest_moment(
+    place: &Path,
+    target: &Target,
+    context: &Context,
+) -> Result<Option<NewestMoment>, Failure> {
     if !crate::repository::is_bucket(place) && !place.exists() {
         return Ok(None);
     }

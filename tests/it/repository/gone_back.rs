@@ -3,7 +3,9 @@
 use super::{Follower, REPOSITORY, Vault, finish, mark_time, recover_from_store};
 use crate::cluster::{Cluster, CommandResult, wait};
 use crate::keys::{Entry, Writer};
+use crate::recover::helpers::{config_with, lose_two};
 use crate::recover::oracle::data_dir;
+use crate::recover::reseed::Store;
 use crate::recover::reseed_rollback::name_last_run;
 
 /// Returns the position after them.
@@ -59,6 +61,66 @@ cases!(a_rollback_is_no_loss_of_data {
     etcd("etcd", "3.6.16", 1),
     zookeeper("zookeeper", "3.9.5", 3),
 });
+
+fn a_survivor_wins_over_the_cluster_that_was_rolled_back(backend: &str, version: &str) {
+    let (vault, cluster) = (Vault::start(), Cluster::of(backend, version, 3, &[]));
+    cluster.wait_for_quorum_state("healthy");
+    put_keys(&cluster, "a");
+    finish(&mut vault.save(&cluster)).exits(0);
+    put_keys(&cluster, "b");
+    replace_data(&vault, &cluster, &["run", "--yes"]).exits(0);
+    finish(&mut vault.save(&cluster)).exits(0);
+    cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
+    put_keys(&cluster, "c");
+    lose_two(&cluster);
+    let config = config_with(
+        &cluster,
+        "with.toml",
+        &[("backend = ", &format!("snapshots = {REPOSITORY:?}\nbackend = "))],
+    );
+    let mut run = vault.on(&cluster, &["recover", "run", "--yes", "--identity", &vault.identity]);
+    let ran = finish(run.env("QUORATE_CONFIG", config)).exits(0);
+    assert!(format!("{}{}", ran.stdout, ran.stderr).contains("is not used"));
+    assert_eq!(count_keys(&cluster), 90);
+}
+
+cases!(a_survivor_wins_over_the_cluster_that_was_rolled_back {
+    etcd("etcd", "3.6.16"),
+    zookeeper("zookeeper", "3.9.5"),
+});
+
+#[test]
+fn old_servers_of_consul_that_return_are_a_loss_only_if_clients_have_written() {
+    let (vault, cluster) = (Vault::start(), Cluster::of("consul", "1.14.11", 1, &[]));
+    let write = |key: &str| wait("a write", || Store::open(cluster.endpoints()[0]).put(key));
+    let save = || finish(&mut vault.save(&cluster));
+    let go_back = || {
+        replace_data(&vault, &cluster, &["run", "--yes"]).exits(0);
+        name_last_run(&cluster)
+    };
+    write("old");
+    save().exits(0);
+    let run = go_back();
+    save().exits(0);
+    cluster.run(&["recover", "rollback", "--yes", &run]).exits(0);
+    write("after");
+    mark_time();
+    let saved = save().exits(0);
+    assert!(!saved.stderr.contains("lost data"), "{}", saved.stderr);
+
+    let run = go_back().replace("--run=", "");
+    write("new");
+    save().exits(0);
+    cluster.lab("kill", &["n1"]);
+    let dir = data_dir(&cluster, 0);
+    std::fs::rename(dir.join("raft"), dir.join("recovered")).expect("moved");
+    std::fs::rename(dir.join(format!("raft.quorate-{run}")), dir.join("raft")).expect("moved");
+    cluster.lab("start", &["n1", "--wait"]);
+    write("last");
+    mark_time();
+    save().says(&["lost data"]);
+    replace_data(&vault, &cluster, &["plan"]).exits(4).says(&["after a loss of data", "went back"]);
+}
 
 #[test]
 fn after_a_wipe_of_zookeeper_the_offer_is_the_last_shipped_change() {
