@@ -174,7 +174,6 @@ impl Life {
     fn double_shipper(&mut self) {
         self.start_shipper();
         self.ship_undisturbed();
-        let waiting = self.shippers.last().expect("a shipper").text().matches("elected").count();
         self.is_calm = false;
         self.write_some();
         let is_killed = self.random.toss();
@@ -184,8 +183,10 @@ impl Life {
         first.iter().for_each(|shipper| shipper.signal(if is_killed { "-KILL" } else { "-STOP" }));
         self.write_and_mark();
         self.write_some();
+        // Soon after a wipe, the first one has no lock to lose.
         wait("the second shipper is elected", || {
-            self.shippers[0].text().matches("elected").count() > waiting
+            let log = self.shippers[0].text();
+            log.rfind("elected") > log.rfind("waiting for the lock")
         });
         if !is_killed {
             first.iter().for_each(|shipper| shipper.signal("-CONT"));
