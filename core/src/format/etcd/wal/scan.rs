@@ -112,6 +112,10 @@ pub fn scan_segments(segments: &[LogSegment<'_>]) -> LogScan {
         if sequence != Some(position.segment) {
             sequence = Some(position.segment);
             scanner.open_segment(segments, &position);
+            // The CRC does not cover the type of a record, and an identity can be read as a snapshot.
+            if scanner.scan.identity.is_some() && !matches!(record, WalRecord::Identity(_)) {
+                scanner.report_damage(&position, "the segment does not begin with the identity".to_owned());
+            }
         }
         scanner.add_record(&position, &record);
     }

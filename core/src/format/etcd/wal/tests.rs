@@ -244,18 +244,24 @@ fn skipped_segments_hold_no_requested_entries() {
     assert_eq!(scan.terms, runs);
 }
 
-proptest! {
-    #[test]
-    fn every_flipped_bit_of_a_record_is_detected(at in 0usize..6000, bit in 0u8..8) {
-        let mut files = sample_log();
-        let lengths = [files[0].len(), files[1].len() - 4096];
-        let (file, at) = if at < lengths[0] { (0, at) } else { (1, at - lengths[0]) };
-        prop_assume!(at < lengths[file]);
-        files[file][at] ^= 1 << bit;
-        let found = scan_segments(&number_segments(&files));
-        prop_assert!(!found.is_sound() || matches!(found.ending, WalEnding::Torn(_)), "{:?}", found);
+#[test]
+fn every_flipped_bit_of_a_record_is_detected() {
+    let mut files = sample_log();
+    let mut missed = Vec::new();
+    for (file, length) in [files[0].len(), files[1].len() - 4096].into_iter().enumerate() {
+        for (at, bit) in (0..length).flat_map(|at| (0..8).map(move |bit| (at, bit))) {
+            files[file][at] ^= 1 << bit;
+            let found = scan_segments(&number_segments(&files));
+            if found.is_sound() && !matches!(found.ending, WalEnding::Torn(_)) {
+                missed.push((file, at, bit));
+            }
+            files[file][at] ^= 1 << bit;
+        }
     }
+    assert_eq!(missed, []);
+}
 
+proptest! {
     #[test]
     fn never_panics_on_any_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
         let files = [bytes];
