@@ -37,7 +37,7 @@ impl Change<'_> {
     /// By how many it raises the number of keys or znodes.
     pub fn count_new_keys(&self) -> i64 {
         match self.kind {
-            ChangeKind::Put => KeyValue::parse(self.body).map_or(0, |put| i64::from(put.version == 1)),
+            ChangeKind::Put => i64::from(KeyValue::is_creation(self.body)),
             ChangeKind::Delete => -1,
             ChangeKind::Lease => 0,
             ChangeKind::Transaction => self.decode_operation().as_ref().map_or(0, count_new_nodes),

@@ -50,6 +50,12 @@ impl<'a> KeyValue<'a> {
         }
         Ok(kv)
     }
+
+    /// Whether a put has created its key. It reads no further than the version.
+    pub(in crate::format) fn is_creation(bytes: &[u8]) -> bool {
+        let version = Fields::new(bytes).map_while(Result::ok).find(|(number, _)| *number == 4);
+        version.is_some_and(|(_, value)| value.as_number().is_ok_and(|version| version == 1))
+    }
 }
 
 /// A row of the `key` bucket.

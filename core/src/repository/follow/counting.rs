@@ -27,7 +27,7 @@ impl KeyCounter {
     pub(super) fn count(&mut self, batch: &mut Batch, base: Option<&SnapshotManifest>) {
         let mut changes = ChangeReader::new(&batch.records[..]);
         while let Ok(Some(change)) = changes.next_change() {
-            if change.may_write_key() {
+            if batch.header.last_write != Some(change.position) && change.may_write_key() {
                 batch.header.last_write = Some(change.position);
             }
             match self.waiting.last_mut() {
