@@ -94,9 +94,11 @@ impl SharedPast {
 }
 
 /// `log` has the writes of the member after its landmarks. `old_revisions` has those of the backup before its landmarks.
+/// `is_restored`: whether a recovery is known to lie between them.
 pub fn judge_ancestry(
     (member, log): (&Landmarks, &KeyWrites),
     (backup, old_revisions): (&Landmarks, &KeyWrites),
+    is_restored: bool,
 ) -> Ancestry {
     if member.is_without_data() && !log.has_data {
         return Ancestry::Ancestor;
@@ -109,7 +111,8 @@ pub fn judge_ancestry(
     let lasting = member.marks.iter().filter(|mark| !mark.is_leased && backup.limits.covers(mark));
     let unconfirmed = lasting.filter(|mark| mark.created > past.last_agreed).count();
     // A recovery to an older backup has the common past too, and a higher position.
-    let may_be_restored = backup.position.saturating_sub(member.position.max(log.until)) >= RECOVERY_JUMP;
+    let may_be_restored =
+        is_restored || backup.position.saturating_sub(member.position.max(log.until)) >= RECOVERY_JUMP;
     let has_later_write =
         log.writes.iter().any(|(position, _, value)| value.is_some() && *position > past.last_agreed);
     match (past.contradicted, past.is_certain) {
@@ -133,7 +136,7 @@ mod tests {
 
     fn judge(member: &ModelStore, backup: &ModelStore) -> Ancestry {
         let none = KeyWrites::default();
-        judge_ancestry((&member.to_landmarks(), &none), (&backup.to_landmarks(), &none))
+        judge_ancestry((&member.to_landmarks(), &none), (&backup.to_landmarks(), &none), false)
     }
 
     /// The writes of a store in which no key was written twice.
@@ -170,7 +173,7 @@ mod tests {
             assert_eq!(judge(&member, &backup), Ancestry::Unknown);
             let with_history = (&backup.to_landmarks(), &list_writes(past));
             assert_eq!(
-                judge_ancestry((&member.to_landmarks(), &KeyWrites::default()), with_history),
+                judge_ancestry((&member.to_landmarks(), &KeyWrites::default()), with_history, false),
                 expected
             );
         }
@@ -213,7 +216,7 @@ mod tests {
     fn a_log_counts_as_data() {
         let (empty, none) = (ModelStore::default().to_landmarks(), KeyWrites::default());
         let backup = fill("k", 50, "v").to_landmarks();
-        let judge = |log: &KeyWrites| judge_ancestry((&empty, log), (&backup, &none));
+        let judge = |log: &KeyWrites| judge_ancestry((&empty, log), (&backup, &none), false);
         assert_eq!(judge(&list_writes(&fill("k", 20, "v"))), Ancestry::Ancestor);
         assert_eq!(judge(&list_writes(&fill("k", 20, "other"))), Ancestry::Unrelated);
         assert_eq!(judge(&list_writes(&fill("other", 20, "v"))), Ancestry::Unrelated);

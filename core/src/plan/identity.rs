@@ -9,9 +9,17 @@ use sha2::{Digest, Sha256};
 /// Hex digits of an id that is made of the member list.
 const ID_DIGITS: usize = 12;
 
+const RUN_TIME_FORMAT: &str = "%Y%m%dt%H%M%Sz";
+
 /// Ids sort by time.
 pub fn new_run_id(now: Timestamp) -> Result<String, Failure> {
-    Ok(format!("{}-{}", now.strftime("%Y%m%dt%H%M%Sz"), random_hex::<2>()?))
+    Ok(format!("{}-{}", now.strftime(RUN_TIME_FORMAT), random_hex::<2>()?))
+}
+
+/// When the plan of a run was made, by the clock of its operator.
+pub(crate) fn parse_run_time(id: &str) -> Option<Timestamp> {
+    let time = jiff::civil::DateTime::strptime(RUN_TIME_FORMAT, id.split_once('-')?.0).ok()?;
+    jiff::tz::Offset::UTC.to_timestamp(time).ok()
 }
 
 pub(crate) fn random_hex<const BYTES: usize>() -> Result<String, Failure> {

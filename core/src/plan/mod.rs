@@ -43,6 +43,7 @@ pub(crate) mod model;
 pub use condition::*;
 pub use container_ref::ContainerRef;
 pub use copies::{Position, RecoveryStart, SeenCopy};
+pub(crate) use identity::parse_run_time;
 pub(crate) use identity::random_hex;
 pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;

@@ -23,6 +23,9 @@ pub const REJOINED: &str = "rejoined";
 /// What `FINISHED` and `REJOINED` are called once a finished run is being rolled back.
 pub const REOPENED: &str = "reopened";
 
+/// The data of a recovered cluster after its rollback.
+pub const GIVEN_UP: &str = "given-up";
+
 /// The restored data before it is in its place.
 pub const RESTORED: &str = "new";
 
@@ -50,6 +53,11 @@ impl RunFiles {
     /// Whether they say that the whole run is over.
     pub fn is_over(&self) -> bool {
         self.data.contains(FINISHED) || self.data.contains(ROLLED_BACK)
+    }
+
+    /// Only one member has the mark, and it may be lost.
+    pub fn shows_rollback(&self) -> bool {
+        self.data.contains(ROLLED_BACK) || self.data.contains(GIVEN_UP)
     }
 
     /// Whether something of them may be newer than the data directory, or is needed by a run that goes on. Copies are not.

@@ -75,7 +75,8 @@ impl Situation {
             self.find_backup_landmarks().ok_or_else(|| refuse_unproven("the backup was not read"))?;
         let no_revisions = KeyWrites::default();
         let old_revisions = self.backup.as_ref().map_or(&no_revisions, |given| &given.old_revisions);
-        match judge_ancestry((*state, log), (backup, old_revisions)) {
+        let is_restored = self.is_raised_by_undone_run(state.position.max(log.until), backup.position);
+        match judge_ancestry((*state, log), (backup, old_revisions), is_restored) {
             Ancestry::Ancestor => Ok(()),
             Ancestry::Unknown => Err(refuse_unproven("they have too few keys in common")),
             Ancestry::Forked => {

@@ -54,6 +54,8 @@ pub struct EarlierRuns {
     pub over: Vec<String>,
     /// Ids of all that have left something.
     pub seen: Vec<String>,
+    /// Ids of those that were rolled back.
+    pub rolled_back: BTreeSet<String>,
     /// Those of the unfinished ones that a newer quorate began.
     pub newer: Vec<NewerRun>,
     /// For each cluster that a run has made, the id of the cluster that it replaced.
@@ -123,6 +125,8 @@ pub async fn find_earlier_runs(
         .map(|one| one.run.clone())
         .collect();
     let seen: BTreeSet<String> = found.iter().map(|one| one.run.clone()).collect();
+    let rolled_back =
+        found.iter().filter(|one| one.left.shows_rollback()).map(|one| one.run.clone()).collect();
     let marks = found.iter().filter_map(|one| one.mark.as_ref());
     let replaced = marks.map(|mark| (mark.new_cluster_id.clone(), mark.cluster_id.clone())).collect();
     found.retain(|one| one.left.is_unfinished() && !over.contains(&one.run));
@@ -131,6 +135,7 @@ pub async fn find_earlier_runs(
         unfinished: found,
         over: over.into_iter().collect(),
         seen: seen.into_iter().collect(),
+        rolled_back,
         newer,
         replaced,
     }

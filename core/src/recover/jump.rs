@@ -3,7 +3,11 @@
 //! other recovery passes that number.
 
 use super::situation::Situation;
+use crate::facts::BackendKind;
 use crate::format::consul::TERM_JUMP;
+use crate::offline::RECOVERY_JUMP;
+use crate::plan::parse_run_time;
+use jiff::Timestamp;
 
 /// More than etcd or Consul commit.
 pub(super) const WRITES_PER_SECOND: u64 = 100_000;
@@ -12,6 +16,9 @@ pub(super) const ELECTIONS_PER_SECOND: u64 = 1;
 
 /// More than servers of Consul begin while they have no quorum.
 const TERMS_PER_SECOND: u64 = 10;
+
+/// Half of what a recovery adds to the epoch of ZooKeeper.
+const RECOVERY_EPOCHS: u64 = 500;
 
 /// 2026-01-01, in seconds since 1970.
 const CLOCK_START: u64 = 1_767_225_600;
@@ -29,31 +36,51 @@ impl Situation {
     /// The epoch of fencing tokens after this recovery. Seconds are above every epoch that an earlier recovery or a person has
     /// set, also if the data that is left does not contain that one. A clock that is behind does not lower the epoch.
     pub(super) fn next_lock_epoch(&self) -> u64 {
-        self.read_clock().max(self.stored_lock_epoch.saturating_add(1))
-    }
-
-    /// Seconds since 1970, but not before [`CLOCK_START`].
-    fn read_clock(&self) -> u64 {
-        u64::try_from(self.now.as_second()).unwrap_or_default().max(CLOCK_START)
+        read_clock(self.now).max(self.stored_lock_epoch.saturating_add(1))
     }
 
     /// `usual`: more than the lost servers can be ahead of a survivor.
     pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
-        let until_limit = self.find_clock_limit(per_second).saturating_sub(from);
+        let until_limit = find_clock_limit(self.now, per_second).saturating_sub(from);
         choose_jump(until_limit, usual, self.backup.is_some() || self.files_backup.is_some())
     }
 
     /// A raft term of Consul above that of every lost server. Terms also grow without a quorum, so a survivor's own says little.
     pub(super) fn plan_term(&self, seen: u64) -> u64 {
-        let until_limit = self.find_clock_limit(TERMS_PER_SECOND).saturating_sub(seen);
+        let until_limit = find_clock_limit(self.now, TERMS_PER_SECOND).saturating_sub(seen);
         seen.saturating_add(choose_jump(until_limit, TERM_JUMP, true).distance)
     }
 
-    /// 0 if the clock is wrong.
-    fn find_clock_limit(&self, per_second: u64) -> u64 {
-        let seconds = self.read_clock() - CLOCK_START;
-        if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 }
+    /// Whether a recovery lies between two revisions, zxids or indexes. Writes and elections do not get as far as its usual jump.
+    pub(super) fn is_raised_by_recovery(&self, earlier: u64, later: u64) -> bool {
+        let distance = later.saturating_sub(earlier);
+        self.is_raised_by_undone_run(earlier, later)
+            || match self.facts.common.backend {
+                BackendKind::Zookeeper => distance >> 32 >= RECOVERY_EPOCHS,
+                BackendKind::Etcd | BackendKind::Consul => distance >= RECOVERY_JUMP,
+            }
     }
+
+    /// Soon after another recovery, a run jumps only as far as the clock has gone on. Its id says where that was.
+    pub(super) fn is_raised_by_undone_run(&self, earlier: u64, later: u64) -> bool {
+        let times = self.earlier_runs.rolled_back.iter().filter_map(|run| parse_run_time(run));
+        let mut limits = times.map(|time| match self.facts.common.backend {
+            BackendKind::Zookeeper => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
+            BackendKind::Etcd | BackendKind::Consul => find_clock_limit(time, WRITES_PER_SECOND),
+        });
+        limits.any(|limit| earlier < limit && limit <= later)
+    }
+}
+
+/// Seconds since 1970, but not before [`CLOCK_START`].
+fn read_clock(time: Timestamp) -> u64 {
+    u64::try_from(time.as_second()).unwrap_or_default().max(CLOCK_START)
+}
+
+/// 0 if the clock is wrong.
+fn find_clock_limit(time: Timestamp, per_second: u64) -> u64 {
+    let seconds = read_clock(time) - CLOCK_START;
+    if PLAUSIBLE_SECONDS.contains(&seconds) { seconds * per_second } else { 0 }
 }
 
 fn choose_jump(until_limit: u64, usual: u64, is_restore: bool) -> Jump {

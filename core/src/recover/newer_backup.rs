@@ -1,8 +1,8 @@
 //! A member that is left may have been behind for long. Then the repository of its cluster has writes that no disk has.
 
+use super::situation::Situation;
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
-use crate::offline::RECOVERY_JUMP;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
 use crate::quote::shell_join;
@@ -14,29 +14,28 @@ use std::path::Path;
 /// A repository that ends earlier is more likely that of a predecessor than newer than a member, and is not fetched to find out.
 const OLDEST_MOMENT: SignedDuration = SignedDuration::from_hours(24);
 
-/// Half of what a recovery adds to the epoch of ZooKeeper.
-const RECOVERY_EPOCHS: u64 = 500;
-
 const IGNORE_HINT: &str = "to continue with the data of the members, add --ignore-repository";
 
 pub struct NewerBackup<'a> {
     pub place: &'a Path,
     /// What both have, as a phrase.
     comparison: String,
+    /// Whether it may be of a cluster that was given up.
+    follows_undone_run: bool,
 }
 
-/// `newest_data` is the highest position that a member can have. The plan gets a line if the repository cannot be compared.
+/// The plan gets a line if the repository cannot be compared.
 /// `read_end` is called only if writes may be lost.
 pub fn weigh_repository<'a>(
     plan: &mut Plan,
-    (backend, newest_data): (BackendKind, Option<u64>),
+    situation: &Situation,
     place: &'a Path,
     read_end: impl FnOnce() -> Result<Option<NewestMoment>, Failure>,
     now: Timestamp,
 ) -> Option<NewerBackup<'a>> {
     let Some(DataLoss::AtRisk { entries, .. }) = &mut plan.loss else { return None };
     let name = place.display();
-    let (NewestMoment { end, last_write }, newest) = match (read_end(), newest_data) {
+    let (NewestMoment { end, last_write }, newest) = match (read_end(), situation.find_newest_data()) {
         (Ok(None), _) => return None,
         (Ok(Some(moment)), Some(newest)) => (moment, newest),
         (Ok(Some(NewestMoment { end, .. })), None) => {
@@ -55,7 +54,10 @@ pub fn weigh_repository<'a>(
         plan.notes.push(format!("{name} is not used: it goes only up to {}.", describe_end(&end)));
         return None;
     }
-    if is_raised_by_recovery(backend, newest, &end) && last_write.is_some_and(|position| position <= newest) {
+    let reached = end.revision.cast_unsigned();
+    if situation.is_raised_by_recovery(newest, reached)
+        && last_write.is_some_and(|position| position <= newest)
+    {
         entries.push(format!(
             "{name} is not used: it ends at {} with a recovered cluster in which no client has written a key, as after a \
              rollback. To restore it anyway, add `--snapshot {} --replace-data`.",
@@ -64,7 +66,8 @@ pub fn weigh_repository<'a>(
         ));
         return None;
     }
-    let newest = match backend {
+    let follows_undone_run = situation.is_raised_by_undone_run(newest, reached);
+    let newest = match situation.facts.common.backend {
         BackendKind::Zookeeper => format!("{newest:#x}"),
         BackendKind::Etcd | BackendKind::Consul => newest.to_string(),
     };
@@ -77,16 +80,7 @@ pub fn weigh_repository<'a>(
         ));
         return None;
     }
-    Some(NewerBackup { place, comparison })
-}
-
-/// Elections do not get as far beyond a member.
-fn is_raised_by_recovery(backend: BackendKind, member: u64, end: &SpanEnd) -> bool {
-    let distance = end.revision.cast_unsigned().saturating_sub(member);
-    match backend {
-        BackendKind::Zookeeper => distance >> 32 >= RECOVERY_EPOCHS,
-        BackendKind::Etcd | BackendKind::Consul => distance >= RECOVERY_JUMP,
-    }
+    Some(NewerBackup { place, comparison, follows_undone_run })
 }
 
 fn describe_end(end: &SpanEnd) -> String {
@@ -127,12 +121,16 @@ impl NewerBackup<'_> {
             ));
             return Ok(());
         }
+        failure = failure.hint(IGNORE_HINT);
         if find(RefusalRule::UnprovenLineage).is_some() {
-            failure =
-                failure.hint(format!("to replace the data of the members by the repository, add {replace}"));
+            // After a rollback, the later writes are those of the members.
+            let at = failure.hints.len() - usize::from(!self.follows_undone_run);
+            failure
+                .hints
+                .insert(at, format!("to replace the data of the members by the repository, add {replace}"));
         }
         let message =
             format!("the repository is newer than every disk ({}), but {}", self.comparison, failure.message);
-        Err(Failure { message, kind: FailureKind::Refused, ..failure }.hint(IGNORE_HINT))
+        Err(Failure { message, kind: FailureKind::Refused, ..failure })
     }
 }

@@ -81,8 +81,6 @@ pub struct OperatorInput<'a> {
 
 pub struct RecoveryPlan {
     pub plan: Plan,
-    /// The highest revision, zxid or index that a member can have, if that is known.
-    pub newest_data: Option<u64>,
     /// What the plan was made of.
     pub situation: Box<Situation>,
 }
@@ -135,7 +133,7 @@ pub async fn plan_recovery(
         }
     })?;
     check_credentials(&plan, target)?;
-    Ok(RecoveryPlan { plan, newest_data: situation.find_newest_data(), situation: Box::new(situation) })
+    Ok(RecoveryPlan { plan, situation: Box::new(situation) })
 }
 
 /// A server that was killed a moment ago may still be ending, and one that was started may be about to answer.

@@ -6,6 +6,7 @@ use crate::failure::Failure;
 use crate::offline::ClusterOrigin;
 use crate::plan::Plan;
 use crate::recover::newer_backup::{NewerBackup, weigh_repository};
+use crate::recover::situation::Situation;
 use crate::repository::{Access, NewestMoment, Repository};
 use crate::target::Target;
 use std::path::Path;
@@ -16,7 +17,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) fn find_newer_backup<'a>(
     plan: &mut Plan,
-    newest_data: Option<u64>,
+    situation: &Situation,
     target: &'a Target,
     args: &PlanningArgs,
     context: &Context,
@@ -24,7 +25,7 @@ pub(super) fn find_newer_backup<'a>(
     let place = target.snapshots.as_deref().filter(|_| args.snapshot.is_none() && !args.ignore_repository);
     let Some(place) = place else { return Ok(None) };
     let read_end = || read_newest_moment(place, target, context);
-    match weigh_repository(plan, (target.backend, newest_data), place, read_end, context.now()) {
+    match weigh_repository(plan, situation, place, read_end, context.now()) {
         Some(newer) if args.alone || args.restart_survivor.is_some() => Err(newer.refuse_survivor_options()),
         newer => Ok(newer),
     }

@@ -87,9 +87,8 @@ pub(super) fn make_plan(
         dead,
         refusal: None,
     };
-    let (RecoveryPlan { mut plan, newest_data, .. }, mut fetched) =
-        planner.plan_with(args.snapshot.as_deref())?;
-    if let Some(newer) = find_newer_backup(&mut plan, newest_data, &target, args, context)? {
+    let (RecoveryPlan { mut plan, situation }, mut fetched) = planner.plan_with(args.snapshot.as_deref())?;
+    if let Some(newer) = find_newer_backup(&mut plan, &situation, &target, args, context)? {
         match planner.plan_with(Some(newer.place)) {
             Ok(planned) => {
                 (RecoveryPlan { plan, .. }, fetched) = planned;

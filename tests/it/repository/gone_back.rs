@@ -62,16 +62,26 @@ cases!(a_rollback_is_no_loss_of_data {
     zookeeper("zookeeper", "3.9.5", 3),
 });
 
-fn a_survivor_wins_over_the_cluster_that_was_rolled_back(backend: &str, version: &str) {
+/// Soon after a first recovery, the second one raises the position by little.
+fn a_survivor_wins_over_the_cluster_that_was_rolled_back(backend: &str, version: &str, recoveries: usize) {
     let (vault, cluster) = (Vault::start(), Cluster::of(backend, version, 3, &[]));
+    let names = |prefix: &'static str| (0..30).map(move |number| format!("{prefix}{number}"));
+    let write = |prefix| match backend {
+        "consul" => {
+            names(prefix).for_each(|key| wait("a write", || Store::open(cluster.endpoints()[0]).put(&key)))
+        }
+        _ => drop(put_keys(&cluster, prefix)),
+    };
     cluster.wait_for_quorum_state("healthy");
-    put_keys(&cluster, "a");
-    finish(&mut vault.save(&cluster)).exits(0);
-    put_keys(&cluster, "b");
-    replace_data(&vault, &cluster, &["run", "--yes"]).exits(0);
+    write("a");
+    for prefix in ["x", "b"].into_iter().skip(2 - recoveries) {
+        finish(&mut vault.save(&cluster)).exits(0);
+        write(prefix);
+        replace_data(&vault, &cluster, &["run", "--yes"]).exits(0);
+    }
     finish(&mut vault.save(&cluster)).exits(0);
     cluster.run(&["recover", "rollback", "--yes", &name_last_run(&cluster)]).exits(0);
-    put_keys(&cluster, "c");
+    write("c");
     lose_two(&cluster);
     let config = config_with(
         &cluster,
@@ -81,12 +91,22 @@ fn a_survivor_wins_over_the_cluster_that_was_rolled_back(backend: &str, version:
     let mut run = vault.on(&cluster, &["recover", "run", "--yes", "--identity", &vault.identity]);
     let ran = finish(run.env("QUORATE_CONFIG", config)).exits(0);
     assert!(format!("{}{}", ran.stdout, ran.stderr).contains("is not used"));
-    assert_eq!(count_keys(&cluster), 90);
+    match backend {
+        "consul" => {
+            let keys = Store::open(cluster.endpoints()[0]).keys();
+            assert!(["a", "b", "c"].into_iter().flat_map(names).all(|key| keys.contains(&key)), "{keys:?}");
+        }
+        _ => assert_eq!(count_keys(&cluster), 90),
+    }
 }
 
 cases!(a_survivor_wins_over_the_cluster_that_was_rolled_back {
-    etcd("etcd", "3.6.16"),
-    zookeeper("zookeeper", "3.9.5"),
+    etcd("etcd", "3.6.16", 1),
+    zookeeper("zookeeper", "3.9.5", 1),
+    consul("consul", "1.14.11", 1),
+    second_recovery_of_etcd("etcd", "3.6.16", 2),
+    second_recovery_of_zookeeper("zookeeper", "3.9.5", 2),
+    second_recovery_of_consul("consul", "1.14.11", 2),
 });
 
 #[test]

@@ -3,7 +3,7 @@
 use super::consul::SentData;
 use super::{NewData, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulLogStore, Member};
-use crate::plan::run_files::{FINISHED, REJOINED, run_path};
+use crate::plan::run_files::{FINISHED, GIVEN_UP, REJOINED, run_path};
 use crate::plan::{
     AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
     SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
@@ -187,7 +187,7 @@ impl ReseedSteps<'_> {
 
     /// What new data is called after a rollback.
     pub(super) fn given_up_path(&self, path: &Path) -> PathBuf {
-        run_path(path, &self.chosen.situation.run_id, "given-up")
+        run_path(path, &self.chosen.situation.run_id, GIVEN_UP)
     }
 
     fn mark_begun(&mut self) {

@@ -3,7 +3,7 @@
 use super::super::Site;
 use super::{RecoverySteps, SERVE_TIMEOUT_S};
 use crate::facts::Member;
-use crate::plan::run_files::run_path;
+use crate::plan::run_files::{GIVEN_UP, run_path};
 use crate::plan::{
     AddLearner, ClusterWhole, DeleteKey, KeyAbsent, LOCAL_HOST, MemberListed, NotAhead, Phase, Promote,
     SaveSnapshot, SeedJoiner, SnapshotWhole, Undo, VerifyWhole,
@@ -90,7 +90,7 @@ impl RecoverySteps<'_> {
             owner: site.owner().or_else(|| c.seed.site.owner()),
         };
         let data = site.data_part();
-        let given_up = run_path(&site.data_part(), c.run_id(), "given-up");
+        let given_up = run_path(&site.data_part(), c.run_id(), GIVEN_UP);
         self.steps.add(&format!("prepare-{name}"), Phase::Rejoin, host, joiner, |step| {
             step.what = format!("Create {} with a log that contains the identity of {name}", data.display());
             step.why =
