@@ -107,6 +107,24 @@ cases!(a_removed_member_is_added_on_its_machine {
     consul("consul", "1.14.11", &[])
 });
 
+/// etcd lets nobody log in at a learner.
+#[test]
+fn a_learner_gets_its_vote_with_a_password() {
+    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--bcrypt-cost=4"]);
+    block_on(async {
+        let mut client = cluster.client().await;
+        client.user_add("root", "example", None).await.expect("a user");
+        client.user_grant_role("root", "root").await.expect("a role");
+        client.auth_enable().await.expect("enabled");
+    });
+    cluster.lab("kill", &["n3"]);
+    let password = cluster.home.file("password", "example").display().to_string();
+    let login = ["--user", "root", "--password-file", &password];
+    wait("a leader", || cluster.check(&login).json()["clusters"][0]["quorum"]["state"] == "at-risk");
+    cluster.run(&[&["member", "replace", "n3", "--yes", "--timeout=60s"], &login[..]].concat()).exits(0);
+    assert_eq!(cluster.check(&login).json()["clusters"][0]["quorum"]["voters"], 3);
+}
+
 #[test]
 fn a_leader_that_still_answers_is_replaced_on_request() {
     let cluster = Cluster::etcd("3.6.16", 3);

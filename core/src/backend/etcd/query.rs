@@ -25,6 +25,12 @@ const LOGIN_GRACE: Duration = Duration::from_millis(500);
 
 const LOGIN_NEEDED: &str = "authentication is on: log in with --user and --password-file";
 
+const NO_LOGIN_AT_LEARNER: &str = "authentication is on, and a learner takes no login";
+
+fn is_learner_refusal(trouble: &Trouble) -> bool {
+    trouble.detail.contains("not supported for learner")
+}
+
 /// One address with its client: all queries share one connection.
 pub(super) struct MemberConnection {
     pub(super) address: Address,
@@ -87,6 +93,7 @@ pub(super) async fn query_status(
         answer.as_ref().is_err_and(unauthenticated) || members.as_ref().is_err_and(unauthenticated);
     let mut withheld = etcd.connection.credentials.withheld_reason(address).filter(|_| wants_login);
     let mut login_refused = None;
+    let mut is_learner = false;
     if wants_login && withheld.is_none() && etcd.connection.credentials.has_login() {
         // The rest of the time is for the pages that need no login.
         let limit = deadline.limited_to(deadline.remaining().mul_f64(0.8));
@@ -96,11 +103,18 @@ pub(super) async fn query_status(
                 logged_in = true;
                 (answer, members) = fetch_status_and_members(&client, deadline).await;
             }
+            // A learner takes no login. Its open pages tell how far it is.
+            Err(trouble) if is_learner_refusal(&trouble) => is_learner = true,
             Err(trouble) => login_refused = Some(trouble),
         }
     }
     if wants_login && !logged_in {
-        let needed = || Trouble::new(TroubleKind::Unauthenticated, LOGIN_NEEDED);
+        let needed = || {
+            Trouble::new(
+                TroubleKind::Unauthenticated,
+                if is_learner { NO_LOGIN_AT_LEARNER } else { LOGIN_NEEDED },
+            )
+        };
         let why = withheld.clone().or_else(|| login_refused.clone()).unwrap_or_else(needed);
         let explain = |trouble: Trouble| if unauthenticated(&trouble) { why.clone() } else { trouble };
         answer = answer.map_err(explain);
@@ -125,6 +139,7 @@ pub(super) async fn query_status(
                 logged_in = true;
             }
             Some(Err(trouble)) if is_withheld(&trouble) => withheld = Some(trouble),
+            Some(Err(trouble)) if is_learner_refusal(&trouble) => {}
             Some(Err(trouble)) => login_refused = Some(trouble),
             None => {}
         }
@@ -268,7 +283,7 @@ async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline)
             // The server authorises a linearizable read only after the quorum confirmed it (etcd server/etcdserver/
             // v3_server.go Range): a refusal for lack of permission proves that a quorum answered.
             TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => return served,
-            TroubleKind::ServerError if !trouble.detail.contains("not supported for learner") => {
+            TroubleKind::ServerError if !is_learner_refusal(&trouble) => {
                 last_refusal = Some(trouble.detail);
                 tokio::time::sleep(RETRY_AFTER.min(deadline.remaining())).await;
                 if !deadline.remaining().is_zero() {
