@@ -8,6 +8,17 @@ pub(crate) fn parse_settings(text: &str) -> BTreeMap<String, String> {
     list_settings(text).map(|(key, value)| redact_setting(&key, &value)).collect()
 }
 
+/// The same, but a space after the last port of a server line is kept: the server does not trim these lines, and cannot read that port.
+pub(crate) fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
+    let mut settings = parse_settings(text);
+    let lines: BTreeMap<String, String> =
+        parse_properties(text).filter(|(key, _)| key.starts_with("server.")).collect();
+    settings.extend(
+        lines.into_iter().filter(|(_, line)| line.trim_end().ends_with(|c: char| c.is_ascii_digit())),
+    );
+    settings
+}
+
 /// With secrets. The server trims what Java has read.
 pub(crate) fn list_settings(text: &str) -> impl Iterator<Item = (String, String)> {
     let trim = |text: String| text.trim_matches(|c| c <= ' ').to_owned();

@@ -8,6 +8,9 @@ pub(super) fn find_line_fault(key: &str, line: &str) -> Option<String> {
     if key.strip_prefix("server.")?.parse::<i64>().is_err() {
         return Some(format!("{key}: the id is not a number"));
     }
+    if line != line.trim_end() {
+        return Some(format!("{key}: a space follows its last port"));
+    }
     let mut parts = line.split(';');
     let servers: Vec<&str> = parts.next().unwrap_or_default().split('|').collect();
     let fault = servers.iter().find_map(|server| find_server_fault(server));

@@ -1,19 +1,19 @@
 //! The files that a server reads at its start: `zoo.cfg`, the dynamic file that it names, and `myid`.
 
 use crate::facts::ZookeeperStartFiles;
-use crate::format::zookeeper::settings::parse_settings;
+use crate::format::zookeeper::settings::parse_start_settings;
 use crate::offline::recognise::{Unrecognised, unexpected_content, unreadable_path};
 use crate::trust;
 use std::path::{Path, PathBuf};
 
 /// Reads the other files. `config` is the path of the `zoo.cfg` with this text.
 pub(crate) fn read_start_files(config: &Path, text: &str) -> ZookeeperStartFiles {
-    let file = parse_settings(text);
+    let file = parse_start_settings(text);
     let dynamic = file.get("dynamicConfigFile").and_then(|path| trust::read_properties(path).ok());
     let myid = file.get("dataDir").and_then(|dir| trust::read_text(Path::new(dir).join("myid")).ok());
     let next = PathBuf::from(format!("{}.dynamic.next", config.display()));
     ZookeeperStartFiles {
-        dynamic: dynamic.as_deref().map(parse_settings),
+        dynamic: dynamic.as_deref().map(parse_start_settings),
         myid: myid.map(|text| text.lines().next().unwrap_or_default().to_owned()),
         left_over: next.exists().then(|| next.display().to_string()),
         file,
@@ -52,7 +52,7 @@ impl ServerConfig {
 pub(crate) fn read_config_text(path: &Path) -> Option<String> {
     const TELLING_KEYS: [&str; 4] = ["tickTime", "clientPort", "initLimit", "secureClientPort"];
     let text = trust::read_properties(path).ok().filter(|text| !text.contains('\0'))?;
-    let settings = parse_settings(&text);
+    let settings = parse_start_settings(&text);
     // To Java, `dataDir: /x` in a YAML file is a property too.
     let is_zookeeper = TELLING_KEYS.iter().any(|key| settings.contains_key(*key))
         || text.lines().any(|line| line.split_once('=').is_some_and(|(key, _)| key.trim() == "dataDir"));
