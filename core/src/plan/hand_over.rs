@@ -10,22 +10,26 @@ use crate::quorum;
 use crate::transport::Deadline;
 
 impl LiveDriver {
+    /// A handover that fails costs only an election: the login may lack the right, or the successor may be slow.
     pub(super) async fn hand_over_before_stop(
         &self,
         member: &MemberRef,
         finished: &[MemberRef],
         consent: &Consent,
     ) -> Result<(), String> {
-        match (self.hand_over(member, finished, consent).await, self.backend().kind()) {
-            // etcd lets only root ask for it, and hands over by itself when it is stopped.
-            (Err(why), BackendKind::Etcd)
-                if why.contains("permission-denied") || why.contains("unauthenticated") =>
-            {
-                self.supervisor()?.notify(&format!("{why}; it does so when it stops"));
-                Ok(())
-            }
-            (result, BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul) => result,
+        let Err(why) = self.hand_over(member, finished, consent).await else { return Ok(()) };
+        if self.supervisor()?.is_interrupted() {
+            return Err(why);
         }
+        let others_can_elect = self
+            .wait_until(async || member.check_others_have_quorum(&self.observe_same_cluster().await?.common));
+        others_can_elect.await.map_err(|also| format!("{why}, and {also}"))?;
+        let then = match self.backend().kind() {
+            BackendKind::Etcd => "it does so when it stops",
+            BackendKind::Zookeeper | BackendKind::Consul => "writes wait for an election when it stops",
+        };
+        self.supervisor()?.notify(&format!("{why}; {then}"));
+        Ok(())
     }
 
     /// Does nothing if the member does not lead, has no successor, or if the system has no request for it. `finished`: members
