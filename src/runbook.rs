@@ -2,7 +2,7 @@
 //!
 //! A page is Markdown. The first line is its title, the first paragraph says when to use it. The words after the fence of
 //! a block say how its commands are run: `sh look` changes nothing and runs at once, `sh change` runs after a
-//! confirmation, and the commands of any other block are typed by hand. The user supplies the values of placeholders,
+//! confirmation, `sh step` is a change that the later ones need, and the commands of any other block are typed by hand. The user supplies the values of placeholders,
 //! such as `{cluster}`.
 
 /// One page.
@@ -64,8 +64,16 @@ pub enum BlockKind {
     Look,
     /// After a confirmation.
     Change,
+    /// The same, but the runbook ends if it is skipped.
+    Step,
     /// Not by quorate.
     ByHand,
+}
+
+impl BlockKind {
+    pub fn is_change(self) -> bool {
+        matches!(self, BlockKind::Change | BlockKind::Step)
+    }
 }
 
 /// One fenced block.
@@ -136,6 +144,7 @@ fn parse_block_kind(words: &str) -> BlockKind {
     match words.trim() {
         "sh look" => BlockKind::Look,
         "sh change" => BlockKind::Change,
+        "sh step" => BlockKind::Step,
         _ => BlockKind::ByHand,
     }
 }

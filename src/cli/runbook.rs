@@ -61,7 +61,7 @@ pub(super) struct ShowArgs {
     quorate runbook run etcd-stuck-quorum prod-etcd --dry-run\n  \
     quorate runbook run etcd-stuck-quorum prod-etcd\n  \
     quorate runbook run etcd-replace-member prod-etcd --set member=n3 \\\n    --set peer_url=https://10.0.0.3:2380\n\n\
-    Exit codes: 0 all commands ran · 4 no terminal to ask on · 64 usage or configuration · else the exit \
+    Exit codes: 0 all commands ran · 4 no terminal to ask on, or a necessary step was declined · 64 usage or configuration · else the exit \
     code of the change that failed")]
 pub(super) struct RunArgs {
     /// Name of the runbook, or of a check
@@ -241,27 +241,26 @@ impl Placeholders {
     }
 
     fn fill_with(&self, text: &str, written: impl Fn(&str) -> String) -> String {
-        let mut filled = text.to_owned();
-        for (name, value) in self.all_values() {
-            filled = filled.replace(&format!("{{{name}}}"), &written(value));
+        let values = self.all_values();
+        let mut parts = text.split('{');
+        let mut filled = parts.next().unwrap_or_default().to_owned();
+        // In one pass: a value can have braces itself.
+        for part in parts {
+            match part.split_once('}').and_then(|(name, rest)| Some((values.get(name)?, rest))) {
+                Some((value, rest)) => filled += &(written(value) + rest),
+                None => filled += &format!("{{{part}"),
+            }
         }
         filled
     }
 
     /// A command's words, filled in one by one, so that a value is never more than one word; or the name that is missing.
     fn fill_words(&self, command: &str) -> Result<Vec<String>, String> {
-        let words: Vec<String> = command.split_whitespace().map(|word| self.fill_argument(word)).collect();
-        let open = |word: &String| {
-            let (_, rest) = word.split_once('{')?;
-            rest.split_once('}').map(|(name, _)| name.to_owned())
-        };
-        match command
-            .split_whitespace()
-            .zip(&words)
-            .find_map(|(raw, word)| raw.contains('{').then(|| open(word))?)
-        {
-            Some(missing) => Err(missing),
-            None => Ok(words),
+        let values = self.all_values();
+        let mut names = command.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+        match names.find(|name| !values.contains_key(name)) {
+            Some(missing) => Err(missing.to_owned()),
+            None => Ok(command.split_whitespace().map(|word| self.fill_argument(word)).collect()),
         }
     }
 }
@@ -273,11 +272,19 @@ fn run_page(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
         return Err(Failure::usage(format!("the check {} has a runbook for each system", args.page))
             .hint(format!("name one: {}", names.join(", "))));
     };
+    let steps = page.blocks().into_iter().filter(|block| block.kind == BlockKind::Step && !args.dry_run);
+    let missing =
+        steps.flat_map(|block| block.commands).find_map(|command| args.values.fill_words(&command).err());
+    if let Some(missing) = missing.filter(|missing| missing != "cluster") {
+        let show = quote::command_line("quorate runbook show", &[page.name]);
+        return Err(Failure::usage(format!("{} needs --set {missing}=…", page.name))
+            .hint(format!("see what it is: `{show}`")));
+    }
     context.notify(page.title());
     for block in page.blocks() {
         for command in &block.commands {
             let code = run_command(&block, command, args, context)?;
-            if code != 0 && block.kind == BlockKind::Change {
+            if code != 0 && block.kind.is_change() {
                 context.notify(&format!("it ended with {code}: the runbook stops here"));
                 return Ok(code);
             }
@@ -314,11 +321,14 @@ fn run_command(
     if args.dry_run {
         return Ok(0);
     }
-    if block.kind == BlockKind::Change && !confirm_change(args, context)? {
+    if block.kind.is_change() && !confirm_change(args, context)? {
+        if block.kind == BlockKind::Step {
+            return Err(Failure::refused("this step was not confirmed, and the next ones need it"));
+        }
         context.notify("[skipped]");
         return Ok(0);
     }
-    if block.kind == BlockKind::Change && args.yes && !words.iter().any(|word| word == "--dry-run") {
+    if block.kind.is_change() && args.yes && !words.iter().any(|word| word == "--dry-run") {
         words.push("--yes".to_owned());
     }
     if let Some(config) = &context.options.config {
@@ -363,7 +373,9 @@ mod tests {
             ("other", "/backup/b.db"),
             ("backup_dir", "/backup"),
         ];
-        let set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+        let commands = "renew trust_both new_certificate trust_new add_certificate listen_https accept_tls use_tls require_tls";
+        let set = set.into_iter().chain(commands.split(' ').map(|name| (name, "sh /root/step.sh")));
+        let set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         Placeholders { cluster: Some("prod".into()), set }
     }
 
