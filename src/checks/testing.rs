@@ -198,6 +198,7 @@ fn etcd_member(id: &str, ids: &[String]) -> EtcdMember {
         ],
         environment: Observed::Known(BTreeMap::new()),
         memory: None,
+        peer_files: None,
         raft_state: Some(if id == "1" { "StateLeader" } else { "StateFollower" }.into()),
         progress: if id == "1" { progress } else { Default::default() },
         fd_limit: Some(65536),

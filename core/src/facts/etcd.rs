@@ -277,6 +277,9 @@ pub struct EtcdVars {
     /// Of a member on this machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<ProcessMemory>,
+    /// Of a server on this machine that verifies its peers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer_files: Option<crate::facts::PeerFiles>,
     /// Raft's state on this member: `StateLeader`, `StateFollower`, `StateCandidate`, …
     pub raft_state: Option<String>,
     /// Progress of every member as the leader tracks it, by hex id; empty on followers.

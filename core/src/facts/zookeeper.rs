@@ -103,6 +103,9 @@ pub struct ZookeeperLocalFacts {
     pub start: ZookeeperStartFiles,
     /// Key stores that are PEM files, by the prefix of their settings: `ssl` for clients, `ssl.quorum`.
     pub stores: BTreeMap<String, ZookeeperKeyStore>,
+    /// Of a server on this machine that verifies its peers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer_files: Option<crate::facts::PeerFiles>,
     /// Its snapshots and logs, read completely; `None` where that was not asked for (`--deep`).
     pub files: Option<Observed<Box<ZookeeperFiles>>>,
 }

@@ -1,12 +1,17 @@
 //! Environment variables of etcd members on this machine. A member publishes its arguments, but not its environment, which
 //! can set everything too.
 
-use crate::facts::{BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed, ProcessMemory};
+use crate::facts::{
+    BackendKind, EtcdMember, EtcdVars, Facts, NativeFacts, Observed, PeerFiles, ProcessMemory,
+};
 use crate::host::local::{list_stats, read_process};
 use crate::host::{Process, ProcessStat};
+use crate::listener::peer_files::read_pem_files;
 use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
 use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
 
 const PREFIX: &str = "ETCD_";
@@ -26,7 +31,7 @@ pub struct LocalEnvironments {
     found: BTreeMap<(Option<u64>, Vec<String>), FoundProcess>,
 }
 
-type FoundProcess = (Observed<BTreeMap<String, String>>, Option<ProcessMemory>);
+type FoundProcess = (Observed<BTreeMap<String, String>>, Option<ProcessMemory>, Option<PeerFiles>);
 
 #[derive(Default)]
 struct ProcessList {
@@ -58,7 +63,7 @@ impl LocalEnvironments {
             let Observed::Known(vars) = &mut member.vars else { continue };
             let key = (started.map(f64::to_bits), vars.cmdline.clone());
             let found = self.found.entry(key).or_insert_with(|| self.list.read_server(vars, started));
-            (vars.environment, vars.memory) = found.clone();
+            (vars.environment, vars.memory, vars.peer_files) = found.clone();
         }
     }
 }
@@ -68,10 +73,30 @@ impl ProcessList {
         let candidates = self.stats.iter().filter(|(_, stat)| is_same_start(started, stat.start_ticks));
         let candidates: Vec<Process> =
             candidates.filter_map(|(pid, _)| read_process(*pid, &[PREFIX])).collect();
-        let memory = find_process(vars, started, &candidates)
-            .and_then(|process| super::memory::read_memory(process.id.pid));
-        (find_environment(vars, started, &candidates), memory)
+        let process = find_process(vars, started, &candidates);
+        let memory = process.and_then(|process| super::memory::read_memory(process.id.pid));
+        let vars = EtcdVars { environment: find_environment(vars, started, &candidates), ..vars.clone() };
+        let peer_files = process.and_then(|process| read_peer_files(&vars, process));
+        (vars.environment, memory, peer_files)
     }
+}
+
+/// In a container, the paths of a server lead to its own files only through its process.
+fn read_peer_files(vars: &EtcdVars, process: &Process) -> Option<PeerFiles> {
+    let root = PathBuf::from(format!("/proc/{}/root", process.id.pid));
+    let identify = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.dev(), found.ino()));
+    let mounts = |pid: &str| std::fs::read_link(format!("/proc/{pid}/ns/mnt")).ok();
+    let is_contained = identify(&root)? != identify(Path::new("/"))?
+        || mounts("self") != mounts(&process.id.pid.to_string());
+    let find = |flag: &str| {
+        let path = process
+            .cwd
+            .as_deref()
+            .unwrap_or(Path::new("/"))
+            .join(vars.flag_value(flag).filter(|path| !path.is_empty())?);
+        Some(if is_contained { root.join(path.strip_prefix("/").ok()?) } else { path })
+    };
+    Some(read_pem_files(find("peer-cert-file")?, find("peer-key-file"), find("peer-trusted-ca-file")?))
 }
 
 /// `btime 1795600000`.

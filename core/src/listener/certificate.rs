@@ -1,6 +1,6 @@
 //! DER to [`Certificate`]. Pure and total: whatever a server presents, this returns.
 
-use crate::facts::Certificate;
+use crate::facts::{Authority, Certificate};
 use crate::value::format_hex;
 use jiff::Timestamp;
 use std::net::IpAddr;
@@ -39,6 +39,19 @@ pub fn parse_certificate(der: &[u8]) -> Result<Certificate, String> {
         server_auth: allows(|usage| usage.server_auth),
         client_auth: allows(|usage| usage.client_auth),
         fingerprint: sha256_hex(der),
+    })
+}
+
+pub(crate) fn parse_authority(der: &[u8]) -> Option<Authority> {
+    let (_, x509) = X509Certificate::from_der(der).ok()?;
+    let key = x509.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+        ParsedExtension::SubjectKeyIdentifier(id) => Some(format_hex(id.0)),
+        _ => None,
+    });
+    Some(Authority {
+        subject: x509.subject().to_string(),
+        key,
+        not_before: to_timestamp(x509.validity().not_before.timestamp()),
     })
 }
 

@@ -74,7 +74,7 @@ pub fn read_plain_pem(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFil
 }
 
 /// Gets what errors call a file, and its name.
-type ReadFile<'a> = dyn Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError> + 'a;
+pub(crate) type ReadFile<'a> = dyn Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError> + 'a;
 
 pub(crate) struct TlsReader<'a> {
     pub(crate) files: &'a TlsFiles,
@@ -83,7 +83,7 @@ pub(crate) struct TlsReader<'a> {
 
 impl TlsReader<'_> {
     /// A directory counts with each file in it that holds certificates, as in `CONSUL_CAPATH`.
-    pub(super) fn read_roots(&self, path: &Path) -> Result<RootCertStore, TlsFileError> {
+    fn read_ca_file(&self, path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
         let contents = match self.files.in_memory.get(path).is_none().then(|| std::fs::read_dir(path)) {
             Some(Ok(entries)) => {
                 let files = entries.flatten().map(|entry| entry.path()).filter(|file| file.is_file());
@@ -93,14 +93,31 @@ impl TlsReader<'_> {
             }
             Some(Err(_)) | None => self.decode(CA_FILE, path, false)?,
         };
+        require_certificates(CA_FILE, path, contents)
+    }
+
+    pub(crate) fn read_authorities(&self) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
+        self.files.ca.as_ref().map_or(Ok(Vec::new()), |ca| self.read_ca_file(ca))
+    }
+
+    /// The certificates in `cert`, in the order of its key's chain if that can be read.
+    pub(crate) fn read_chain(&self) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
+        if let Ok(Some(identity)) = self.read_identity() {
+            return Ok(identity.cert);
+        }
+        let Some(cert) = &self.files.cert else { return Ok(Vec::new()) };
+        require_certificates(CLIENT_CERTIFICATE, cert, self.decode(CLIENT_CERTIFICATE, cert, false)?)
+    }
+
+    pub(super) fn read_roots(&self, path: &Path) -> Result<RootCertStore, TlsFileError> {
         let mut store = RootCertStore::empty();
-        match store.add_parsable_certificates(require_certificates(CA_FILE, path, contents)?) {
+        match store.add_parsable_certificates(self.read_ca_file(path)?) {
             (0, _) => Err(wrong_content(CA_FILE, path, "usable certificate", Some("is damaged".into()))),
             _ => Ok(store),
         }
     }
 
-    pub(super) fn read_identity(&self) -> Result<Option<CertifiedKey>, TlsFileError> {
+    pub(crate) fn read_identity(&self) -> Result<Option<CertifiedKey>, TlsFileError> {
         let Some(cert) = &self.files.cert else {
             let half = TlsFileError::HalfAPair { given: "key", missing: "cert" };
             return self.files.key.as_ref().map_or(Ok(None), |_| Err(half));
@@ -133,18 +150,7 @@ impl TlsReader<'_> {
 
     /// The certificate of the key in `cert`.
     pub(crate) fn read_leaf(&self) -> Option<CertificateDer<'static>> {
-        let first = || {
-            self.decode(CLIENT_CERTIFICATE, self.files.cert.as_ref()?, false)
-                .ok()?
-                .certificates
-                .into_iter()
-                .next()
-        };
-        self.read_identity()
-            .ok()
-            .flatten()
-            .and_then(|identity| identity.cert.into_iter().next())
-            .or_else(first)
+        self.read_chain().ok()?.into_iter().next()
     }
 
     fn read_file(&self, what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {

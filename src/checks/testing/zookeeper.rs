@@ -69,6 +69,7 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
             forming: None,
             relayed_leader: None,
             workload: None,
+            own_runs: Vec::new(),
             drills: None,
             baseline: None,
             unlisted: Vec::new(),
@@ -224,6 +225,7 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
         answers_any_word: Observed::Known(false),
         snapshot: Observed::Known(ZookeeperSnapshot { zxid: 1 << 32, age_seconds: Some(3600.0) }),
         here: Observed::Known(ZookeeperLocalFacts {
+            peer_files: None,
             directories: [("dataDir", "/var/lib/zk", 1), ("dataLogDir", "/txn/zk", 2)]
                 .map(|(key, path, device)| ZookeeperDirectory {
                     key: key.into(),

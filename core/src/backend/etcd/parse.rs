@@ -248,6 +248,7 @@ pub(super) fn parse_vars(body: &[u8]) -> Result<EtcdVars, Trouble> {
             .map(|(id, p)| (id, RaftProgress { matched: p.matched, next: p.next, state: p.state }))
             .collect(),
         memory: None,
+        peer_files: None,
         fd_limit: answer.file_descriptor_limit,
         member_id,
     })

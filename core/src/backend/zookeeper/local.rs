@@ -6,12 +6,12 @@ use super::parse::{self, SERVER_CLASSES};
 use crate::backend::ObserveOptions;
 use crate::backend::exposure::is_world_readable;
 use crate::facts::{
-    DataDir, Observed, ZookeeperConfig, ZookeeperDirectory, ZookeeperFiles, ZookeeperKeyStore,
+    DataDir, Observed, PeerFiles, ZookeeperConfig, ZookeeperDirectory, ZookeeperFiles, ZookeeperKeyStore,
     ZookeeperLocalFacts, ZookeeperSnapshot,
 };
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec, Process};
-use crate::listener::certificate;
+use crate::listener::{certificate, peer_files};
 use crate::target::DeclaredMember;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
@@ -217,6 +217,7 @@ impl ServerProcess {
                 swapped_bytes: read_swapped_bytes(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
                 stores: read_key_stores(&settings, &self.text, now),
+                peer_files: read_quorum_stores(&settings, &self.text),
                 files: None,
             }),
             file: Observed::Known(settings),
@@ -302,6 +303,35 @@ fn read_key_stores(settings: &Settings, text: &str, now: Timestamp) -> BTreeMap<
         ))
     };
     ["ssl", "ssl.quorum"].into_iter().filter_map(store).collect()
+}
+
+/// Each store has its own password, in the `zoo.cfg` or in a file.
+fn read_quorum_stores(settings: &Settings, text: &str) -> Option<PeerFiles> {
+    settings.get("sslQuorum").filter(|is_on| is_on.eq_ignore_ascii_case("true"))?;
+    let find = |store: &str, key: &str| settings.get(&format!("ssl.quorum.{store}.{key}")).map(PathBuf::from);
+    let read = |what, path: &Path| {
+        if !path.as_os_str().is_empty() {
+            return peer_files::read_named_file(what, path);
+        }
+        let key = format!(
+            "ssl.quorum.{}.password",
+            if what == KEY_STORE_PASSWORD { "keyStore" } else { "trustStore" }
+        );
+        Ok(parse::list_settings(text)
+            .filter(|(name, _)| *name == key)
+            .last()
+            .unwrap_or_default()
+            .1
+            .into_bytes())
+    };
+    let files = TlsFiles {
+        cert: Some(find("keyStore", "location")?),
+        ca: Some(find("trustStore", "location")?),
+        keystore_password: Some(find("keyStore", "passwordPath").unwrap_or_default()),
+        truststore_password: Some(find("trustStore", "passwordPath").unwrap_or_default()),
+        ..TlsFiles::default()
+    };
+    Some(peer_files::read_peer_files(&files, &read))
 }
 
 fn read_directories(settings: &Settings) -> Vec<ZookeeperDirectory> {

@@ -105,6 +105,9 @@ pub struct ConsulConfigFiles {
     /// Files with secrets that every user of the machine can read: private keys, and settings with keys or tokens.
     pub exposed: Vec<String>,
     pub pairs: Vec<TlsKeyPair>,
+    /// Of a server on this machine that verifies its peers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer_files: Option<crate::facts::PeerFiles>,
 }
 
 /// A certificate and the key that is used with it.

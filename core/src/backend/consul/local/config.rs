@@ -1,12 +1,13 @@
 //! The config files of a running server, found by its command line.
 
 use crate::backend::exposure::is_world_readable;
-use crate::facts::{Observed, TlsKeyPair};
+use crate::facts::{Observed, PeerFiles, TlsKeyPair};
 use crate::format::consul::parse_settings;
 use crate::host::local::LocalHost;
 use crate::host::trusted::{self, ServerData};
 use crate::host::{HostError, Process};
 use crate::listener::certificate;
+use crate::listener::peer_files::read_pem_files;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::tls::{TlsFileError, TlsMaterial};
@@ -128,16 +129,25 @@ impl ServerProcess {
         files.chain(self.secret_flags.iter().cloned()).collect()
     }
 
-    /// Certificates with their keys. `tls.defaults` applies to every part of `tls`; before 1.12 the settings had no part.
+    /// `tls.defaults` applies to every part of `tls`; before 1.12 the settings had no part.
+    fn find_tls_setting(&self, part: &str, name: &str) -> Option<&String> {
+        let keys = [format!("tls.{part}.{name}"), format!("tls.defaults.{name}"), name.to_owned()];
+        keys.iter().find_map(|key| self.settings.get(key)).filter(|value| !value.is_empty())
+    }
+
+    pub(super) fn peer_files(&self) -> Option<PeerFiles> {
+        let find = |name: &str| self.find_tls_setting("internal_rpc", name);
+        let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
+        verifies.into_iter().flatten().find(|value| *value == "true")?;
+        Some(read_pem_files(find("cert_file")?.into(), None, find("ca_file").or(find("ca_path"))?.into()))
+    }
+
+    /// Certificates with their keys.
     pub(super) fn tls_pairs(&self, now: Timestamp) -> Vec<TlsKeyPair> {
-        let find_setting = |part: &str, name: &str| {
-            let keys = [format!("tls.{part}.{name}"), format!("tls.defaults.{name}"), name.to_owned()];
-            keys.iter().find_map(|key| self.settings.get(key)).filter(|path| !path.is_empty())
-        };
         let mut pairs: Vec<TlsKeyPair> = Vec::new();
         for part in ["internal_rpc", "https", "grpc"] {
-            let Some(cert) = find_setting(part, "cert_file") else { continue };
-            let Some(key) = find_setting(part, "key_file") else { continue };
+            let Some(cert) = self.find_tls_setting(part, "cert_file") else { continue };
+            let Some(key) = self.find_tls_setting(part, "key_file") else { continue };
             match pairs.iter_mut().find(|pair| pair.cert_file == *cert && pair.key_file == *key) {
                 Some(pair) => pair.of = format!("{}, {part}", pair.of),
                 None => pairs.push(read_tls_pair(part, cert, key, now)),

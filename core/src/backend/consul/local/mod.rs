@@ -169,7 +169,11 @@ fn parse_total_memory(text: &str) -> Option<u64> {
 
 impl ServerProcess {
     fn config_files(&self, now: Timestamp) -> ConsulConfigFiles {
-        ConsulConfigFiles { exposed: self.exposed_files(), pairs: self.tls_pairs(now) }
+        ConsulConfigFiles {
+            exposed: self.exposed_files(),
+            pairs: self.tls_pairs(now),
+            peer_files: self.peer_files(),
+        }
     }
 }
 
