@@ -33,6 +33,7 @@ pages![
     "etcd-nospace",
     "slow-disk",
     "expired-certificates",
+    "change-ca",
     "etcd-old-snapshot",
     "baseline-changed",
     "recovery-drill",

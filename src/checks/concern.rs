@@ -24,6 +24,7 @@ const EXCEPTIONS: &[(&str, Concern)] = &[
     ("ephemeral-data", Concern::Data),
     ("four-letter-words", Concern::Hardening),
     ("mesh-ca", Concern::Availability),
+    ("peer-trust", Concern::Availability),
     ("raft-snapshots", Concern::Data),
     ("revision-divergence", Concern::Data),
     ("server-snapshots", Concern::Data),

@@ -99,7 +99,8 @@ fn a_run_that_judges_nothing_is_unknown_and_says_why() {
 }
 
 /// Checks in runbooks that need something of this machine or of the config file: they say what.
-const NEED_PREPARATION: [&str; 7] = [
+const NEED_PREPARATION: [&str; 8] = [
+    "peer-trust",
     "disk-space",
     "snapshot-age",
     "recovery-point",

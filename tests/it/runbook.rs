@@ -141,6 +141,12 @@ fn pages_are_listed_shown_and_filled_in() {
     let dry = home.run(&["runbook", "run", "etcd-replace-member", "prod", "--dry-run"]).exits(0);
     let dry = dry.says(&["[look]", "quorate member list prod", "[by hand]", "give --set member=…"]);
     assert!(dry.stdout.is_empty(), "nothing is run: {}", dry.stdout);
+    home.run(&["runbook", "run", "change-ca", "prod", "--yes", "--set", "trust_both=true"])
+        .exits(64)
+        .says(&["needs --set new_certificate="]);
+    home.run(&["runbook", "run", "change-ca", "prod", "--dry-run", "--set", "trust_both=cp ${A} {cluster}"])
+        .exits(0)
+        .says(&["[change] 3. Trust both CAs: quorate restart prod --run 'cp ${A} {cluster}'"]);
     let evil = ["runbook", "run", "etcd-replace-member", "--set", "member=x --yes", "prod", "--dry-run"];
     home.run(&evil).exits(0).says(&["quorate member replace prod 'x --yes'"]);
 }

@@ -13,6 +13,7 @@ mod listeners;
 mod mesh_ca;
 mod peer_cert_auth;
 mod peer_tls;
+mod peer_trust;
 mod peer_verification;
 mod quorum_ports;
 mod shared_ca;
@@ -38,5 +39,6 @@ pub(super) const CHECKS: &[&Check] = &[
     &mesh_ca::CHECK,
     &hostname_verification::CHECK,
     &tls_files::CHECK,
+    &peer_trust::CHECK,
     &quorum_ports::CHECK,
 ];

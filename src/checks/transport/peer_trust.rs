@@ -1,0 +1,146 @@
+use crate::facts::{
+    Authority, Certificate, CommonFacts, ConsulFacts, EtcdFacts, ListenerKind, Member, PeerFiles,
+    ZookeeperFacts,
+};
+use crate::finding::{Check, Family, Gap, Hazard, Outcome, Problem, Rule, Severity};
+use crate::policy::Policy;
+
+const REMEDY: &str = "Do not restart it yet. Put the old files back, or change the CA in three rolling restarts: trust both CAs, use the \
+                      new certificates, drop the old CA.";
+
+pub(super) const CHECK: Check = Check {
+    slug: "peer-trust",
+    family: Family::Transport,
+    question: "Will the members accept each other with the certificates that are on disk now?",
+    why: "Connections between members last for weeks, so a certificate that a peer does not trust does no harm at first. It shows when \
+          a member restarts, and cannot connect again.",
+    runbook: Some("change-ca"),
+    thresholds: &[],
+    sources: &[
+        "the certificate and CA files that the settings of the servers on this machine name",
+        "etcd client/pkg/transport/listener.go: certificates are read for each connection, the CA file only at the start",
+    ],
+    rules: &[
+        Rule::Etcd { judge: judge_etcd, remedy: REMEDY },
+        Rule::Zookeeper { judge: judge_zookeeper, remedy: REMEDY },
+        Rule::Consul { judge: judge_consul, remedy: REMEDY },
+    ],
+};
+
+/// A member that answers.
+struct Peer<'a> {
+    member: &'a Member,
+    files: Option<&'a PeerFiles>,
+    /// In seconds since 1970, if the server reads its CA file only when it starts.
+    trust_read_at: Option<f64>,
+}
+
+fn judge_etcd(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let peers = etcd.members_with_status(facts).map(|(member, native, _)| Peer {
+        member,
+        files: native.vars.known().and_then(|vars| vars.peer_files.as_ref()),
+        trust_read_at: native.metrics.known().and_then(|metrics| metrics.process_start_seconds),
+    });
+    judge_peers(&peers.collect::<Vec<_>>())
+}
+
+fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let peers = zookeeper.responding_members().filter_map(|native| {
+        let files = native.here.known().and_then(|here| here.peer_files.as_ref());
+        Some(Peer { member: facts.find_member(&native.id)?, files, trust_read_at: None })
+    });
+    judge_peers(&peers.collect::<Vec<_>>())
+}
+
+fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+    let peers = consul.responding_members(facts).map(|(member, native)| {
+        let files = native.here.known().and_then(|here| here.config.known()?.peer_files.as_ref());
+        Peer { member, files, trust_read_at: None }
+    });
+    judge_peers(&peers.collect::<Vec<_>>())
+}
+
+fn judge_peers(peers: &[Peer<'_>]) -> Outcome {
+    let local: Vec<(&Peer<'_>, &PeerFiles)> =
+        peers.iter().filter_map(|peer| Some((peer, peer.files?))).collect();
+    if local.is_empty() {
+        return Outcome::NotApplicable("no server on this machine verifies its peers by a CA file".into());
+    }
+    let (mut problems, mut gaps) = (Vec::new(), Vec::new());
+    for (own, files) in &local {
+        let others: Vec<&Peer<'_>> = peers.iter().filter(|peer| peer.member.id != own.member.id).collect();
+        match (judge_files(files, &others), files.chain.reason().or(files.authorities.reason())) {
+            (Some(problem), _) => {
+                problems.push(problem.on_member(own.member.label()).with_hazards([Hazard::Restart]))
+            }
+            (None, Some(why)) => gaps.push(Gap::new(
+                Some(own.member.label()),
+                format!("its TLS files: {why}"),
+                Severity::Warning,
+            )),
+            (None, None) => {}
+        }
+    }
+    match problems.is_empty() && gaps.is_empty() {
+        true => Outcome::Clear(vec![("members", local.len().into())]),
+        false => Outcome::Judged { problems, gaps },
+    }
+}
+
+fn judge_files(files: &PeerFiles, others: &[&Peer<'_>]) -> Option<Problem> {
+    let problem = |message| Problem::new(Severity::Warning, message);
+    if let Some(why) = &files.unfit {
+        let problem =
+            problem("it cannot start with its TLS files for peers: {why}").with_value("why", why.as_str());
+        return Some(problem.with_remedy("Do not restart it yet. Put the right files in place."));
+    }
+    let (chain, own_trust) = (files.chain.known()?, files.authorities.known()?);
+    let issuer = chain.last()?.issuer.as_str();
+    for other in others {
+        // Members nearly always have the same CA file, so that of this member stands in for one that cannot be read from here.
+        let read = other.files.and_then(|files| Some((files.ca_file.as_str(), files.authorities.known()?)));
+        let (ca_file, trust) = read.unwrap_or((&files.ca_file, own_trust));
+        let found = match find_signers(trust, chain).as_slice() {
+            [] => problem(
+                "its certificate {file} is from {issuer}, which is not in {ca_file}: {peer} will refuse it after a restart",
+            ),
+            signers
+                if other.trust_read_at.is_some_and(|at| {
+                    signers.iter().all(|ca| ca.not_before.as_second() as f64 > at + 1.0)
+                }) =>
+            {
+                problem(
+                    "its certificate {file} is from {issuer}, which is newer than the start of {peer}: that member has not read it yet",
+                )
+            }
+            _ => match other.find_chain().filter(|theirs| find_signers(own_trust, theirs).is_empty()) {
+                Some(theirs) => {
+                    let problem = problem(
+                        "its CA file {ca_file} lacks {issuer}: after a restart it will refuse {peer}",
+                    );
+                    let problem = problem
+                        .with_value("ca_file", files.ca_file.as_str())
+                        .with_value("peer", other.member.label());
+                    return Some(problem.with_value("issuer", theirs.last()?.issuer.as_str()));
+                }
+                None => continue,
+            },
+        };
+        let found = found.with_value("file", files.cert_file.as_str()).with_value("issuer", issuer);
+        return Some(found.with_value("ca_file", ca_file).with_value("peer", other.member.label()));
+    }
+    None
+}
+
+fn find_signers<'a>(trust: &'a [Authority], chain: &[Certificate]) -> Vec<&'a Authority> {
+    trust.iter().filter(|authority| authority.has_signed(chain)).collect()
+}
+
+impl Peer<'_> {
+    /// What it presents to its peers now, else what it has on disk.
+    fn find_chain(&self) -> Option<&[Certificate]> {
+        let listeners = self.member.listeners.iter().filter(|listener| listener.kind == ListenerKind::Peer);
+        let chains = listeners.map(|listener| &listener.chain).chain(self.files.map(|files| &files.chain));
+        chains.filter_map(|chain| chain.known()).find(|chain| !chain.is_empty()).map(Vec::as_slice)
+    }
+}
