@@ -33,6 +33,7 @@ pages![
     "etcd-nospace",
     "slow-disk",
     "expired-certificates",
+    "all-certificates-expired",
     "change-ca",
     "etcd-old-snapshot",
     "baseline-changed",

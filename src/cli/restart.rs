@@ -59,6 +59,12 @@ pub(super) struct RestartArgs {
     /// Use it if --run corrects their cause. The quorum is checked regardless.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…", value_parser = parse_check, hide_short_help = true)]
     skip: Vec<String>,
+    /// Restart a cluster that has no quorum
+    ///
+    /// For a fault of all members that --run corrects, such as expired certificates. Every member must have its data. None is
+    /// waited for until a majority has restarted.
+    #[arg(long, requires = "run", conflicts_with_all = ["members", "skip"], hide_short_help = true)]
+    without_quorum: bool,
     /// How long the command may take on one machine
     #[arg(long, default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     run_timeout: Duration,
@@ -85,6 +91,7 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
         command: args.run.clone(),
         command_timeout: args.run_timeout,
         skipped: args.skip.clone(),
+        is_without_quorum: args.without_quorum,
     };
     let limits = args.machines.timeouts(args.how.timeout);
     let run = UpkeepRun::begin(&subject, Purpose::Restart, args.how.is_dry_run(), limits, context)?;
@@ -109,9 +116,8 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
         None => plan_on_machines(args, &options, &members, &subject, &run, context)?,
     };
     // A run that cannot restart its last member is not begun. One that is down changes the answers when it is back.
-    for member in
-        members.iter().take(if members.iter().all(|member| member.reachable) { usize::MAX } else { 1 })
-    {
+    let gated = if members.iter().all(|member| member.reachable) { usize::MAX } else { 1 };
+    for member in members.iter().take(gated).filter(|_| !args.without_quorum) {
         check_gate(&member.label(), &subject, &run, &options)?;
     }
     let name = &subject.target.name;
@@ -138,7 +144,7 @@ fn plan_on_machines(
     let hosts = || Hosts::new(args.machines.host_timeout);
     let sites = block_on(async { find_sites(&subject.target, &names, &hosts(), FileReading::None).await })?;
     let plan = plan_restart(&run.upkeep, options, &sites).map_err(|refusal| run.refuse(&refusal))?;
-    if args.run.is_some() && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
+    if args.run.is_some() && !args.without_quorum && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
         let needs_gate = |member: &&&Member| {
             member.version.known().is_some_and(|v| version_numbers(v).starts_with(&[3, 5]))
         };

@@ -1,5 +1,7 @@
 //! Restarting members one at a time, with a command of the user while each is stopped.
 
+mod without_quorum;
+
 use super::{Upkeep, join_names, state_skipped};
 use crate::backend::upkeep_mark::MARK_KEY;
 use crate::facts::{BackendKind, Member, Observed};
@@ -26,6 +28,8 @@ pub struct RestartOptions {
     pub command_timeout: Duration,
     /// Checks whose findings do not forbid a restart.
     pub skipped: Vec<String>,
+    /// The cluster has no quorum, and gets one only when a majority has restarted.
+    pub is_without_quorum: bool,
 }
 
 /// The members in the order of their turns. Those that are down come first: each adds to the margin of the others.
@@ -33,6 +37,9 @@ pub fn choose_members<'a>(
     upkeep: &'a Upkeep<'_>,
     options: &RestartOptions,
 ) -> Result<Vec<&'a Member>, Refusal> {
+    if options.is_without_quorum {
+        return without_quorum::choose_members(upkeep);
+    }
     upkeep.require_quorum()?;
     let mut members = upkeep.order_members();
     members.sort_by_key(|member| upkeep.is_serving(member));
@@ -68,8 +75,10 @@ pub fn plan_restart(
     // A member that is not restarted can lead too.
     let stays = |other: &&MemberRef| members.iter().all(|member| member.label() != other.name);
     list.finished = list.serving.iter().filter(stays).cloned().collect();
-    for (member, site) in &turns {
-        list.restart_member(member, site);
+    if options.is_without_quorum {
+        list.restart_without_quorum(&turns)?;
+    } else {
+        turns.iter().for_each(|(member, site)| list.restart_member(member, site));
     }
     Ok(finish_plan(upkeep, options, &members, list.steps).with_hash())
 }
@@ -144,8 +153,14 @@ fn list_notes(upkeep: &Upkeep<'_>, options: &RestartOptions) -> Vec<String> {
             "The leader hands over first from Consul 1.15 on; before, writes wait for an election."
         }
     };
-    notes.push(format!("The next member stops only when the last one has caught up. {leader}"));
-    notes.push(format!("Meanwhile the key {MARK_KEY} tells `quorate serve` that a restart runs."));
+    if options.is_without_quorum {
+        notes.push("No member is waited for until a majority has restarted. No data is changed.".to_owned());
+    } else {
+        notes.push(format!("The next member stops only when the last one has caught up. {leader}"));
+        notes.push(format!(
+            "Meanwhile the key {MARK_KEY} tells `quorate serve` and other operators that a restart runs."
+        ));
+    }
     notes.extend(
         options
             .command
@@ -172,6 +187,7 @@ impl RestartSteps<'_> {
             self.run_command(&member, site, line);
         }
         self.start_member(&member, site);
+        self.await_member(&member, site);
         if !self.serving.contains(&member) {
             self.serving.push(member.clone());
         }
@@ -228,7 +244,8 @@ impl RestartSteps<'_> {
             step.why = "If it fails or is interrupted, the member stays stopped, and `recover resume` runs it again.".into();
             // Without the others, this member is needed sooner than the command may end.
             let members = self.serving.iter().filter(|other| *other != member).cloned().collect();
-            step.pre = vec![site.stopped_condition(), MembersServe { members }.into()];
+            step.pre = vec![site.stopped_condition()];
+            step.pre.extend((!self.options.is_without_quorum).then(|| MembersServe { members }.into()));
             step.undo = Undo::NotNeeded("what the command has changed stays".into());
         });
     }
@@ -241,6 +258,10 @@ impl RestartSteps<'_> {
             step.settle_s = site.start_limit(START_TIMEOUT_S);
             step.effect = vec![site.running_condition()];
         });
+    }
+
+    fn await_member(&mut self, member: &MemberRef, site: &Site) {
+        let name = &member.name;
         let wait = AwaitMember { member: member.clone(), started: site.start_service() };
         self.steps.add(&format!("wait-{name}"), Phase::Upkeep, &site.host, wait, |step| {
             step.what = format!("Wait until {name} has caught up");
