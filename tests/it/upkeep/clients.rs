@@ -77,6 +77,12 @@ impl Clients {
     /// Fails unless the cluster takes writes, has all that it acknowledged, and still has the lease.
     #[track_caller]
     pub(crate) fn verify(self) {
+        assert!(self.verify_writes(), "the lease has expired");
+    }
+
+    /// For a cluster that had no quorum for a while. Returns whether it still has the lease.
+    #[track_caller]
+    pub(crate) fn verify_writes(self) -> bool {
         self.wait_for_writes();
         self.stop.store(true, Ordering::SeqCst);
         let (found, is_held) = self.thread.join().expect("the clients end");
@@ -86,7 +92,7 @@ impl Clients {
             Vec::<&String>::new(),
             "acknowledged and lost"
         );
-        assert!(is_held, "the lease has expired");
+        is_held
     }
 }
 

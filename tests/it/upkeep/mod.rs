@@ -1,6 +1,7 @@
 //! `defrag`, `restart`, and changes of members on their machines, while clients write and hold a lease.
 
 pub(crate) mod clients;
+mod certificates;
 mod defrag;
 mod members;
 mod nospace;
