@@ -30,6 +30,9 @@ pub struct ServerContainer {
     pub storage: Observed<DataStorage>,
     /// When the claim with its data was created.
     pub volume_created_at: Option<Timestamp>,
+    /// Of a pod: whether Services send clients to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_ready: Option<bool>,
 }
 
 /// Where a server has its data; the least durable kind comes first.

@@ -7,6 +7,7 @@ mod ephemeral_data;
 mod liveness_probe;
 mod node_spread;
 mod pod_order;
+mod ready_pods;
 pub(super) mod remedies;
 mod stop_hook;
 #[cfg(test)]
@@ -17,6 +18,7 @@ use crate::finding::{Check, Outcome};
 
 pub(super) const CHECKS: &[&Check] = &[
     &empty_members::CHECK,
+    &ready_pods::CHECK,
     &ephemeral_data::CHECK,
     &claim_retention::CHECK,
     &node_spread::CHECK,

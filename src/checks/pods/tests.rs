@@ -20,6 +20,7 @@ fn in_pods(
         node: Some(format!("node{at}")),
         storage: Observed::Known(DataStorage::Durable),
         volume_created_at: ago(hours),
+        is_ready: Some(true),
         ..ServerContainer::default()
     };
     let mut containers: Vec<ServerContainer> = claim_hours.into_iter().enumerate().map(pod).collect();
@@ -80,6 +81,16 @@ fn each_fault_of_the_spec_has_its_check() {
         &[Warning],
     );
     assert_problems(&pod_order::CHECK, &with(|set, _| set.is_ordered = true), &[Warning]);
+}
+
+#[test]
+fn a_quorum_without_a_ready_pod_is_critical() {
+    let ready = |count: usize| {
+        with(|_, pods| pods.iter_mut().enumerate().for_each(|(at, pod)| pod.is_ready = Some(at < count)))
+    };
+    assert_problems(&ready_pods::CHECK, &ready(0), &[Critical]);
+    assert_problems(&ready_pods::CHECK, &ready(1), &[]);
+    assert_problems(&ready_pods::CHECK, &ready(0).stop_member("n2").stop_member("n3").without_leader(), &[]);
 }
 
 #[test]

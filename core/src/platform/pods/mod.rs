@@ -134,6 +134,7 @@ impl StatefulSetPods {
             node: node.map(str::to_owned),
             zone,
             storage,
+            is_ready: Some(pod.takes_clients()),
             volume_created_at: claim.and_then(stateful_set::read_creation),
         }
     }

@@ -138,6 +138,11 @@ impl MemberPod {
         find_condition(&self.object, "Ready").is_some_and(|ready| ready["status"] == "True")
     }
 
+    /// A pod that is being deleted is still ready for a while, but has left its Services.
+    pub(super) fn takes_clients(&self) -> bool {
+        self.exists && self.is_ready() && self.object["metadata"]["deletionTimestamp"].is_null()
+    }
+
     pub(super) fn read_activity(&self, container: &str) -> ServerActivity {
         match self.find_status(container)["state"]["running"].is_object() {
             true => ServerActivity::Running,
