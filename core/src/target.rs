@@ -86,13 +86,14 @@ pub trait Platform: Debug + Send + Sync {
     async fn check_restart(&self, container: &str, deadline: Deadline) -> Result<(), String>;
 
     /// Ends this instance, and lets a new one start with the same volumes. It may return sooner. Another instance is left alone.
+    /// Returns why it may not restart yet, as a phrase.
     async fn restart(
         &self,
         consent: &Consent,
         container: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<(), String>;
+    ) -> Result<Option<String>, String>;
 
     /// What a person would type for that.
     fn restart_command(&self, container: &str) -> Vec<String>;
@@ -105,6 +106,8 @@ pub struct ContainerInstance {
     pub id: String,
     /// Whether its server runs.
     pub is_running: bool,
+    /// Whether the platform sends clients to it.
+    pub is_ready: bool,
     /// Whether it is known that its server does not start.
     pub has_failed: bool,
     /// In the platform's word, such as `CrashLoopBackOff`.

@@ -41,7 +41,10 @@ rules:
 - apiGroups: [""]
   resources: [pods/log, configmaps, secrets]
   verbs: [get]
-# `restart` deletes pods.
+# `restart` evicts pods. It deletes one that several budgets select, which the API server cannot evict.
+- apiGroups: [""]
+  resources: [pods/eviction]
+  verbs: [create]
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, delete]

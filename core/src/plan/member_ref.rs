@@ -36,6 +36,17 @@ impl MemberRef {
         by_id.or_else(|| named.next().filter(|_| named.next().is_none()))
     }
 
+    pub(crate) fn check_others_have_quorum(&self, facts: &CommonFacts) -> Result<(), Delay> {
+        let own = self.find(facts).map(|own| &own.id);
+        match quorum::have_quorum(
+            facts,
+            quorum::list_serving_voters(facts).filter(|voter| Some(&voter.id) != own),
+        ) {
+            true => Ok(()),
+            false => Err(Delay::Surprise(format!("the other voters have no quorum without {}", self.name))),
+        }
+    }
+
     /// The member, if it answers, follows a leader, and has the vote that it had.
     pub(crate) fn find_serving<'a>(&self, facts: &'a CommonFacts) -> Result<&'a Member, Delay> {
         let name = &self.name;

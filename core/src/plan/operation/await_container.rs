@@ -2,7 +2,7 @@ use crate::plan::ContainerRef;
 use crate::plan::member_ref::CatchUp;
 use crate::plan::prelude::*;
 
-/// Waits until a member serves in its new pod or container, and has caught up.
+/// Waits until a member serves in its new pod or container, has caught up, and is ready.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AwaitContainer {
@@ -24,6 +24,10 @@ impl Operation for AwaitContainer {
             let now = self.container.read_instance(driver).await.map_err(Delay::Expected)?;
             let state = format!("{} is {}", self.container.name, now.state);
             match self.container.is_replaced_by(&now) {
+                // Until then, an entry script may run a server of its own, which it stops again.
+                true if now.is_running && !now.is_ready => {
+                    Err(Delay::Expected(format!("{} runs, but is not ready yet", self.container.name)))
+                }
                 true if now.is_running => catch_up.check(&driver.observe_same_cluster().await?, &self.member),
                 true if now.has_failed => Err(Delay::Surprise(format!("{state}; see `quorate check`"))),
                 _ => Err(Delay::Expected(state)),

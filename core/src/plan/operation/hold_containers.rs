@@ -34,7 +34,38 @@ impl Operation for HoldContainers {
             true => runtime.hold(consent, &self.hold, deadline).await?,
             false => runtime.release(consent, &self.hold, self.is_recovered, deadline).await?,
         }
+        if self.is_recovered {
+            wait_for_ready_container(driver, &self.hosts).await?;
+        }
         driver.write_record(&self.record, &serde_json::json!({ "holds": self.holds }), consent).await
+    }
+}
+
+/// Clients come through a Service, which has only pods that are ready.
+async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Result<(), String> {
+    let platform = &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.platform;
+    let limit = Deadline::after(driver.limits.ready);
+    let mut notice = Some(Deadline::after(QUERY_TIMEOUT));
+    loop {
+        for name in names {
+            if platform
+                .read_instance(name, Deadline::after(driver.limits.host))
+                .await
+                .is_ok_and(|now| now.is_ready)
+            {
+                return Ok(());
+            }
+        }
+        if limit.remaining().is_zero() {
+            return Err(
+                "the members serve, but no pod is ready, so no client reaches them: see `quorate check`"
+                    .to_owned(),
+            );
+        }
+        if notice.take_if(|at| at.remaining().is_zero()).is_some() {
+            driver.notify("waiting: no pod is ready yet");
+        }
+        tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await;
     }
 }
 

@@ -1,7 +1,7 @@
 use crate::plan::ContainerRef;
 use crate::plan::prelude::*;
 
-/// Deletes the pod of a member, or restarts its container. If the member leads, it hands over first.
+/// Evicts the pod of a member, or restarts its container. If the member leads, it hands over first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestartContainer {
@@ -24,6 +24,18 @@ impl Operation for RestartContainer {
         let platform = self.container.find_platform(driver)?;
         platform.check_restart(name, Deadline::after(driver.limits.host)).await?;
         driver.hand_over_before_stop(&self.member, &self.finished, consent).await?;
-        platform.restart(consent, name, instance, Deadline::after(driver.limits.service)).await
+        let mut has_waited = false;
+        let restart = async || {
+            // A budget can take minutes to allow it, and knows nothing of the quorum.
+            if std::mem::replace(&mut has_waited, true) {
+                let common = driver.observe_same_cluster().await?.common;
+                self.member.check_others_have_quorum(&common)?;
+            }
+            match platform.restart(consent, name, instance, Deadline::after(driver.limits.service)).await {
+                Ok(Some(why)) => Err(Delay::Expected(why)),
+                ended => Ok(ended.map(drop)),
+            }
+        };
+        driver.wait_until(restart).await?
     }
 }

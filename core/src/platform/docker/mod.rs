@@ -241,6 +241,7 @@ impl Platform for DockerCluster {
         Ok(ContainerInstance {
             id: container.read_start().to_owned(),
             is_running,
+            is_ready: is_running,
             has_failed: !is_running,
             state: container.state().to_owned(),
         })
@@ -259,13 +260,17 @@ impl Platform for DockerCluster {
         name: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<(), String> {
+    ) -> Result<Option<String>, String> {
         if self.read_instance(name, deadline).await?.id != instance {
-            return Ok(());
+            return Ok(None);
         }
         let output = self.engine.run(&[self.engine.program, "restart", name], None, deadline).await?;
         *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
-        if output.code == 0 { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()) }
+        if output.code == 0 {
+            Ok(None)
+        } else {
+            Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
+        }
     }
 
     fn restart_command(&self, name: &str) -> Vec<String> {

@@ -198,8 +198,8 @@ impl Platform for StatefulSetPods {
         container: &str,
         instance: &str,
         deadline: Deadline,
-    ) -> Result<(), String> {
-        self.delete_pod(consent, container, instance, deadline).await
+    ) -> Result<Option<String>, String> {
+        self.evict_pod(consent, container, instance, deadline).await
     }
 
     fn restart_command(&self, container: &str) -> Vec<String> {

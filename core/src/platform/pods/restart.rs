@@ -1,10 +1,12 @@
-//! A pod restarts when it is deleted: its StatefulSet creates the next one, with the same claims.
+//! A pod restarts when it is evicted: its StatefulSet creates the next one, with the same claims.
 
+use super::pod::MemberPod;
+use super::stateful_set::{count_allowed, is_selected};
 use super::{StatefulSetPods, read_name, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::{PodObstacle, ServerActivity};
-use crate::kubernetes::Method;
+use crate::kubernetes::{Method, describe_answer, encode};
 use crate::target::ContainerInstance;
 use serde_json::{Value, json};
 
@@ -30,6 +32,7 @@ impl StatefulSetPods {
         Ok(ContainerInstance {
             id: read_text(&pod.object["metadata"]["uid"]).to_owned(),
             is_running,
+            is_ready: pod.takes_clients(),
             has_failed: !is_running && (is_stuck || restarts >= FAILED_RESTARTS),
             state: if pod.exists { pod.describe_state(&self.container) } else { "not created" }.to_owned(),
         })
@@ -49,21 +52,81 @@ impl StatefulSetPods {
                 "its StatefulSet is being updated: see `{status} rollout status statefulset/{name}`"
             ));
         }
-        self.send_deletion(pod, &json!({ "dryRun": ["All"] }), deadline).await
+        let own = self.read_pod(pod, deadline).await?;
+        let replicas = count(&set["spec"]["replicas"]);
+        let budgets = self.read_budgets(&own, deadline).await;
+        if let Some(budget) =
+            budgets.iter().find(|budget| own.takes_clients() && count_allowed(budget, replicas) == 0)
+        {
+            return Err(format!("the disruption budget {} lets no pod be evicted", read_name(budget)));
+        }
+        self.remove_pod(&own, &json!({ "dryRun": ["All"] }), deadline).await.map(drop)
     }
 
-    pub(super) async fn delete_pod(
+    /// Returns why that has to wait.
+    pub(super) async fn evict_pod(
         &self,
         _: &Consent,
-        pod: &str,
+        name: &str,
         uid: &str,
         deadline: Deadline,
-    ) -> Result<(), String> {
-        self.send_deletion(pod, &json!({ "preconditions": { "uid": uid } }), deadline).await
+    ) -> Result<Option<String>, String> {
+        let pods = self.read_pods(deadline).await?;
+        let Some(pod) = pods.iter().find(|pod| pod.name == name && pod.object["metadata"]["uid"] == uid)
+        else {
+            return Ok(None);
+        };
+        if pod.takes_clients()
+            && pods.len() > 1
+            && pods.iter().all(|other| other.name == name || !other.takes_clients())
+        {
+            return Ok(Some(format!("{name} is the only ready pod")));
+        }
+        self.remove_pod(pod, &json!({ "preconditions": { "uid": uid } }), deadline).await
     }
 
-    /// A pod that is gone, or has another uid, needs no deletion.
-    async fn send_deletion(&self, pod: &str, options: &Value, deadline: Deadline) -> Result<(), String> {
-        self.change(Method::DELETE, &self.object_path("pods", pod), options, deadline).await.map(drop)
+    /// A pod that is gone, or has another uid, needs nothing.
+    async fn remove_pod(
+        &self,
+        pod: &MemberPod,
+        options: &Value,
+        deadline: Deadline,
+    ) -> Result<Option<String>, String> {
+        let eviction = json!({ "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod.name }, "deleteOptions": options });
+        let answer = self
+            .api
+            .send(Method::POST, &self.pod_path(&pod.name, "eviction"), Some(&eviction), deadline)
+            .await;
+        let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+        match answer.status {
+            200..=202 | 404 | 409 => return Ok(None),
+            429 => {
+                return Ok(Some(format!(
+                    "{} may not be evicted yet: {}",
+                    pod.name,
+                    describe_answer(&answer).detail
+                )));
+            }
+            // The role may only delete, or several budgets select the pod.
+            403 | 500 => {}
+            _ => return Err(describe_answer(&answer).detail),
+        }
+        let budgets = self.read_budgets(pod, deadline).await;
+        let is_used_up = |budget: &&Value| pod.takes_clients() && budget["status"]["disruptionsAllowed"] == 0;
+        if let Some(budget) = budgets.iter().find(is_used_up).filter(|_| options["dryRun"].is_null()) {
+            return Ok(Some(format!("the disruption budget {} allows no disruption now", read_name(budget))));
+        }
+        self.change(Method::DELETE, &self.object_path("pods", &pod.name), options, deadline)
+            .await
+            .map(|_| None)
+    }
+
+    /// None if they may not be read: the right to delete pods is enough for a restart.
+    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Vec<Value> {
+        let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
+        let path = format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets");
+        let selects =
+            |budget: &Value| is_selected(&pod.object["metadata"]["labels"], &budget["spec"]["selector"]);
+        self.api.list(&path, "", selects, deadline).await.unwrap_or_default()
     }
 }
