@@ -50,9 +50,30 @@ impl HeldCluster {
             let slug = step.id.split_once('-').map_or("", |(_, slug)| slug);
             steps.0.push(Step { id: format!("{:02}-{slug}", steps.0.len() + 1), ..step });
         }
+        let limit = self.forbid_rollback_after_stop(&mut steps.0, situation);
+        plan.rollback_limit = limit.or(plan.rollback_limit);
         hold.add_release(&mut steps);
         self.add_words(&mut plan, situation);
         Ok(Plan { schema: PLAN_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
+    }
+
+    /// A rollback lets the empty members serve again. A survivor that has restarted beside them is not ready, and an entry script that
+    /// sees their cluster may delete its data. Returns the limit, as a sentence.
+    fn forbid_rollback_after_stop(&self, steps: &mut [Step], situation: &Situation) -> Option<String> {
+        if !self.given_up.iter().any(|one| one.serves) || self.given_up.len() == situation.sites.len() {
+            return None;
+        }
+        let has_data = |host: &String| self.given_up.iter().all(|one| one.container != *host);
+        let stop = steps
+            .iter_mut()
+            .find(|step| matches!(&step.action, AnyOperation::StopService(stop) if has_data(&stop.host)))?;
+        let why = format!(
+            "the empty members would serve again, and {} could lose its data when it starts beside them",
+            stop.host
+        );
+        let limit = format!("It can be rolled back until {} is stopped. After that, {why}.", stop.host);
+        (stop.undo, stop.undo_pre) = (Undo::Impossible(why), Vec::new());
+        Some(limit)
     }
 
     /// The volume of a container that was removed can still have the newest data.
@@ -145,6 +166,11 @@ impl HeldCluster {
         }
         if stops_ensemble(situation, &self.given_up) {
             plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
+        }
+        if self.given_up.iter().any(|one| one.serves)
+            && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
+        {
+            plan.notes.retain(|note| !crate::recover::reseed::ROLLBACK_NOTES.contains(&note.as_str()));
         }
         if self.is_stateful_set {
             plan.notes.push(

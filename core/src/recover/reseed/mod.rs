@@ -21,6 +21,8 @@ mod zookeeper_alone;
 mod zookeeper_guards;
 mod zookeeper_login;
 
+pub(super) use rollback::ROLLBACK_NOTES;
+
 use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
 use super::situation::Situation;
 use super::token_risk::TokenRisk;

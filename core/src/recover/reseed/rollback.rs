@@ -11,6 +11,10 @@ use crate::plan::{
 use crate::site::Site;
 use crate::site::steps::path_exists;
 
+const UNTIL_QUORUM: &str = "It can be rolled back until the cluster has a quorum again.";
+const UNTIL_WRITE: &str = "It can be rolled back until a client writes.";
+pub(in crate::recover) const ROLLBACK_NOTES: [&str; 2] = [UNTIL_QUORUM, UNTIL_WRITE];
+
 impl ReseedChoice<'_> {
     /// The servers that are left, the source first. `None` if quorate cannot give one of them its old files back.
     pub(super) fn list_restorable_servers(&self, data: &NewData<'_>) -> Option<Vec<(&Member, &Site)>> {
@@ -35,8 +39,8 @@ impl ReseedChoice<'_> {
 
     pub(super) fn describe_rollback(&self, data: &NewData<'_>) -> &'static str {
         match self.list_restorable_servers(data) {
-            None => "It can be rolled back until the cluster has a quorum again.",
-            Some(_) => "It can be rolled back until a client writes.",
+            None => UNTIL_QUORUM,
+            Some(_) => UNTIL_WRITE,
         }
     }
 }
