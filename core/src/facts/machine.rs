@@ -38,6 +38,9 @@ pub struct ContainerLook {
     pub obstacle: Option<(PodObstacle, String)>,
     /// A command that shows its state and events.
     pub describe_command: String,
+    /// A container that was created and not started. Its volumes may be new, or those of its predecessor.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_never_run: bool,
 }
 
 /// What keeps a server from running, outside of the server itself.

@@ -35,6 +35,9 @@ const SERVES_ALONE: &str = "Decide which cluster has the data that you want to k
     members too. If it is theirs, save a snapshot of this member, stop it, and replace it from there. If it is this one, stop the \
     other members, and keep their data.";
 
+const EMPTY_MAJORITY: &str = "Do not start it: empty members can form a cluster without the data. `quorate recover plan` reads the \
+    volumes, and says whether they may start.";
+
 /// A longer command of the user would fill the screen.
 const LONGEST_COMMAND: usize = 200;
 
@@ -92,6 +95,10 @@ fn describe(
     if found.then == LastStep::Start && has_run && has_lost_data(machine) {
         found.then = LastStep::Replace;
     }
+    if found.then == LastStep::Start && may_start_empty_majority(machine, facts) {
+        "It has never run, like most members, so its volume may be empty.".clone_into(&mut found.summary);
+        (found.fix, found.then) = (EMPTY_MAJORITY.to_owned(), LastStep::Nothing);
+    }
     let is_stranger = |member: &Member| {
         member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
     };
@@ -134,6 +141,16 @@ fn describe(
         Some(restarts) => problem.with_value("restarts", restarts),
         None => problem,
     }
+}
+
+/// Containers that were created again, beside one that has run.
+fn may_start_empty_majority(machine: &MemberMachine, facts: &CommonFacts) -> bool {
+    let has_never_run = |machine: &&MemberMachine| {
+        machine.container.as_ref().is_some_and(|container| container.has_never_run)
+    };
+    let new = facts.machines.values().filter_map(Observed::known).filter(has_never_run).count();
+    let all = facts.workload.as_ref().map_or(0, |workload| workload.containers.len());
+    has_never_run(&machine) && new * 2 > all && new < all
 }
 
 fn name_cure(then: LastStep, is_known: bool) -> &'static str {

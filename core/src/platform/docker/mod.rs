@@ -214,6 +214,7 @@ impl Platform for DockerCluster {
             container: Some(ContainerLook {
                 name: name.to_owned(),
                 obstacle,
+                has_never_run: ["created", "configured"].contains(&container.state()),
                 describe_command: command("inspect"),
             }),
             ..MemberMachine::default()

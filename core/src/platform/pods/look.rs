@@ -80,7 +80,12 @@ impl StatefulSetPods {
             settings: Some(set),
             data_dir: pod.server.dirs.first().map(|dir| dir.display().to_string()),
             disk: Observed::unknown("it is in a pod"),
-            container: Some(ContainerLook { name: pod.name.clone(), obstacle, describe_command }),
+            container: Some(ContainerLook {
+                name: pod.name.clone(),
+                obstacle,
+                describe_command,
+                has_never_run: false,
+            }),
             ..MemberMachine::default()
         };
         (machine, logs.unwrap_or_default())
