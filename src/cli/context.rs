@@ -87,6 +87,13 @@ impl Context {
         rustix::system::uname().nodename().to_string_lossy().into_owned()
     }
 
+    /// `USER@MACHINE`, to tell other operators whom to ask.
+    pub fn name_operator(&self) -> String {
+        let user = ["SUDO_USER", "USER", "LOGNAME"].into_iter().find_map(|name| self.var(name));
+        let user = user.map_or_else(|| format!("uid {}", rustix::process::getuid().as_raw()), str::to_owned);
+        format!("{user}@{}", self.host_name())
+    }
+
     /// Where state is kept between runs: `$XDG_STATE_HOME/quorate`, else `~/.local/state/quorate`.
     pub fn state_dir(&self) -> Option<PathBuf> {
         let home = || self.var("HOME").map(|home| PathBuf::from(home).join(".local/state"));

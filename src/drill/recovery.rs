@@ -41,6 +41,7 @@ impl DrillContext<'_> {
             emit: &mut emit,
             // An interrupted drill removes its lab, so there is nothing to finish.
             cancelled: &|| false,
+            gates: &[],
         }
         .run(self.environment.consent)
         .await;

@@ -172,14 +172,16 @@ pub fn list_held_members(plan: &Plan, lines: &[JournalLine]) -> Vec<String> {
         _ => None,
     });
     let held = starts.filter(|(_, start)| {
-        plan.steps.iter().filter(|step| is_begun(step)).any(|step| {
-            let stop = match &step.action {
-                AnyOperation::StopMember(member) => &member.stop,
-                AnyOperation::StopService(stop) => stop,
-                _ => return false,
-            };
-            stop.host == start.host && stop.service == start.service
-        })
+        plan.steps.iter().filter(|step| is_begun(step) && !journal::is_started_again(lines, &step.id)).any(
+            |step| {
+                let stop = match &step.action {
+                    AnyOperation::StopMember(member) => &member.stop,
+                    AnyOperation::StopService(stop) => stop,
+                    _ => return false,
+                };
+                stop.host == start.host && stop.service == start.service
+            },
+        )
     });
     held.filter_map(|(step, _)| Some(step.id.split_once("-start-")?.1.to_owned())).collect()
 }

@@ -1,4 +1,4 @@
-//! The key with which `quorate restart` tells `quorate serve`, on any machine, that a member is missing on purpose.
+//! The key with which a run of upkeep keeps other runs out, and tells `quorate serve` that a member is missing on purpose.
 
 use super::{Backend, choose_voter};
 use crate::consent::Consent;
@@ -18,17 +18,53 @@ pub const MARK_LIFETIME: SignedDuration = SignedDuration::from_mins(2);
 /// Between the clocks of the writer and the reader.
 const MAX_SKEW: SignedDuration = SignedDuration::from_mins(1);
 
-const MARK_FORMAT: StoredFormat = StoredFormat::with_number("the mark of a restart", 1);
+const MARK_FORMAT: StoredFormat = StoredFormat::with_number("the mark of upkeep", 2);
+/// A restart keeps to version 1, which means a restart to every `quorate serve`.
+const RESTART_FORMAT: StoredFormat = StoredFormat::with_number("the mark of a restart", 1);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UpkeepMark {
     pub run: String,
     pub written_at: Timestamp,
+    /// `None` from quorate 0.2, which renews its mark only twice a minute.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub holder: Option<MarkHolder>,
+    /// Such as `defragmentation`; `None` for a restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub work: Option<String>,
+}
+
+/// Who works on a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MarkHolder {
+    /// `USER@MACHINE`, by its own word.
+    pub operator: String,
+    /// Random, for each copy of a run. It is no secret.
+    pub token: String,
 }
 
 impl UpkeepMark {
     pub fn to_bytes(&self) -> Vec<u8> {
-        serde_json::to_vec(&MARK_FORMAT.add_version(self)).unwrap_or_default()
+        let format = if self.work.is_some() { MARK_FORMAT } else { RESTART_FORMAT };
+        serde_json::to_vec(&format.add_version(self)).unwrap_or_default()
+    }
+
+    pub fn parse(value: &[u8]) -> Option<UpkeepMark> {
+        MARK_FORMAT.parse(value).ok()
+    }
+
+    /// As a phrase.
+    pub fn describe(&self) -> String {
+        let operator = self.holder.as_ref().map_or("another operator", |holder| &holder.operator);
+        format!("{operator} runs the {} {}", self.work.as_deref().unwrap_or("restart"), self.run)
+    }
+
+    /// A mark with a holder is watched for its renewal, so only one that is old beyond doubt is passed over.
+    pub fn may_be_held(&self, now: Timestamp) -> bool {
+        match self.holder {
+            Some(_) => now.duration_since(self.written_at) < SignedDuration::from_hours(1),
+            None => self.is_current(now),
+        }
     }
 
     /// A date in the future must not silence alerts until then.
@@ -42,14 +78,20 @@ pub trait MarkStore {
     /// What this member has; it needs no quorum.
     async fn read_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble>;
 
-    /// `None` removes it.
-    async fn write_mark(
+    /// The same with the login that writes it.
+    async fn read_own_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
+        self.read_mark(endpoint, deadline).await
+    }
+
+    /// Replaces `expected` by `new` in one step; false if the key has another value. `None` stands for no key.
+    async fn swap_mark(
         &self,
         consent: &Consent,
         endpoint: &str,
-        value: Option<&[u8]>,
+        expected: Option<&[u8]>,
+        new: Option<&[u8]>,
         deadline: Deadline,
-    ) -> Result<(), Trouble>;
+    ) -> Result<bool, Trouble>;
 }
 
 /// `false` also if the mark cannot be read: alerts are then not held back.
@@ -58,7 +100,7 @@ pub async fn has_current_mark(backend: &dyn Backend, facts: &Facts, deadline: De
         return false;
     };
     let Ok(Some(value)) = backend.marks().read_mark(endpoint, deadline).await else { return false };
-    MARK_FORMAT.parse::<UpkeepMark>(&value).is_ok_and(|mark| mark.is_current(facts.taken_at))
+    UpkeepMark::parse(&value).is_some_and(|mark| mark.work.is_none() && mark.is_current(facts.taken_at))
 }
 
 #[cfg(test)]
@@ -68,7 +110,8 @@ mod tests {
     #[test]
     fn a_mark_counts_only_near_its_time() {
         let at = |second| Timestamp::from_second(second).expect("a time");
-        let written = UpkeepMark { run: "r".into(), written_at: at(1000) }.to_bytes();
+        let written =
+            UpkeepMark { run: "r".into(), written_at: at(1000), holder: None, work: None }.to_bytes();
         let mark: UpkeepMark = MARK_FORMAT.parse(&written).expect("a mark");
         assert_eq!([0, 950, 1100, 1120].map(|now| mark.is_current(at(now))), [false, true, true, false]);
     }

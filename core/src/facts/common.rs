@@ -315,6 +315,9 @@ pub struct CommonFacts {
     /// Set if the cluster was named by its StatefulSet or its containers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub workload: Option<Workload>,
+    /// By the journals of the machine that looked. They are read only if a member does not serve.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub own_runs: Vec<super::OpenRun>,
 }
 
 /// Which sets of voters are a quorum.

@@ -28,6 +28,9 @@ pub struct MemberMachine {
     /// Set if it is a pod or a container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub container: Option<ContainerLook>,
+    /// By what lies beside its data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run: Option<super::OpenRun>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -73,6 +73,9 @@ pub struct StatefulSet {
     pub budgets: Observed<Vec<DisruptionBudget>>,
     /// Why the claims were not read.
     pub unread_claims: Option<String>,
+    /// The run that holds its pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run: Option<super::OpenRun>,
 }
 
 /// Whether a probe fails without a quorum. Its text is not kept: it can have a password.

@@ -14,6 +14,7 @@ use crate::plan::{
 use crate::site::Site;
 use crate::site::declarations::{check_declarations, check_service_is_own};
 use crate::site::startable::check_startable;
+use crate::site::steps::list_command_variables;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -227,16 +228,15 @@ impl RestartSteps<'_> {
 
     fn run_command(&mut self, member: &MemberRef, site: &Site, line: &str) {
         let name = &member.name;
-        let variables = [
-            ("QUORATE_CLUSTER", self.upkeep.target.name.clone()),
-            ("QUORATE_MEMBER", name.clone()),
-            ("QUORATE_DATA_DIR", site.data_dir.display().to_string()),
-        ];
-        let variables = variables.into_iter().chain(site.service.manager.kind().held_variables());
         let run = RunCommand {
             host: site.host.clone(),
             line: line.to_owned(),
-            environment: variables.map(|(name, value)| (name.to_owned(), value)).collect(),
+            environment: list_command_variables(
+                &self.upkeep.target.name,
+                name,
+                &site.data_dir,
+                &site.service.manager,
+            ),
             timeout_s: self.options.command_timeout.as_secs().max(1),
         };
         self.steps.add(&format!("run-{name}"), Phase::Upkeep, &site.host, run, |step| {

@@ -1,6 +1,6 @@
 //! Hosts and servers of one plan: what operations and conditions work with.
 
-use super::executor::{CheckResult, Driver};
+use super::executor::{CheckResult, Driver, StepWatch};
 use super::member_change::ChangeResult;
 use super::supervisor::Supervisor;
 use super::verified_snapshots::VerifiedSnapshots;
@@ -16,7 +16,7 @@ use crate::quorum::{self, Quorum};
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
@@ -89,6 +89,8 @@ impl Servers {
 /// Hosts and servers of one plan.
 pub struct LiveDriver {
     hosts: BTreeMap<String, Rc<dyn Host>>,
+    /// Has the connections of `hosts`.
+    pub(super) machines: Hosts,
     servers: Servers,
     /// How a look at all members is taken.
     look: ObserveOptions,
@@ -102,6 +104,14 @@ pub struct LiveDriver {
     pub(super) changes: RefCell<Vec<ChangeResult>>,
     pub(super) snapshots: VerifiedSnapshots,
     pub(super) limits: Timeouts,
+    /// Takes lines for the operator, which are not escaped.
+    notifier: Box<dyn Fn(&str)>,
+    /// In place of the command that a run of another machine does not bring.
+    pub(super) given_command: Option<String>,
+    /// Whether that has been seen, and said.
+    pub(super) has_lost_quorum: Cell<bool>,
+    /// Whether a member that the run has stopped could bring the quorum back.
+    pub(super) needs_member_back: Cell<bool>,
 }
 
 impl LiveDriver {
@@ -133,6 +143,7 @@ impl LiveDriver {
         }
         Ok(LiveDriver {
             hosts,
+            machines,
             servers,
             look,
             target: target.clone(),
@@ -142,7 +153,25 @@ impl LiveDriver {
             changes: RefCell::default(),
             snapshots: VerifiedSnapshots::default(),
             limits,
+            notifier: Box::new(|_| {}),
+            given_command: None,
+            has_lost_quorum: Cell::new(false),
+            needs_member_back: Cell::new(false),
         })
+    }
+
+    #[must_use]
+    pub fn with_notifier(self, notifier: impl Fn(&str) + 'static) -> LiveDriver {
+        LiveDriver { notifier: Box::new(notifier), ..self }
+    }
+
+    pub(super) fn notify(&self, line: &str) {
+        (self.notifier)(line);
+    }
+
+    #[must_use]
+    pub fn with_command(self, given_command: Option<String>) -> LiveDriver {
+        LiveDriver { given_command, ..self }
     }
 
     /// For the data of a backup, if that refuses the login of the target. The accounts of ZooKeeper are not in its data.
@@ -221,6 +250,14 @@ impl LiveDriver {
         facts
     }
 
+    /// The same without what only checks read.
+    pub(super) async fn observe_quorum(&self) -> Facts {
+        let options = ObserveOptions { for_checks: false, ..self.observe_options() };
+        let mut facts = self.backend().observe(&options).await;
+        quorum::mark_vouched_members(&mut facts);
+        facts
+    }
+
     /// The same for servers that are starting: they are asked no more than the verdict on the quorum needs.
     pub(super) async fn observe_starting_members(&self) -> Facts {
         if let Ok(zookeeper) = self.zookeeper() {
@@ -296,6 +333,23 @@ impl Driver for LiveDriver {
     async fn wait_for_retry(&self, deadline: Deadline) -> bool {
         tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
         !deadline.remaining().is_zero()
+    }
+
+    async fn watch(&self, watch: &StepWatch<'_>) -> String {
+        self.watch_step(watch).await
+    }
+
+    async fn find_lost_quorum(&self) -> Option<String> {
+        self.look_for_lost_quorum().await
+    }
+
+    async fn renew_hold(&self, hold: &HoldContainers, consent: &Consent) -> Result<(), String> {
+        let Some(containers) = &self.target.containers else { return Ok(()) };
+        let deadline = Deadline::after(self.limits.service);
+        if containers.volumes.runtime.renew_hold(consent, &hold.hold, deadline).await? {
+            self.notify("something has changed the StatefulSet during the run; its pods are held again");
+        }
+        Ok(())
     }
 }
 

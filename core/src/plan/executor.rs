@@ -16,9 +16,10 @@
 //! steps only.
 
 mod rollback;
+mod upkeep;
 
-use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
-use super::{AnyCondition, AnyOperation, Plan, Step};
+use super::journal::{self, Journal, JournalError, JournalLine, JournalRecord, StepProgress};
+use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, Step};
 use crate::consent::Consent;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -52,6 +53,65 @@ pub trait Driver {
 
     /// Waits a moment before the next look; whether there is time for one.
     async fn wait_for_retry(&self, deadline: Deadline) -> bool;
+
+    /// Runs beside a step. It returns only if the step can no longer succeed, and says why.
+    async fn watch(&self, _: &StepWatch<'_>) -> String {
+        std::future::pending().await
+    }
+
+    /// Why the cluster has no quorum now; `None` if it has one, or if that is not known.
+    async fn find_lost_quorum(&self) -> Option<String> {
+        None
+    }
+
+    /// Makes sure that the containers are still held as this operation has left them.
+    async fn renew_hold(&self, _: &HoldContainers, _: &Consent) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+/// What a step relies on.
+pub enum StepWatch<'a> {
+    /// The quorum.
+    Upkeep { holds_unchanged_member: bool },
+    /// The effects of earlier steps. `current`: the step itself, once its action is over.
+    Recovery { done: Vec<&'a Step>, current: Option<&'a Step> },
+}
+
+/// The error says why the work was broken off.
+async fn run_watched<T>(
+    driver: &dyn Driver,
+    watch: &StepWatch<'_>,
+    work: impl Future<Output = T>,
+) -> Result<T, String> {
+    let (watch, work) = (driver.watch(watch), std::pin::pin!(work));
+    match futures_util::future::select(watch, work).await {
+        futures_util::future::Either::Left((why, _)) => Err(why),
+        futures_util::future::Either::Right((done, _)) => Ok(done),
+    }
+}
+
+/// Decides before each change whether the run still belongs to this process.
+#[async_trait(?Send)]
+pub trait Gate {
+    /// `next` is about to be added to the journal.
+    async fn admit(
+        &self,
+        lines: &[JournalLine],
+        next: &JournalRecord,
+        consent: &Consent,
+    ) -> Result<(), GateError>;
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum GateError {
+    #[error("{0} has taken over this run")]
+    TakenOver(String),
+    /// Who has the lock, as a phrase.
+    #[error("{0} on this cluster")]
+    LockHeld(String),
+    #[error("this run has lost its lock: {0}")]
+    LockLost(String),
 }
 
 /// What a look gave.
@@ -155,8 +215,20 @@ pub enum ExecutionError {
     },
     #[error("step {step} could not be undone: {why}")]
     UndoFailed { step: String, why: String },
+    /// A step of upkeep has failed, and the cluster does not serve. `rescue` says what was done about that, as a further sentence.
+    #[error("QUORUM LOST, clients cannot write: {why}{rescue}. The run has stopped: {cause}")]
+    QuorumLost { cause: String, why: String, rescue: String },
+    #[error(transparent)]
+    Gate(#[from] GateError),
     #[error(transparent)]
     Journal(#[from] JournalError),
+}
+
+impl ExecutionError {
+    /// Whether this process may still change the cluster, and can record that.
+    fn leaves_run_to_this_process(&self) -> bool {
+        !matches!(self, ExecutionError::Gate(_) | ExecutionError::Journal(_) | ExecutionError::WentBack)
+    }
 }
 
 /// One process at work on a plan.
@@ -170,16 +242,18 @@ pub struct Executor<'a> {
     pub emit: &'a mut dyn FnMut(StepEvent),
     /// Whether a stop was requested.
     pub cancelled: &'a dyn Fn() -> bool,
+    pub gates: &'a [&'a dyn Gate],
 }
 
-impl Executor<'_> {
+impl<'a> Executor<'a> {
     /// Takes every step that is not done. The first run and every resumption are the same.
     pub async fn run(&mut self, consent: &Consent) -> Result<(), ExecutionError> {
         if journal::is_rolled_back(self.journal.lines()) {
             return Err(ExecutionError::WentBack);
         }
+        let plan = self.plan;
         self.start_held_again(consent).await?;
-        for step in &self.plan.steps {
+        for step in &plan.steps {
             self.check_not_cancelled(step)?;
             if self.plan.purpose.is_recovery() {
                 self.execute_step(step, consent).await?;
@@ -199,12 +273,52 @@ impl Executor<'_> {
         let is_done = |step: &&Step| is_open && self.journal.step_progress(&step.id) == StepProgress::Done;
         for step in self.plan.steps.iter().filter(is_done) {
             let Some((start, has_data)) = super::find_repeated_start(&step.action) else { continue };
+            self.renew_hold(step, consent).await?;
             if self.find_unmet(step, &[has_data]).await?.is_none() {
                 let started = self.driver.apply(&start, consent).await;
                 started.map_err(|why| ExecutionError::Failed { step: step.id.clone(), why })?;
             }
         }
         Ok(())
+    }
+
+    /// An upgrade of a chart can end the hold at any time. Only the last step about it counts.
+    async fn renew_hold(&self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
+        let holds = self.plan.steps.iter().filter_map(|step| match &step.action {
+            AnyOperation::HoldContainers(hold) => Some((hold, self.journal.step_progress(&step.id))),
+            _ => None,
+        });
+        let mut begun = holds
+            .filter(|(_, progress)| !matches!(progress, StepProgress::NotStarted | StepProgress::Undone));
+        let Some((hold, StepProgress::Done)) = begun.next_back().filter(|(hold, _)| hold.holds) else {
+            return Ok(());
+        };
+        self.driver.renew_hold(hold, consent).await.map_err(|why| ExecutionError::NotAsPlanned {
+            step: step.id.clone(),
+            what: "the containers are still held".to_owned(),
+            why,
+        })
+    }
+
+    /// Writes down that a change is about to be made.
+    async fn announce(&mut self, record: JournalRecord, consent: &Consent) -> Result<(), ExecutionError> {
+        for gate in self.gates {
+            gate.admit(self.journal.lines(), &record, consent).await?;
+        }
+        Ok(self.append_record(record)?)
+    }
+
+    /// Nothing is watched during upkeep: its steps are watched as a whole.
+    fn describe_watch<'s>(&self, current: Option<&'s Step>) -> StepWatch<'s>
+    where
+        'a: 's,
+    {
+        let is_watched = self.plan.purpose.is_recovery();
+        let is_done = |step: &&Step| is_watched && self.journal.step_progress(&step.id) == StepProgress::Done;
+        StepWatch::Recovery {
+            done: self.plan.steps.iter().filter(is_done).collect(),
+            current: current.filter(|_| is_watched),
+        }
     }
 
     fn check_not_cancelled(&self, next: &Step) -> Result<(), ExecutionError> {
@@ -221,6 +335,7 @@ impl Executor<'_> {
             (false, None) => self.record_already_done(step)?,
             (true, Some(not)) => return Err(ExecutionError::Regressed { step: id(), why: not.why }),
             (false, Some(_)) => {
+                self.renew_hold(step, consent).await?;
                 if let Err(error) = self.check_preconditions(step).await {
                     let is_done = progress == StepProgress::InDoubt && self.has_finished_since(step).await?;
                     return if is_done { self.record_already_done(step) } else { Err(error) };
@@ -231,27 +346,6 @@ impl Executor<'_> {
         Ok(())
     }
 
-    async fn execute_upkeep_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
-        let began = Deadline::after(Duration::ZERO);
-        match self.journal.step_progress(&step.id) {
-            StepProgress::Done => {
-                (self.emit)(StepEvent::Skipped { step: step.id.clone() });
-                return Ok(());
-            }
-            StepProgress::InDoubt | StepProgress::Failed => {
-                self.wait_until_idle(step, &step.action).await?;
-                if !step.effect.is_empty() && self.find_unmet(step, &step.effect).await?.is_none() {
-                    return self.record_already_done(step);
-                }
-            }
-            StepProgress::NotStarted | StepProgress::Undone => {}
-        }
-        // Preconditions wait, and end their wait when a stop is requested.
-        let is_ready = self.check_preconditions(step).await;
-        self.check_not_cancelled(step).and(is_ready)?;
-        self.take_step(step, began, consent).await
-    }
-
     async fn take_step(
         &mut self,
         step: &Step,
@@ -259,7 +353,7 @@ impl Executor<'_> {
         consent: &Consent,
     ) -> Result<(), ExecutionError> {
         let id = || step.id.clone();
-        self.append_record(JournalRecord::Started { step: id() })?;
+        self.announce(JournalRecord::Started { step: id() }, consent).await?;
         (self.emit)(StepEvent::Started { step: id() });
         self.apply_step(step, consent).await?;
         let took_ms = began.elapsed_ms() as u64;
@@ -324,24 +418,39 @@ impl Executor<'_> {
 
     /// Acts and demands the effect. An action that answers with an error may have been done all the same.
     async fn apply_step(&mut self, step: &Step, consent: &Consent) -> Result<(), ExecutionError> {
-        let answer = self.driver.apply(&step.action, consent).await;
+        let apply = self.driver.apply(&step.action, consent);
+        let answer = match only_asks_members(&step.action) {
+            true => match run_watched(self.driver, &self.describe_watch(None), apply).await {
+                Ok(answer) => answer,
+                Err(why) => return Err(self.record_failure(step, why)?),
+            },
+            false => apply.await,
+        };
         if let (Err(why), false) = (&answer, self.plan.purpose.is_recovery()) {
             return Err(self.record_failure(step, why.clone())?);
         }
+        let watch = self.describe_watch(Some(step));
+        match run_watched(self.driver, &watch, self.await_effect(step, answer)).await.flatten() {
+            Ok(()) => Ok(()),
+            Err(why) => Err(self.record_failure(step, why)?),
+        }
+    }
+
+    async fn await_effect(&self, step: &Step, answer: Result<(), String>) -> Result<(), String> {
         let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));
         loop {
             let not = match (self.find_unmet(step, &step.effect).await, &answer) {
                 (Ok(None), _) => return Ok(()),
                 // A server that is being started may not let itself be seen yet.
                 (Err(unseen), Ok(())) if step.settle_s > 0 => unseen.to_string(),
-                (Err(unseen), _) => return Err(self.record_failure(step, unseen.to_string())?),
+                (Err(unseen), _) => return Err(unseen.to_string()),
                 (Ok(Some(not)), Ok(())) => {
                     format!("it was carried out. Expected: {}. Found: {}", not.what, not.why)
                 }
-                (Ok(Some(_)), Err(why)) => return Err(self.record_failure(step, why.clone())?),
+                (Ok(Some(_)), Err(why)) => return Err(why.clone()),
             };
             if step.settle_s == 0 || !self.driver.wait_for_retry(settled).await {
-                return Err(self.record_failure(step, not)?);
+                return Err(not);
             }
         }
     }
@@ -393,6 +502,16 @@ impl Executor<'_> {
         let now = (self.clock)();
         self.journal.append(record, now)
     }
+}
+
+/// Such an action mostly waits for a leader, and can be broken off as safely as its process can be killed.
+fn only_asks_members(action: &AnyOperation) -> bool {
+    let resources = action.operation().resources();
+    let is_harmless = |resource: &Resource<'_>| {
+        matches!(resource, Resource::Member(_) | Resource::Path(super::LOCAL_HOST, _))
+    };
+    resources.iter().all(is_harmless)
+        && resources.iter().any(|resource| matches!(resource, Resource::Member(_)))
 }
 
 /// A condition that does not hold.

@@ -294,6 +294,19 @@ pub fn is_rolled_back(lines: &[JournalLine]) -> bool {
     })
 }
 
+/// The reason in a record `Failed` of a stop that was taken back. Stored journals are recognised by it: it must not change.
+pub const STARTED_AGAIN: &str = "the quorum was lost, so the member was started again";
+
+/// Whether the last thing that happened to this stop is that it was taken back.
+pub fn is_started_again(lines: &[JournalLine], id: &str) -> bool {
+    let last = lines.iter().rev().find_map(|line| match &line.record {
+        JournalRecord::Failed { step, why } if step == id => Some(why == STARTED_AGAIN),
+        JournalRecord::Started { step } | JournalRecord::Done { step, .. } if step == id => Some(false),
+        _ => None,
+    });
+    last == Some(true)
+}
+
 /// The verb that ends a run of upkeep as it is.
 pub const ABANDON: &str = "abandon";
 

@@ -8,7 +8,6 @@ pub(crate) mod own_keys;
 pub(crate) mod condition;
 mod container_ref;
 mod copies;
-pub mod announcement;
 pub mod driver;
 pub mod executor;
 mod hand_over;
@@ -33,10 +32,13 @@ pub mod run_files;
 pub mod runs;
 pub(crate) mod server_logs;
 mod service;
+pub mod shared;
 pub mod shell;
 pub mod supervisor;
+pub mod upkeep_lock;
 mod variants;
 mod verified_snapshots;
+mod watch;
 #[cfg(test)]
 pub(crate) mod model;
 
@@ -176,6 +178,20 @@ impl Plan {
             DataLoss::AtRisk { why, .. } if self.replaces_data() => format!("certain: {why}"),
             loss => loss.describe(),
         })
+    }
+
+    /// By its name; by an address, if one of them was given without a name.
+    pub fn is_of(&self, target: &crate::target::Target) -> bool {
+        let has_no_name = |cluster: &str| cluster.contains(':');
+        let is_member = |endpoint: &String| self.members.iter().any(|member| member.urls.contains(endpoint));
+        self.has_name_of(target)
+            || (has_no_name(&self.cluster) || has_no_name(&target.name))
+                && target.endpoints.iter().any(is_member)
+    }
+
+    /// The clusters of one compose project have the same name.
+    pub fn has_name_of(&self, target: &crate::target::Target) -> bool {
+        self.cluster == target.name && (target.containers.is_none() || self.backend == target.backend.name())
     }
 
     /// The step with this id.

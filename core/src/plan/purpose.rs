@@ -31,6 +31,15 @@ impl Purpose {
         }
     }
 
+    pub fn describe_open_run(self, id: &str) -> crate::facts::OpenRun {
+        crate::facts::OpenRun {
+            id: id.to_owned(),
+            work: self.noun().to_owned(),
+            is_recovery: self.is_recovery(),
+            ..Default::default()
+        }
+    }
+
     /// `Restart of NAME`.
     pub fn title(self, cluster: &str) -> String {
         let noun = self.noun();

@@ -2,6 +2,7 @@
 //! suffix or without one.
 
 use super::part::join_part;
+use super::shared::JOURNAL_SUFFIX;
 use crate::deadline::Deadline;
 use crate::host::{Host, HostError};
 use futures_util::future::try_join_all;
@@ -47,6 +48,8 @@ pub struct RunFiles {
     /// Of the log, where the run renamed that on its own.
     pub log: BTreeSet<String>,
     pub log_name: PathBuf,
+    /// What the copy of its journal is called after. That copy is not among `data`.
+    pub journal_name: Option<PathBuf>,
 }
 
 impl RunFiles {
@@ -88,6 +91,29 @@ pub async fn find_runs_beside(
     Ok(group_by_run(&data, &log))
 }
 
+/// The same with the runs that have only a copy of their journal there, and without the log.
+pub(crate) async fn find_all_beside(
+    host: &dyn Host,
+    dir: &Path,
+    deadline: Deadline,
+) -> Result<BTreeMap<String, RunFiles>, HostError> {
+    let looks = data_names(dir).into_iter().map(|name| async move {
+        Ok::<_, HostError>((list_names_beside(host, &name, deadline).await?, name))
+    });
+    let data = try_join_all(looks).await?;
+    let mut runs = group_by_run(&data, &[]);
+    for (found, of) in &data {
+        for (run, _) in found
+            .iter()
+            .filter_map(|name| split_run_name(name, of))
+            .filter(|(_, suffix)| suffix == JOURNAL_SUFFIX)
+        {
+            runs.entry(run).or_default().journal_name = Some(of.clone());
+        }
+    }
+    Ok(runs)
+}
+
 /// What the names that runs leave may begin with: a data directory, and its parts.
 pub(crate) fn data_names(dir: &Path) -> Vec<PathBuf> {
     PARTS.iter().map(|part| join_part(dir, Path::new(part))).collect()
@@ -119,6 +145,10 @@ pub(crate) fn group_by_run(
     let mut runs = BTreeMap::<String, RunFiles>::new();
     for (found, of) in data {
         for (run, suffix) in found.iter().filter_map(|name| split_run_name(name, of)) {
+            // Upkeep has one too, and changes no data.
+            if suffix.ends_with(JOURNAL_SUFFIX) {
+                continue;
+            }
             let left = runs.entry(run).or_default();
             left.data.insert(suffix);
             left.data_name.clone_from(of);

@@ -88,7 +88,7 @@ impl LiveDriver {
             if supervisor.is_interrupted() {
                 return Err(format!("interrupted while waiting: {why}"));
             }
-            if until.remaining().is_zero() {
+            if until.remaining().is_zero() || self.needs_member_back.get() {
                 return Err(why);
             }
             reminder.remind(&why);

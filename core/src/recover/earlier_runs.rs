@@ -13,6 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub(super) const TAKE_OVER: &str =
+    "To take it over, use `quorate recover resume` or `quorate recover rollback`.";
+
 /// Time for one host.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Size limit of a `begun` file in bytes.

@@ -200,6 +200,7 @@ impl History<'_> {
             clock: &|| Timestamp::UNIX_EPOCH,
             emit: &mut emit,
             cancelled: &|| driver.action_count() >= limit,
+            gates: &[],
         };
         let consent = test_consent();
         let work =

@@ -36,6 +36,7 @@ fn run_process(
         clock: &|| Timestamp::UNIX_EPOCH,
         emit: &mut |_| {},
         cancelled: &|| model.action_count() - began >= limit,
+        gates: &[],
     };
     let consent = test_consent();
     block_on(async { if back { executor.rollback(&consent).await } else { executor.run(&consent).await } })

@@ -209,14 +209,20 @@ impl Manager for CommandLines {
     }
 }
 
-/// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way.
+/// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way. An empty
+/// line stands for any.
 pub(crate) async fn find_detached_process(
     host: &dyn Host,
     lines: &[&str],
     deadline: Deadline,
 ) -> Result<Option<String>, HostError> {
     let mut all = host.list_processes(&[], deadline).await?;
-    all.retain(|process| lines.iter().any(|line| process.argv.ends_with(&detached_argv(line))));
+    all.retain(|process| {
+        let last = process.argv.last().and_then(|word| word.to_str()).unwrap_or_default();
+        lines
+            .iter()
+            .any(|line| process.argv.ends_with(&detached_argv(if line.is_empty() { last } else { line })))
+    });
     if all.is_empty() {
         return Ok(None);
     }

@@ -4,6 +4,7 @@ mod containers;
 mod disk;
 mod doubt;
 mod here;
+mod runs;
 mod settings;
 
 pub use disk::find_damage;
@@ -72,7 +73,11 @@ pub async fn look_at_machines(
             (is_certain || look.is_ok()).then(|| (name.clone(), look))
         })
     });
-    join_all(looks).await.into_iter().flatten().collect()
+    let mut looks: Vec<_> = join_all(looks).await.into_iter().flatten().collect();
+    let mut read: Vec<&mut MachineLook> =
+        looks.iter_mut().filter_map(|(_, look)| look.as_mut().ok()).collect();
+    runs::drop_ended_runs(&mut read, target, hosts, deadline).await;
+    looks
 }
 
 /// The names that `look_at_machines` has a result for, whatever it finds.
@@ -160,10 +165,11 @@ async fn look_at_machine(
     }
     let pid = process.map(|process| process.id.pid);
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let (state, files, disk) = tokio::join!(
+    let (state, files, disk, run) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
+        runs::find_open_run(member, host, deadline),
     );
     logs.splice(..0, files);
     let (activity, obstacle) = state;
@@ -180,6 +186,7 @@ async fn look_at_machine(
         service,
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
+        run,
         ..MemberMachine::default()
     };
     if let Some(service) = &mut machine.service {

@@ -201,3 +201,19 @@ pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     name.push(suffix);
     PathBuf::from(name)
 }
+
+/// What a command of the user gets while a member is stopped.
+pub(crate) fn list_command_variables(
+    cluster: &str,
+    member: &str,
+    data_dir: &Path,
+    service: &ServiceManager,
+) -> std::collections::BTreeMap<String, String> {
+    let variables = [
+        ("QUORATE_CLUSTER", cluster.to_owned()),
+        ("QUORATE_MEMBER", member.to_owned()),
+        ("QUORATE_DATA_DIR", data_dir.display().to_string()),
+    ];
+    let variables = variables.into_iter().chain(service.kind().held_variables());
+    variables.map(|(name, value)| (name.to_owned(), value)).collect()
+}

@@ -129,7 +129,7 @@ pub(super) fn list_requests(report: &ChangeReport) -> Vec<(MembershipChange, Str
     open.map(describe).collect()
 }
 
-/// It waits for no other run and needs no state directory: it may be the repair that another run is waiting for.
+/// An unfinished run does not block it, and it needs no state directory: it may be the repair that another run is waiting for.
 fn run_list_changes(
     subject: &ObservedCluster,
     order: &ChangeRequest<'_>,
@@ -156,7 +156,8 @@ fn run_list_changes(
     let in_memory = |_| Journal::open_for_plan(plan, Box::<MemoryStorage>::default(), context.now());
     let mut journal = on_disk.or_else(in_memory).map_err(journal_failure)?;
     let yes = order.how.yes;
-    let session = RunSession { plan, driver, target, way: RunMode::Run, yes, shows_steps: false };
+    let session =
+        RunSession { plan, driver, target, way: RunMode::Run, yes, shows_steps: false, shared: None };
     let ended = session.execute(&mut journal, consent, context, async {});
     let failure = record_results(subject, report, driver.take_change_results(), context)?;
     let Err(stop) = ended else { return Ok(()) };
@@ -164,7 +165,10 @@ fn run_list_changes(
     if !journal::is_over(journal.lines()) {
         journal.abandon(name_consent(yes), context.now()).map_err(journal_failure)?;
     }
-    let failure = failure.unwrap_or_else(|| Failure::failed(stop.message));
+    let failure = failure.unwrap_or_else(|| match stop.kind {
+        FailureKind::Refused => stop,
+        _ => Failure::failed(stop.message),
+    });
     Err(explain_incomplete_replacement(target, report, failure))
 }
 

@@ -291,8 +291,15 @@ impl MachineWork<'_> {
         let consent = order
             .ask_consent("This changes the members and works on their machines, as shown above.", context)?;
         let driver = &open_driver(plan, target, self.limits, context)?;
-        let session =
-            RunSession { plan, driver, target, way: RunMode::Run, yes: order.how.yes, shows_steps: true };
+        let session = RunSession {
+            plan,
+            driver,
+            target,
+            way: RunMode::Run,
+            yes: order.how.yes,
+            shows_steps: true,
+            shared: None,
+        };
         let (journal, ended) = self.run.execute(&session, &consent)?;
         report.machine = Some(RunProgress::new(plan, journal.lines()));
         let refused = record_results(subject, report, driver.take_change_results(), context)?;

@@ -2,19 +2,22 @@
 
 use super::{list_ways_on, next_command};
 use crate::backend::last_run::forget_last_run;
+use crate::backend::upkeep_mark::{MarkHolder, UpkeepMark};
 use crate::cli::{Context, block_on};
 use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
-use crate::plan::Purpose;
-use crate::plan::announcement::Announcement;
 use crate::plan::driver::LiveDriver;
-use crate::plan::executor::{ExecutionError, Executor, StepEvent};
+use crate::plan::executor::{ExecutionError, Executor, Gate, GateError, StepEvent};
 use crate::plan::journal::{Journal, JournalError, JournalFile, JournalRecord};
 use crate::plan::runs::RunDirs;
+use crate::plan::shared::{self, SharedJournal, StoredRun};
+use crate::plan::upkeep_lock::UpkeepLock;
 use crate::plan::{Phase, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
 use crate::{interrupt, private, quote};
+
+const WAIT_FOR_HOLDER: &str = "try again when that run has ended, or ask its operator to stop it";
 
 /// Which way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,6 +64,8 @@ pub(in crate::cli) struct RunSession<'a> {
     pub(in crate::cli) yes: bool,
     /// Whether each step is reported when it begins and ends.
     pub(in crate::cli) shows_steps: bool,
+    /// The copy of its journal, as it was when this process was confirmed.
+    pub(in crate::cli) shared: Option<&'a StoredRun>,
 }
 
 impl RunSession<'_> {
@@ -86,25 +91,50 @@ impl RunSession<'_> {
             }
         };
         let clock = || context.now();
-        let mut executor = Executor {
-            plan: self.plan,
-            driver: self.driver,
-            journal,
-            clock: &clock,
-            emit: &mut emit,
-            cancelled: &interrupt::is_requested,
-        };
-        let announcement =
-            Announcement { driver: self.driver, consent, run: &self.plan.run_id, clock: &clock };
+        let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok();
+        let run_dir = run_dirs.as_ref().map(|dirs| dirs.run_dir(&self.plan.run_id));
+        let holder =
+            MarkHolder { operator: context.name_operator(), token: shared::keep_token(run_dir.as_deref())? };
+        let lock = UpkeepLock::new(self.driver, self.plan, holder.clone(), &clock);
+        let copy = run_dir.filter(|_| self.plan.is_shared());
+        let copy =
+            copy.map(|dir| SharedJournal::new(self.driver, (self.plan, &dir), holder, self.shared, &clock));
+        let gates: Vec<&dyn Gate> =
+            [&lock as &dyn Gate].into_iter().chain(copy.iter().map(|copy| copy as &dyn Gate)).collect();
+        let has_ended =
+            |mark: &UpkeepMark| run_dirs.as_ref().is_some_and(|dirs| has_ended_here(mark, dirs, self.plan));
         let steps = async {
-            match self.way {
-                RunMode::Run | RunMode::Resume if self.plan.purpose == Purpose::Restart => {
-                    let warn = |text: &str| context.notify(&format!("warning: {text}"));
-                    announcement.keep_during(warn, Box::pin(executor.run(consent))).await
-                }
-                RunMode::Run | RunMode::Resume => executor.run(consent).await,
-                RunMode::Rollback => executor.rollback(consent).await,
+            // A rollback starts members again, and waits for nobody.
+            if self.way != RunMode::Rollback {
+                lock.acquire(consent, &has_ended).await.map_err(GateError::LockHeld)?;
             }
+            let steps = async {
+                if let Some(copy) = &copy {
+                    copy.record(journal.lines(), consent).await?;
+                }
+                let mut executor = Executor {
+                    plan: self.plan,
+                    driver: self.driver,
+                    journal: &mut *journal,
+                    clock: &clock,
+                    emit: &mut emit,
+                    cancelled: &interrupt::is_requested,
+                    gates: &gates,
+                };
+                let ended = match self.way {
+                    RunMode::Run | RunMode::Resume => executor.run(consent).await,
+                    RunMode::Rollback => executor.rollback(consent).await,
+                };
+                // A step can have failed because of what the new holder has done.
+                if let Some(copy) = copy
+                    .as_ref()
+                    .filter(|_| !matches!(ended, Err(ExecutionError::Gate(GateError::TakenOver(_)))))
+                {
+                    copy.record(journal.lines(), consent).await?;
+                }
+                ended
+            };
+            lock.keep_during(consent, Box::pin(steps)).await
         };
         let ended = block_on(async {
             if self.shows_steps {
@@ -183,6 +213,12 @@ impl RunSession<'_> {
     }
 
     fn execution_failure(&self, stop: ExecutionError, journal: &mut Journal, context: &Context) -> Failure {
+        if let ExecutionError::Gate(GateError::TakenOver(_)) = stop {
+            let status = crate::suggest::suggest_command("recover status", self.target, &[]);
+            return Failure::refused(format!("{stop}; this process has stopped"))
+                .hint(format!("see its progress: `{status}`"));
+        }
+        let is_locked_out = matches!(stop, ExecutionError::Gate(GateError::LockHeld(_)));
         let untouched =
             !journal.lines().iter().any(|line| matches!(line.record, JournalRecord::Started { .. }));
         if untouched
@@ -193,7 +229,14 @@ impl RunSession<'_> {
             let over = journal.append(JournalRecord::RolledBack, context.now());
             let failure = Failure::refused(format!("{stop}; nothing was changed"));
             let needs_plan = over.is_ok() && self.plan.purpose.is_recovery();
-            return if needs_plan { failure.hint("make a new plan") } else { failure };
+            return match () {
+                () if is_locked_out => failure.hint(WAIT_FOR_HOLDER),
+                () if needs_plan => failure.hint("make a new plan"),
+                () => failure,
+            };
+        }
+        if is_locked_out {
+            return Failure::refused(stop.to_string()).hint(WAIT_FOR_HOLDER);
         }
         if !self.plan.purpose.is_recovery()
             && !matches!(stop, ExecutionError::WentBack | ExecutionError::Journal(_))
@@ -261,6 +304,17 @@ impl RunSession<'_> {
             }
         }
     }
+}
+
+/// Whether the holder of a mark was a process of this state directory, and is gone.
+fn has_ended_here(mark: &UpkeepMark, run_dirs: &RunDirs, plan: &Plan) -> bool {
+    let is_here = run_dirs.list_runs().is_ok_and(|runs| runs.contains(&mark.run));
+    let has_token = |holder: &MarkHolder| {
+        shared::read_token(&run_dirs.run_dir(&mark.run)).as_ref() == Some(&holder.token)
+    };
+    is_here
+        && mark.holder.as_ref().is_none_or(has_token)
+        && run_dirs.find_busy_process(&mark.run, plan, "").is_none()
 }
 
 /// The executor looks for Ctrl-C between steps, and a step can take minutes.

@@ -36,6 +36,7 @@ fn undo_next_rename(cluster: &Cluster) {
         let beside = std::fs::read_dir(data.parent().expect("a parent")).expect("readable").flatten();
         let aside = beside.map(|entry| entry.path()).find(|path| {
             path.is_dir()
+                && path.extension().is_none_or(|end| end != "journal")
                 && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("data.quorate-"))
         });
         let mut restored = aside.expect("the old data").into_os_string();

@@ -57,7 +57,10 @@ fn what_a_crashed_survivor_holds_is_fetched_replayed_and_not_lost_however_often_
     let mut aside = aside.filter(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         // Beside it are the run's marks, which are files.
-        path.is_dir() && name.starts_with("data.quorate-") && !name.ends_with(".snapshot")
+        path.is_dir()
+            && name.starts_with("data.quorate-")
+            && !name.ends_with(".snapshot")
+            && !name.ends_with(".journal")
     });
     let aside = aside.next().expect("the old directory is aside");
     let bytes = |all: Vec<(std::path::PathBuf, Vec<u8>)>| -> Vec<Vec<u8>> {

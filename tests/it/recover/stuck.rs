@@ -69,7 +69,10 @@ fn two_of_three_lost_for_good_are_recovered(version: &str) {
         .flatten()
         .filter(|entry| {
             let name = entry.file_name().to_string_lossy().into_owned();
-            entry.path().is_dir() && name.contains(".quorate-") && !name.contains(".replay")
+            entry.path().is_dir()
+                && name.contains(".quorate-")
+                && !name.contains(".replay")
+                && !name.ends_with(".journal")
         })
         .count();
     assert_eq!(aside, 1, "{version}: the old data is kept");

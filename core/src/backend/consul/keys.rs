@@ -104,20 +104,41 @@ impl MarkStore for Consul {
         Ok(read_prefix(api, MARK_KEY, "stale", deadline).await?.remove(MARK_KEY))
     }
 
-    async fn write_mark(
+    async fn swap_mark(
         &self,
         _: &Consent,
         endpoint: &str,
-        value: Option<&[u8]>,
+        expected: Option<&[u8]>,
+        new: Option<&[u8]>,
         deadline: Deadline,
-    ) -> Result<(), Trouble> {
-        let operation = match value {
-            Some(value) => set_operation(MARK_KEY, value),
-            None => json!({ "KV": { "Verb": "delete", "Key": MARK_KEY } }),
-        };
+    ) -> Result<bool, Trouble> {
         let server = ServerConnection::open(self, endpoint)?;
-        let answer = server.api().put("txn", json!([operation]).to_string().as_bytes(), deadline).await?;
-        require_success(answer).map(drop)
+        let answer = server.api().get(&format!("kv/{MARK_KEY}?recurse&stale"), deadline).await?;
+        let keys: Vec<StoredKey> = match super::is_missing_key(&answer) {
+            true => Vec::new(),
+            false => parse_json(&require_success(answer)?.body, "the keys")?,
+        };
+        let found = keys.iter().find(|key| key.key == MARK_KEY);
+        if found.and_then(|key| decode_base64(key.value.as_deref().unwrap_or_default())).as_deref()
+            != expected
+        {
+            return Ok(false);
+        }
+        // With the index 0, the key must not exist.
+        let index = found.map_or(0, |key| key.modify_index);
+        let operation = match new {
+            Some(value) => {
+                json!({ "Verb": "cas", "Key": MARK_KEY, "Index": index, "Value": encode_base64(value) })
+            }
+            None => json!({ "Verb": "delete-cas", "Key": MARK_KEY, "Index": index }),
+        };
+        let answer =
+            server.api().put("txn", json!([{ "KV": operation }]).to_string().as_bytes(), deadline).await?;
+        // A missing right has the same status.
+        if answer.status == 409 && String::from_utf8_lossy(&answer.body).contains("index is stale") {
+            return Ok(false);
+        }
+        require_success(answer).map(|_| true)
     }
 }
 

@@ -1,4 +1,4 @@
-//! The mark of a restart as a key.
+//! The mark of upkeep as a key.
 
 use super::connect::await_response;
 use super::{Etcd, parse_address};
@@ -7,7 +7,7 @@ use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use async_trait::async_trait;
-use etcd_client::GetOptions;
+use etcd_client::{Compare, CompareOp, GetOptions, Txn, TxnOp};
 
 #[async_trait(?Send)]
 impl MarkStore for Etcd {
@@ -22,17 +22,31 @@ impl MarkStore for Etcd {
         Ok(answer.kvs().first().map(|key| key.value().to_vec()))
     }
 
-    async fn write_mark(
+    async fn read_own_mark(&self, endpoint: &str, deadline: Deadline) -> Result<Option<Vec<u8>>, Trouble> {
+        let mut kv = self.client_for(endpoint, deadline).await?.kv_client();
+        let answer = await_response(deadline, kv.get(MARK_KEY, None)).await?;
+        Ok(answer.kvs().first().map(|key| key.value().to_vec()))
+    }
+
+    async fn swap_mark(
         &self,
         _: &Consent,
         endpoint: &str,
-        value: Option<&[u8]>,
+        expected: Option<&[u8]>,
+        new: Option<&[u8]>,
         deadline: Deadline,
-    ) -> Result<(), Trouble> {
+    ) -> Result<bool, Trouble> {
         let mut kv = self.client_for(endpoint, deadline).await?.kv_client();
-        match value {
-            Some(value) => await_response(deadline, kv.put(MARK_KEY, value, None)).await.map(drop),
-            None => await_response(deadline, kv.delete(MARK_KEY, None)).await.map(drop),
-        }
+        let is_expected = match expected {
+            Some(value) => Compare::value(MARK_KEY, CompareOp::Equal, value),
+            None => Compare::version(MARK_KEY, CompareOp::Equal, 0),
+        };
+        let write = match new {
+            Some(value) => TxnOp::put(MARK_KEY, value, None),
+            None => TxnOp::delete(MARK_KEY, None),
+        };
+        Ok(await_response(deadline, kv.txn(Txn::new().when([is_expected]).and_then([write])))
+            .await?
+            .succeeded())
     }
 }

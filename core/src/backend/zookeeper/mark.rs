@@ -1,4 +1,4 @@
-//! The mark of a restart as a znode.
+//! The mark of upkeep as a znode.
 
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
@@ -27,30 +27,43 @@ impl MarkStore for Zookeeper {
         value
     }
 
-    /// It is deleted and created again, so that only the ACL of the root decides who can change it.
-    async fn write_mark(
+    /// It is deleted and created again, so that only the ACL of the root decides who can change it. Its version is then always 0, so
+    /// another mark can come between the read and the transaction. Its holder sees that at its next renewal.
+    async fn swap_mark(
         &self,
         _: &Consent,
         endpoint: &str,
-        value: Option<&[u8]>,
+        expected: Option<&[u8]>,
+        new: Option<&[u8]>,
         deadline: Deadline,
-    ) -> Result<(), Trouble> {
+    ) -> Result<bool, Trouble> {
         let address =
             self.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
         let _turn = self.client_ports.take_turn(&address, deadline).await;
         let session = Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await?;
         let path = format!("/{MARK_KEY}");
-        let write = async {
-            match session.client.delete(&path, None).await {
-                Ok(()) | Err(Error::NoNode) => {}
-                Err(error) => return Err(error),
+        let swap = async {
+            let found = match session.client.get_data(&path).await {
+                Err(Error::NoNode) => None,
+                read => Some(read?.0),
+            };
+            if found.as_deref() != expected {
+                return Ok(false);
             }
-            let Some(value) = value else { return Ok(()) };
-            let options = CreateMode::Persistent.with_acls(Acls::anyone_read());
-            session.client.create(&path, value, &options).await.map(drop)
+            let mut writer = session.client.new_multi_writer();
+            if found.is_some() {
+                writer.add_delete(&path, None)?;
+            }
+            if let Some(value) = new {
+                writer.add_create(&path, value, &CreateMode::Persistent.with_acls(Acls::anyone_read()))?;
+            }
+            match writer.commit().await.map_err(Error::from) {
+                Err(Error::NoNode | Error::NodeExists) => Ok(false),
+                written => written.map(|_| true),
+            }
         };
-        let written = session.await_response(deadline, write).await;
+        let swapped = session.await_response(deadline, swap).await;
         session.close(deadline).await;
-        written
+        swapped
     }
 }

@@ -46,6 +46,16 @@ pub trait ContainerRuntime: Debug + Send + Sync {
     /// From now on, a container that is stopped stays so. None is stopped yet. Can be repeated.
     async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String>;
 
+    /// Holds them again if something has ended the hold, and then returns true. Only Kubernetes has controllers that do so.
+    async fn renew_hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<bool, String> {
+        Ok(false)
+    }
+
+    /// `None` if the platform has no place for a text: the volumes are used then.
+    fn journal_note(self: Arc<Self>) -> Option<Arc<dyn JournalNote>> {
+        None
+    }
+
     /// Puts the settings back, and lets the containers run that ran before. Can be repeated.
     /// `is_recovered`: all their volumes have the data now.
     async fn release(
@@ -73,6 +83,24 @@ pub trait ContainerRuntime: Debug + Send + Sync {
 
     /// Removes what is left of this process's helpers, and of helpers that have ended.
     async fn remove_helpers(&self, deadline: Deadline);
+}
+
+/// One text that the platform keeps with a cluster. Errors are phrases.
+#[async_trait]
+pub trait JournalNote: Send + Sync {
+    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, String>;
+
+    /// False if the note is not `expected`, or has to be read again. `None` stands for no note.
+    async fn swap_note(
+        &self,
+        _: &Consent,
+        expected: Option<&str>,
+        new: Option<&str>,
+        deadline: Deadline,
+    ) -> Result<bool, String>;
+
+    /// The id of the run that holds the containers.
+    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, String>;
 }
 
 /// The standard input and output of a helper.

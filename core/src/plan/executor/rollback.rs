@@ -22,6 +22,7 @@ impl Executor<'_> {
         }
         for step in &steps {
             self.check_not_cancelled(step)?;
+            self.renew_hold(step, consent).await?;
             self.undo_step(step, consent).await?;
         }
         for step in steps {
@@ -79,7 +80,7 @@ impl Executor<'_> {
             let why = format!("it requires that {}, but {}", not.what, not.why);
             return Err(self.record_undo_failure(step, why)?);
         }
-        self.append_record(JournalRecord::Undoing { step: id() })?;
+        self.announce(JournalRecord::Undoing { step: id() }, consent).await?;
         (self.emit)(StepEvent::Undoing { step: id() });
         let answer = self.driver.apply(action, consent).await;
         let settled = Deadline::after(Duration::from_secs(u64::from(step.settle_s)));

@@ -14,7 +14,7 @@ const SHOWN_LINES: usize = 10;
 pub struct RunCommand {
     /// One of the plan's hosts.
     pub host: String,
-    /// The command.
+    /// The command. Empty in a run that was taken over: the operator gives it again.
     pub line: String,
     /// Variables that it gets.
     pub environment: BTreeMap<String, String>,
@@ -40,8 +40,9 @@ impl Operation for RunCommand {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        let argv: Vec<OsString> =
-            self.set_variables().map(Into::into).chain(detached_argv(&self.line)).collect();
+        let line = Some(&self.line).filter(|line| !line.is_empty()).or(driver.given_command.as_ref());
+        let line = line.ok_or("this run does not have its command: give it with --command")?;
+        let argv: Vec<OsString> = self.set_variables().map(Into::into).chain(detached_argv(line)).collect();
         let limit = Duration::from_secs(self.timeout_s);
         let output =
             match driver.find_host(&self.host)?.run(consent, &argv, None, Deadline::after(limit)).await {

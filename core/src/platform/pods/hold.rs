@@ -7,11 +7,14 @@ use super::{StatefulSetPods, list_owned_pods, path_beside, read_list, read_name,
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::ServerActivity;
-use crate::host::volumes::{ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck};
+use crate::host::volumes::{
+    ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, JournalNote,
+};
 use crate::kubernetes::{Method, describe_answer, encode};
 use async_trait::async_trait;
 use jiff::Timestamp;
 use serde_json::{Value, json};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The name of the gate. As an annotation, it is on the template during a hold, and so on each pod that is made from that.
@@ -23,6 +26,8 @@ pub(super) const MARK: &str = "quorate.recovery/run";
 /// The annotation that a recovery leaves: claims that were created until this time have the cluster's data.
 pub(super) const FILLED: &str = "quorate.recovery/filled-until";
 
+/// The API server takes it from the user agent.
+const FIELD_MANAGER: &str = "quorate";
 const REVISION: &str = "controller-revision-hash";
 
 pub(super) const POLL: Duration = Duration::from_millis(100);
@@ -63,6 +68,10 @@ pub(super) fn describe_before(set: &Value) -> Value {
     json!({ "uid": set["metadata"]["uid"], "replicas": spec["replicas"], "revision": set["status"]["updateRevision"], "strategy": spec["updateStrategy"] })
 }
 
+fn make_mark(hold: &ContainerHold, before: &Value) -> Value {
+    json!({ "version": 1, "run": hold.run, "machine": hold.machine, "journal": hold.journal, "strategy": before["strategy"] })
+}
+
 pub(super) fn make_hold_patch(set: &Value, mark: &str) -> Value {
     let mut gates = read_list(&list_other_gates(&set["spec"]["template"]["spec"])).to_vec();
     gates.push(json!({ "name": GATE }));
@@ -73,6 +82,15 @@ pub(super) fn make_hold_patch(set: &Value, mark: &str) -> Value {
             "template": { "metadata": { "annotations": { GATE: "true" } }, "spec": { "schedulingGates": gates } },
         },
     })
+}
+
+/// A field that quorate has written last is its own, and server-side apply then refuses to change it. `None` if it has none.
+fn make_disowning_patch(set: &Value) -> Option<Value> {
+    let all = read_list(&set["metadata"]["managedFields"]);
+    let others: Vec<&Value> = all.iter().filter(|entry| entry["manager"] != FIELD_MANAGER).collect();
+    // An empty list would mean "no change".
+    let list = if others.is_empty() { json!([{}]) } else { json!(others) };
+    (others.len() < all.len()).then(|| json!({ "metadata": { "managedFields": list } }))
 }
 
 /// The scheduler does not know that a volume is attached to the node of a helper. A gated pod may only be restricted further.
@@ -125,7 +143,7 @@ impl StatefulSetPods {
     }
 
     /// Only if the object is still as it was read.
-    async fn patch(
+    pub(super) async fn patch(
         &self,
         path: &str,
         read: &Value,
@@ -202,14 +220,14 @@ impl StatefulSetPods {
         Ok(self.change(Method::POST, &path_beside(&set, "pods"), &new, deadline).await?.is_some())
     }
 
-    /// They differ from the template only by the gate. With the label of their own revision, the controller would replace them all.
-    /// False if they have to be read again.
-    async fn release_pods(&self, set: &Value, deadline: Deadline) -> Result<bool, String> {
+    /// They differ from the template before the run only by the gate, and get its `revision`. With the label of their own, the
+    /// controller would replace them all; with that of a template that was changed meanwhile, none. False if they have to be read again.
+    async fn release_pods(&self, revision: &Value, deadline: Deadline) -> Result<bool, String> {
         let mut is_done = true;
         for pod in self.read_pods(deadline).await? {
             if pod.exists && pod.object["metadata"]["annotations"][GATE].is_string() {
                 let mut patch = json!({
-                    "metadata": { "annotations": { GATE: null }, "labels": { REVISION: set["status"]["updateRevision"] } },
+                    "metadata": { "annotations": { GATE: null }, "labels": { REVISION: revision } },
                     "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) },
                 });
                 if is_gated(&pod)
@@ -257,7 +275,7 @@ impl ContainerRuntime for StatefulSetPods {
 
     async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
         let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
-        let mark = json!({ "version": 1, "run": hold.run, "machine": hold.machine, "journal": hold.journal, "strategy": before["strategy"] });
+        let mark = make_mark(hold, &before);
         let set = loop {
             let set = self.read_settled_set(hold, deadline).await?;
             match (read_mark(&set).is_null(), is_held(&set)) {
@@ -276,6 +294,31 @@ impl ContainerRuntime for StatefulSetPods {
         Ok(())
     }
 
+    async fn renew_hold(
+        &self,
+        _: &Consent,
+        hold: &ContainerHold,
+        deadline: Deadline,
+    ) -> Result<bool, String> {
+        let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+        let mut is_renewed = false;
+        loop {
+            let set = self.read_settled_set(hold, deadline).await?;
+            if is_held(&set) && !read_mark(&set).is_null() {
+                return Ok(is_renewed);
+            }
+            if set["metadata"]["uid"] != before["uid"] {
+                return Err("the StatefulSet has been created again".into());
+            }
+            let patch = make_hold_patch(&set, &make_mark(hold, &before).to_string());
+            is_renewed |= self.patch(&self.set_path(), &set, patch, deadline).await?;
+        }
+    }
+
+    fn journal_note(self: Arc<Self>) -> Option<Arc<dyn JournalNote>> {
+        Some(self)
+    }
+
     async fn release(
         &self,
         _: &Consent,
@@ -284,6 +327,7 @@ impl ContainerRuntime for StatefulSetPods {
         deadline: Deadline,
     ) -> Result<(), String> {
         let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
+        let mut may_own_fields = true;
         loop {
             let set = self.read_settled_set(hold, deadline).await?;
             let spec = &set["spec"]["template"]["spec"];
@@ -291,9 +335,15 @@ impl ContainerRuntime for StatefulSetPods {
                 self.remove_other_helpers(deadline).await;
                 let template = json!({ "metadata": { "annotations": { GATE: null } }, "spec": { "schedulingGates": list_other_gates(spec) } });
                 json!({ "spec": { "template": template } })
-            } else if !self.release_pods(&set, deadline).await? {
+            } else if !self.release_pods(&before["revision"], deadline).await? {
                 continue;
             } else if read_mark(&set).is_null() {
+                if let Some(patch) =
+                    make_disowning_patch(&set).filter(|_| std::mem::take(&mut may_own_fields))
+                {
+                    may_own_fields = self.patch(&self.set_path(), &set, patch, deadline).await == Ok(false);
+                    continue;
+                }
                 self.forget_pods().await;
                 return Ok(());
             } else {

@@ -6,6 +6,7 @@ mod exec;
 mod forward;
 mod helper;
 mod hold;
+mod journal_note;
 mod look;
 mod obstacles;
 mod pod;

@@ -185,7 +185,7 @@ impl StatefulSetPods {
             kind: ObstacleKind::OtherRun,
             why: format!("run {run} is unfinished: the StatefulSet has its annotation {MARK}"),
             instead: format!(
-                "Its journal is in {journal} on {machine}: continue there, or roll it back. If that journal is lost: `quorate runbook show pods`."
+                "Its journal is in {journal} on {machine}. To take it over, use `quorate recover resume` or `quorate recover rollback`. If neither finds the run: `quorate runbook show pods`."
             ),
         })
     }

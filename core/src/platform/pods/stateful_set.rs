@@ -73,6 +73,7 @@ impl StatefulSetPods {
                 removes_member(self.backend, text)
             }),
             budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
+            run: super::journal_note::describe_holding_run(&self.set),
             unread_claims: self.claims.as_ref().err().cloned(),
         }
     }

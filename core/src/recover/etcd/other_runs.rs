@@ -6,7 +6,7 @@ use crate::host::HostSpec;
 use crate::plan::move_files_command;
 use crate::plan::run_files::{BEGUN, FINISHED, MOVING, RESTORED, ROLLED_BACK, run_path};
 use crate::quote::shell_join;
-use crate::recover::earlier_runs::UnfinishedRun;
+use crate::recover::earlier_runs::{TAKE_OVER, UnfinishedRun};
 use crate::service::ServiceVerb;
 use std::path::Path;
 
@@ -20,7 +20,7 @@ pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
     found.sort_by_key(|one| !one.left.data.contains(BEGUN));
     let places: Vec<String> = found.iter().flat_map(|one| leftover_paths(one, situation)).collect();
     let journal = found.iter().find_map(|one| one.mark.as_ref()).map_or_else(String::new, |mark| {
-        format!("Its journal is in {} on {}: continue there. ", mark.journal.display(), mark.machine)
+        format!("Its journal is in {} on {}. ", mark.journal.display(), mark.machine)
     });
     Err(Refusal::new(
         RefusalRule::Unfinished,
@@ -29,7 +29,10 @@ pub(super) fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
             first.run,
             places.join(", ")
         ),
-        format!("{journal}If that journal is lost: {}", advise_without_journal(&found, situation)),
+        format!(
+            "{journal}{TAKE_OVER} If neither finds the run, continue it there. If that journal is lost: {}",
+            advise_without_journal(&found, situation)
+        ),
     ))
 }
 

@@ -150,7 +150,11 @@ fn refuse_second_run(situation: &Situation) -> Result<(), Refusal> {
     Err(Refusal::new(
         RefusalRule::Unfinished,
         format!("recovery {} is unfinished, and this machine has no journal of it", first.run),
-        format!("{journal}: continue there, or roll it back.{}", advise_to_end_run(first, situation)),
+        format!(
+            "{journal}. {} If neither finds the run, continue it there.{}",
+            crate::recover::earlier_runs::TAKE_OVER,
+            advise_to_end_run(first, situation)
+        ),
     ))
 }
 

@@ -183,6 +183,10 @@ impl OnlyOurWrites {
         revision: u64,
         version: i64,
     ) -> Result<CheckResult, String> {
+        // It stays on the machine from which the run was taken over. The log is read again when the server has stopped.
+        if !self.snapshot.exists() {
+            return self.check_log_for_writes(driver).await;
+        }
         let ours = match version {
             // It was deleted at the end, which is a write too.
             0 => read_count(driver, self.record.as_deref(), "scratch_writes").await?.map_or(0, |own| own + 1),

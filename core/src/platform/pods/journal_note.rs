@@ -1,0 +1,61 @@
+//! The annotation of a StatefulSet in which a run keeps the copy of its journal.
+
+use super::hold::read_mark;
+use super::{StatefulSetPods, read_text};
+use crate::consent::Consent;
+use crate::deadline::Deadline;
+use crate::facts::OpenRun;
+use crate::host::volumes::JournalNote;
+use async_trait::async_trait;
+use serde_json::{Value, json};
+
+const JOURNAL: &str = "quorate.recovery/journal";
+
+fn find_note(set: &Value) -> Option<&str> {
+    set["metadata"]["annotations"][JOURNAL].as_str()
+}
+
+/// A change of members holds the pods too, and its mark does not say so: both can leave a member without data.
+pub(super) fn describe_holding_run(set: &Value) -> Option<OpenRun> {
+    let mark = Some(read_mark(set)).filter(|mark| !mark.is_null())?;
+    let [run, journal, machine] = ["run", "journal", "machine"].map(|key| read_text(&mark[key]).to_owned());
+    Some(OpenRun {
+        id: run,
+        work: "run".to_owned(),
+        is_recovery: true,
+        only_at: find_note(set).is_none().then(|| format!("{machine}, which has its journal in {journal}")),
+        operator: Some(format!("the operator on {machine}")),
+        ..OpenRun::default()
+    })
+}
+
+#[async_trait]
+impl JournalNote for StatefulSetPods {
+    async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, String> {
+        Ok(find_note(&self.read_set(deadline).await?).map(str::to_owned))
+    }
+
+    async fn swap_note(
+        &self,
+        _: &Consent,
+        expected: Option<&str>,
+        new: Option<&str>,
+        deadline: Deadline,
+    ) -> Result<bool, String> {
+        let set = self.read_set(deadline).await?;
+        if find_note(&set) != expected {
+            return Ok(false);
+        }
+        self.patch(
+            &self.set_path(),
+            &set,
+            json!({ "metadata": { "annotations": { JOURNAL: new } } }),
+            deadline,
+        )
+        .await
+    }
+
+    async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, String> {
+        Ok(read_mark(&self.read_set(deadline).await?)["run"].as_str().map(str::to_owned))
+    }
+}
