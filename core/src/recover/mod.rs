@@ -30,6 +30,8 @@ mod history_tests;
 #[cfg(test)]
 mod interruption_tests;
 #[cfg(test)]
+mod takeover_tests;
+#[cfg(test)]
 mod testing;
 mod token_risk;
 pub mod trial;

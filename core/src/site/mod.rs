@@ -8,6 +8,7 @@ pub mod machine;
 pub(crate) mod planned_rename;
 pub(crate) mod startable;
 pub(crate) mod steps;
+pub mod takeover;
 
 use crate::backend::zookeeper::parse::parse_member_list;
 use crate::facts::ZookeeperConfig;
