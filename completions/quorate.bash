@@ -5788,7 +5788,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__resume)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5851,6 +5851,10 @@ _quorate() {
                     return 0
                     ;;
                 --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5898,7 +5902,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__rollback)
-            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
+            opts="-v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --yes --command --timeout --backup-password-file --backup-user --backup-token-file --service-timeout --idle --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5961,6 +5965,10 @@ _quorate() {
                     return 0
                     ;;
                 --run)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6168,7 +6176,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__restart)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --members --skip --run-timeout --dry-run --yes --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --members --skip --without-quorum --run-timeout --dry-run --yes --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

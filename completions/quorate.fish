@@ -654,6 +654,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l color -d 'Wh
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l without-quorum -d 'Restart a cluster that has no quorum'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l dry-run -d 'Show the plan and check it; change nothing'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l yes -d 'Do not ask for confirmation'
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l all -d 'All clusters in the config file'
@@ -952,6 +953,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l command -d 'To take over a restart: the command that it got with --run' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
@@ -983,6 +985,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l command -d 'To take over a restart: the command that it got with --run' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r

@@ -1,26 +1,26 @@
 //! Carrying a plan out, going on with one, going back.
 
 use super::fetched::remove_unused_copies;
+use super::open_run::{FoundRun, find_run};
 use super::planning::{PlannedRecovery, resolve_target};
 use super::{AbandonArgs, ResumeArgs, RunArgs};
 use crate::cli::Context;
+use crate::cli::runs::takeover::{SharedRuns, declare_volumes};
 use crate::cli::runs::{
-    HelperGuard, RunMode, RunSession, begin_journal, is_cluster_of, journal_failure, name_consent,
-    next_command, open_driver,
+    HelperGuard, RunMode, RunSession, begin_journal, journal_failure, name_consent, next_command, open_driver,
 };
 use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::failure::Failure;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::{CheckResult, Driver};
-use crate::plan::journal::{
-    self, JOURNAL_FILE, Journal, JournalError, JournalFile, StepProgress, recorded_plan,
-};
+use crate::plan::journal::{self, Journal, StepProgress};
 use crate::plan::runs::RunDirs;
-use crate::plan::{MemberOutcome, Plan, Purpose};
+use crate::plan::{AnyOperation, MemberOutcome, Plan, Purpose};
 use crate::quote;
 use crate::recover::trial::needs_backup_login;
 use crate::render::{self, Page, Style};
 use crate::report::upkeep::list_held_members;
+use crate::site::takeover::{find_missing_input, is_missing_file};
 use crate::snapshot::OpenedBackup;
 use crate::suggest::suggest_command;
 use crate::target::Target;
@@ -30,13 +30,14 @@ const PROMPT_ROWS: usize = 4;
 
 /// Asks, writes the plan down, and begins.
 pub(super) fn execute_new_run(
-    made: PlannedRecovery,
+    mut made: PlannedRecovery,
     args: &RunArgs,
     run_dirs: &RunDirs,
     context: &Context,
 ) -> Result<u8, Failure> {
     let yes = args.yes;
-    let consent = ask_consent(&made.plan, RunMode::Run, yes, context)?;
+    let consent = ask_consent(&made.plan, RunMode::Run, ("", yes), context)?;
+    declare_volumes(&mut made.target)?;
     let journal = begin_journal(&made.plan, run_dirs, context)?;
     made.fetched.into_iter().for_each(OpenedBackup::leave_files);
     let driver = open_driver(&made.plan, &made.target, args.limits.timeouts(&args.what.hosts), context)?
@@ -48,6 +49,7 @@ pub(super) fn execute_new_run(
         way: RunMode::Run,
         yes,
         shows_steps: true,
+        shared: None,
     };
     let ended = work.run_to_end(journal, &consent, run_dirs, context);
     remove_unused_copies(&made.target, context);
@@ -56,41 +58,103 @@ pub(super) fn execute_new_run(
 
 /// Goes on with a run, or back.
 pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -> Result<u8, Failure> {
-    let target = resolve_target(&args.target, context)?;
+    let mut target = resolve_target(&args.target, context)?;
     let _helpers = HelperGuard::new(&target);
+    declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    let (journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, way.name())?;
-    if !plan.purpose.is_recovery() && journal::is_over(journal.lines()) {
-        let state = crate::report::upkeep::name_run_state(journal.lines());
+    let copies = SharedRuns { target: &target, host_timeout: args.hosts.host_timeout };
+    let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)?;
+    let plan = found.plan.clone();
+    if !plan.purpose.is_recovery() && journal::is_over(found.lines()) {
+        let state = crate::report::upkeep::name_run_state(found.lines());
         return Err(Failure::refused(format!("run {} has ended: it is {state}", plan.run_id)));
     }
     if !plan.purpose.is_recovery() {
         crate::cli::runs::refuse_unfinished_recovery(&run_dirs, &target, Some(&plan.cluster_id), false)?;
+    }
+    if way == RunMode::Resume {
+        check_inputs(&found, args, &target, &run_dirs)?;
     }
     let backup_login = args.backup_login.read_login(&target)?;
     if backup_login.is_none() && needs_backup_login(&plan) {
         context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
     }
     let _cluster = run_dirs.lock_cluster(&plan.cluster_id)?;
+    let takeover = found.announce_takeover(args.yes, context);
     let consent = match plan.purpose.is_recovery() {
-        true => ask_consent(&plan, way, args.yes, context)?,
-        false => ask_consent_to_upkeep(&plan, &journal, way, args.yes, context)?,
+        true => ask_consent(&plan, way, (&takeover, args.yes), context)?,
+        false => ask_consent_to_upkeep(&found, way, (&takeover, args.yes), context)?,
     };
+    let (journal, shared) = found.take(&run_dirs, context)?;
     let limits = Timeouts { ready: args.timeout, ..args.limits.timeouts(&args.hosts) };
-    let driver = open_driver(&plan, &target, limits, context)?.with_backup_login(backup_login);
-    let work =
-        RunSession { plan: &plan, driver: &driver, target: &target, way, yes: args.yes, shows_steps: true };
+    let driver = open_driver(&plan, &target, limits, context)?;
+    let driver = driver.with_backup_login(backup_login).with_command(args.command.clone());
+    let work = RunSession {
+        plan: &plan,
+        driver: &driver,
+        target: &target,
+        way,
+        yes: args.yes,
+        shows_steps: true,
+        shared: shared.as_ref(),
+    };
     let ended = work.run_to_end(journal, &consent, &run_dirs, context);
     remove_unused_copies(&target, context);
     ended.map_err(|failure| args.backup_login.add_logins_to_hints(&args.target, failure))
 }
 
-pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {
-    let target = resolve_target(&args.target, context)?;
-    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
-    let (mut journal, plan) = open_run(&run_dirs, args.run.as_deref(), &target, journal::ABANDON)?;
+/// A run that was taken over lacks the commands and the files of its first operator. That must show before a member is stopped.
+fn check_inputs(
+    found: &FoundRun,
+    args: &ResumeArgs,
+    target: &Target,
+    run_dirs: &RunDirs,
+) -> Result<(), Failure> {
+    let (plan, lines) = (&found.plan, found.lines());
     let run = &plan.run_id;
-    if journal::is_over(journal.lines()) {
+    let roll_back = format!("roll it back, and begin again: {}", next_command("rollback", target, run));
+    let lacks_command = plan.steps.iter().any(|step| {
+        matches!(&step.action, AnyOperation::RunCommand(command) if command.line.is_empty())
+            && journal::step_progress(lines, &step.id) != StepProgress::Done
+    });
+    match (lacks_command, &args.command) {
+        (true, None) => {
+            return Err(Failure::refused(format!(
+                "run {run} was begun with --run, and a command is never taken from another machine"
+            ))
+            .hint(format!("give it again: {}", next_command("resume --command=COMMAND", target, run)))
+            .hint(format!("or {roll_back}")));
+        }
+        (false, Some(_)) => return Err(Failure::usage(format!("--command: run {run} lacks no command"))),
+        _ => {}
+    }
+    let Some((step, path)) = find_missing_input(plan, lines, &run_dirs.run_dir(run), std::path::Path::exists)
+    else {
+        return Ok(());
+    };
+    let lacks = path.file_name().unwrap_or_default().display();
+    let failure = Failure::refused(format!(
+        "step {} of run {run} needs {lacks}, which only its first machine has",
+        step.id
+    ));
+    Err(match is_missing_file(&path) {
+        true => failure
+            .hint(format!("copy it to {}, and resume again", path.display()))
+            .hint(format!("or {roll_back}")),
+        false => failure.hint(roll_back),
+    })
+}
+
+pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, Failure> {
+    let mut target = resolve_target(&args.target, context)?;
+    let _helpers = HelperGuard::new(&target);
+    declare_volumes(&mut target)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
+    let copies = SharedRuns { target: &target, host_timeout: crate::host::HOST_TIMEOUT };
+    let found = find_run(&copies, &run_dirs, args.run.as_deref(), journal::ABANDON, context)?;
+    let plan = found.plan.clone();
+    let run = &plan.run_id;
+    if journal::is_over(found.lines()) {
         return Err(Failure::refused(format!("run {run} has already ended")));
     }
     if plan.purpose.is_recovery() {
@@ -100,10 +164,19 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
         .hint(format!("continue it: {}", next_command("resume", &target, run)))
         .hint(format!("or roll it back: {}", next_command("rollback", &target, run))));
     }
-    let what = format!("This ends the {} {run} of {}. Nothing is undone.", plan.purpose.noun(), plan.cluster);
+    let takeover = found.announce_takeover(args.yes, context);
+    let what = format!(
+        "{takeover}This ends the {} {run} of {}. Nothing is undone.",
+        plan.purpose.noun(),
+        plan.cluster
+    );
     let question = ConsentRequest { what: &what, word: &plan.cluster, yes: args.yes };
-    Consent::obtain(question, |prompt| context.prompt(prompt))?;
+    let consent = Consent::obtain(question, |prompt| context.prompt(prompt))?;
+    let (mut journal, shared) = found.take(&run_dirs, context)?;
     journal.abandon(name_consent(args.yes), context.now()).map_err(journal_failure)?;
+    if let Some(shared) = &shared {
+        copies.record_end((&plan, &journal), shared, &run_dirs, &consent, context)?;
+    }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
     for name in list_held_members(&plan, journal.lines()) {
         text.push_str(&format!("{name} stays stopped.\n"));
@@ -127,103 +200,13 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     Ok(0)
 }
 
-/// The locked journal of a run of this cluster, and its plan. `verb` is the command that asks.
-fn open_run(
-    run_dirs: &RunDirs,
-    run: Option<&str>,
-    target: &Target,
-    verb: &str,
-) -> Result<(Journal, Plan), Failure> {
-    let run = run.map_or_else(|| find_unfinished_run(run_dirs, target, verb), |run| Ok(run.to_owned()))?;
-    let dir = run_dirs.run_dir(&run);
-    if !dir.join(JOURNAL_FILE).is_file() {
-        return Err(Failure::usage(format!("there is no run {run}")).hint("see `quorate recover status`"));
-    }
-    let journal_file = JournalFile::lock(&dir).map_err(|error| {
-        match (&error, journal::read_journal(&dir.join(JOURNAL_FILE))) {
-            (JournalError::Busy, Ok(lines)) => {
-                let busy = recorded_plan(&lines)
-                    .and_then(|plan| run_dirs.find_busy_process(&run, plan, &target.name));
-                busy.unwrap_or_else(|| journal_failure(error))
-            }
-            _ => journal_failure(error),
-        }
-    })?;
-    let journal = Journal::open(Box::new(journal_file)).map_err(|error| match error {
-        JournalError::Damaged { .. } | JournalError::Newer(_) => {
-            run_dirs.describe_unreadable_run(run.clone(), &error).to_failure()
-        }
-        other => journal_failure(other),
-    })?;
-    let plan = journal.plan().cloned().ok_or_else(|| journal_failure(JournalError::Empty))?;
-    if !is_cluster_of(&plan, target) {
-        let run_option = quote::shell_join(&[format!("--run={run}")]);
-        let command = quote::command_line(&format!("quorate recover {verb} {run_option}"), &[&plan.cluster]);
-        return Err(Failure::refused(format!(
-            "run {run} belongs to cluster {}, not {}",
-            plan.cluster, target.name
-        ))
-        .hint(format!("`{command}`")));
-    }
-    Ok((journal, plan))
-}
-
-/// The one run of this cluster that is not at its end.
-fn find_unfinished_run(run_dirs: &RunDirs, target: &Target, verb: &str) -> Result<String, Failure> {
-    let unfinished = run_dirs.find_unfinished()?;
-    let mut runs: Vec<&(String, Plan)> =
-        unfinished.intact.iter().filter(|(_, plan)| is_cluster_of(plan, target)).collect();
-    // An interrupted upkeep may be what led to the recovery.
-    if runs.iter().any(|(_, plan)| plan.purpose.is_recovery()) {
-        runs.retain(|(_, plan)| plan.purpose.is_recovery());
-    }
-    if runs.is_empty() {
-        if let Some(unreadable) = unfinished.find_unreadable(&target.name, None) {
-            return Err(unreadable.to_failure());
-        }
-        // Of another cluster, or of this one under another name: what is wrong with it is said later.
-        runs = unfinished.intact.iter().collect();
-        if let Some(unreadable) = unfinished.unreadable.first().filter(|_| runs.is_empty()) {
-            return Err(unreadable.to_failure());
-        }
-    }
-    match runs.as_slice() {
-        [(run, _)] => Ok(run.clone()),
-        [] if verb == "rollback"
-            && let Some(run) = find_finished_recovery(run_dirs, target)? =>
-        {
-            Err(Failure::usage("no run is unfinished").hint(format!(
-                "the last recovery can be undone by its name, until a client writes: {}",
-                next_command(verb, target, &run)
-            )))
-        }
-        [] if target.containers.is_some() => Err(Failure::usage("no run is unfinished on this machine")
-            .hint(format!(
-                "`{}` names a run of another machine",
-                suggest_command("recover plan", target, &[])
-            ))),
-        [] => Err(Failure::usage("no run is unfinished").hint("see `quorate recover status`").hint(
-            "a finished run can be undone only by name, with --run ID, and only until a client writes",
-        )),
-        several => Err(Failure::usage(format!("{} runs are unfinished", several.len())).hint(format!(
-            "choose one with --run: {}",
-            several.iter().map(|(run, _)| run.as_str()).collect::<Vec<_>>().join(", ")
-        ))),
-    }
-}
-
-/// The last recovery of this cluster, unless it is rolled back.
-fn find_finished_recovery(run_dirs: &RunDirs, target: &Target) -> Result<Option<String>, Failure> {
-    let last = run_dirs.list_runs()?.into_iter().rev().find_map(|run| {
-        let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).ok()?;
-        let plan = recorded_plan(&lines)?;
-        (plan.purpose.is_recovery() && is_cluster_of(plan, target))
-            .then(|| (run, journal::is_rolled_back(&lines)))
-    });
-    Ok(last.filter(|(_, is_rolled_back)| !is_rolled_back).map(|(run, _)| run))
-}
-
-fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Result<Consent, Failure> {
+/// `takeover`: a line about the earlier operator, or nothing.
+fn ask_consent(
+    plan: &Plan,
+    way: RunMode,
+    (takeover, yes): (&str, bool),
+    context: &Context,
+) -> Result<Consent, Failure> {
     let what = match way {
         RunMode::Run if plan.replaces_data() => {
             format!(
@@ -258,7 +241,7 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
         RunMode::Run if is_plan_on_screen(plan, context) => format!("\n{what}"),
         RunMode::Run | RunMode::Resume => format!("\n{}{what}", String::from_utf8_lossy(&risks)),
     };
-    let question = ConsentRequest { what: &what, word: &plan.cluster_id, yes };
+    let question = ConsentRequest { what: &format!("{takeover}{what}"), word: &plan.cluster_id, yes };
     Consent::obtain(question, |prompt| context.prompt(prompt)).map_err(|denied| match denied {
         ConsentError::NoTerminal => Failure::refused(denied.to_string()),
         _ => Failure::refused(denied.to_string()).hint("type the id of the cluster, or give --yes"),
@@ -267,21 +250,25 @@ fn ask_consent(plan: &Plan, way: RunMode, yes: bool, context: &Context) -> Resul
 
 /// The run may be weeks old: the question says what is left of it.
 fn ask_consent_to_upkeep(
-    plan: &Plan,
-    journal: &Journal,
+    found: &FoundRun,
     way: RunMode,
-    yes: bool,
+    (takeover, yes): (&str, bool),
     context: &Context,
 ) -> Result<Consent, Failure> {
+    let plan = &found.plan;
     let run = format!("the {} {} of {}", plan.purpose.noun(), plan.run_id, plan.cluster);
     let what = if way == RunMode::Rollback {
         format!("This starts stopped members again, and ends {run}.")
     } else {
-        let open = plan.steps.iter().filter(|step| journal.step_progress(&step.id) != StepProgress::Done);
+        let open = plan
+            .steps
+            .iter()
+            .filter(|step| journal::step_progress(found.lines(), &step.id) != StepProgress::Done);
         let steps = open.map(|step| format!("  {}.\n", step.what));
         let notes = plan.notes.iter().map(|note| format!("- {note}\n"));
         format!("Steps that are left:\n{}This continues {run}.", steps.chain(notes).collect::<String>())
     };
+    let what = render::escape_lines(&format!("{takeover}{what}"));
     let question = ConsentRequest { what: &what, word: &plan.cluster, yes };
     Ok(Consent::obtain(question, |prompt| context.prompt(prompt))?)
 }

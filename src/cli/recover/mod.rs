@@ -5,6 +5,7 @@ mod execute;
 
 mod fetched;
 mod newer_backup;
+mod open_run;
 mod planning;
 mod replacement;
 
@@ -255,6 +256,11 @@ pub(super) struct ResumeArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    /// To take over a restart: the command that it got with --run
+    ///
+    /// A command is never taken from another machine.
+    #[arg(long, value_name = "COMMAND", hide_short_help = true, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    command: Option<String>,
     /// After defrag, restart or member: how long a member may take to catch up
     #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     timeout: Duration,

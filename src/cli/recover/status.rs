@@ -1,18 +1,25 @@
 //! Runs that were begun, and how far they came.
 
 use super::{StatusArgs, StatusFormat, planning};
+use crate::cli::runs::takeover::{SharedRuns, declare_volumes, is_held_elsewhere};
+use crate::cli::runs::{HelperGuard, next_command};
 use crate::cli::suggest::complete_commands;
 use crate::cli::{Context, TargetArgs, block_on, settings};
 use crate::failure::Failure;
 use crate::plan::journal::{self, JOURNAL_FILE, JournalLine, StepProgress, recorded_plan};
 use crate::plan::runs::{RunDirs, UnreadableRun};
+use crate::plan::shared::StoredRun;
 use crate::plan::{MemberOutcome, Plan, Purpose};
 use crate::quote;
 use crate::recover::old_members::{self, OldMember, OldMemberState};
 use crate::render::{self, Page, escape};
 use crate::report::upkeep::{StepReport, list_steps, name_run_state, progress_name};
+use crate::target::Target;
 use schemars::JsonSchema;
 use serde::Serialize;
+
+/// For the login to one host, and for each query. Lost machines do not answer.
+const STATUS_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// Result of `quorate recover status -o json`.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -46,6 +53,10 @@ struct RunReport {
     /// Current state of the members of the lost cluster. `null` if they were not queried: the run is not finished, or
     /// no run and no cluster was given.
     old_members: Option<Vec<OldMember>>,
+    /// `USER@MACHINE` of the operator who began it, if the cluster has a copy of its journal and another machine holds that; else `null`.
+    begun_by: Option<String>,
+    /// In the same case, who has worked on it last.
+    held_by: Option<String>,
     /// In the order of the plan.
     steps: Vec<StepReport>,
 }
@@ -60,7 +71,15 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let mut found = false;
     let mut has_hidden_runs = false;
     let mut worst = OldMemberState::Gone;
-    for run in known {
+    let target = args.of.as_deref().filter(|_| !one).and_then(|of| find_target(of, context));
+    let _helpers = target.as_ref().map(HelperGuard::new);
+    let copies = target.as_ref().map(|target| SharedRuns { target, host_timeout: STATUS_TIMEOUT });
+    let mut foreign = copies.as_ref().map(|copies| copies.list(None)).transpose()?.unwrap_or_default();
+    foreign.retain(|stored| {
+        is_held_elsewhere(stored, &run_dirs)
+            && (!stored.is_over() || known.contains(&stored.entry.run) || args.all)
+    });
+    for run in known.into_iter().filter(|run| foreign.iter().all(|stored| stored.entry.run != *run)) {
         let lines = match journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)) {
             Ok(lines) => lines,
             Err(error) => {
@@ -117,7 +136,21 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
             }
         }
     }
-    if let Some(of) = args.of.as_ref().filter(|_| !found && !has_hidden_runs)
+    for (copies, stored) in
+        copies.iter().flat_map(|copies| foreign.iter().map(move |stored| (copies, stored)))
+    {
+        found = true;
+        let shown = report_foreign_run(stored, copies)?;
+        match args.output {
+            StatusFormat::Json => report.runs.push(shown),
+            StatusFormat::Table | StatusFormat::Markdown => {
+                let mut text = format_table(&shown, false) + &describe_holder(stored, copies.target, context);
+                context.complete_advice(&mut text, copies.target);
+                write!(page, "{}", render::escape_lines(&text));
+            }
+        }
+    }
+    if let Some(of) = args.of.as_ref().filter(|_| !found && !has_hidden_runs && target.is_none())
         && !settings::load_config(context)?.clusters.contains_key(of)
     {
         return Err(Failure::usage(format!("`{of}` is neither a run nor a cluster"))
@@ -137,6 +170,55 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
         OldMemberState::Unseen => 3,
         OldMemberState::Lives | OldMemberState::Unlisted | OldMemberState::Serves => 2,
     })
+}
+
+/// `None` for the id of a cluster, and for a cluster that cannot be opened.
+fn find_target(name: &str, context: &Context) -> Option<Target> {
+    let named = TargetArgs { targets: vec![name.to_owned()], ..TargetArgs::default() };
+    let mut target = planning::resolve_target(&named, context).ok()?;
+    declare_volumes(&mut target).ok()?;
+    Some(target)
+}
+
+fn report_foreign_run(stored: &StoredRun, copies: &SharedRuns<'_>) -> Result<RunReport, Failure> {
+    let (entry, plan) = (&stored.entry, copies.read_plan(stored)?);
+    let lines = entry.list_lines();
+    let is_ended_by_hand = stored.is_marked_over && !journal::is_over(&lines);
+    Ok(RunReport {
+        run: entry.run.clone(),
+        cluster: copies.target.name.clone(),
+        cluster_id: plan.as_ref().map(|plan| plan.cluster_id.clone()).unwrap_or_default(),
+        new_cluster_id: plan.as_ref().ok().and_then(|plan| plan.new_cluster_id.clone()),
+        purpose: Some(entry.purpose),
+        state: if is_ended_by_hand { "abandoned" } else { name_run_state(&lines) },
+        newer: None,
+        old_members: None,
+        begun_by: Some(entry.begun_by.clone()),
+        held_by: Some(entry.holder.operator.clone()),
+        steps: plan.as_ref().map(|plan| list_steps(plan, &lines)).unwrap_or_default(),
+        damage: plan.err(),
+    })
+}
+
+/// Lines.
+fn describe_holder(stored: &StoredRun, target: &Target, context: &Context) -> String {
+    let entry = &stored.entry;
+    let time = crate::value::format_rfc3339(entry.written_at);
+    let mut text =
+        format!("  Begun by {}. Last step by {} at {time}.\n", entry.begun_by, entry.holder.operator);
+    let verb =
+        if journal::is_rolled_back(&entry.list_lines()) && !stored.is_over() { "rollback" } else { "resume" };
+    let command = next_command(verb, target, &entry.run);
+    let is_open_here = RunDirs::in_state_dir(context.state_dir())
+        .is_ok_and(|dirs| dirs.run_dir(&entry.run).exists() && !dirs.is_run_over(&entry.run));
+    match stored.is_over() {
+        false => text.push_str(&format!("  To take it over: {command}\n")),
+        true if is_open_here => {
+            text.push_str(&format!("  To bring the journal of this machine up to date: {command}\n"))
+        }
+        true => {}
+    }
+    text
 }
 
 fn describe_way_on(run_dirs: &RunDirs, plan: &Plan, lines: &[JournalLine], context: &Context) -> String {
@@ -176,6 +258,8 @@ fn report_unreadable_run(
             damage: (!unreadable.is_newer).then(|| unreadable.why.clone()),
             newer: unreadable.is_newer.then_some(unreadable.why),
             old_members: None,
+            begun_by: None,
+            held_by: None,
             steps: Vec::new(),
         }),
     }
@@ -251,6 +335,8 @@ fn report_run(run: &str, plan: &Plan, lines: &[JournalLine]) -> RunReport {
         damage: None,
         newer: None,
         old_members: None,
+        begun_by: None,
+        held_by: None,
         steps: list_steps(plan, lines),
     }
 }

@@ -2,6 +2,7 @@
 
 mod session;
 mod supervisor;
+pub(super) mod takeover;
 mod upkeep;
 
 pub(super) use session::{RunMode, RunSession, begin_journal, journal_failure, name_consent};
@@ -56,6 +57,8 @@ pub(super) fn open_driver(
     }
     let driver =
         LiveDriver::new(plan, target, look, limits).map_err(|error| Failure::failed(error.to_string()))?;
+    let terminal = context.clone();
+    let driver = driver.with_notifier(move |line| terminal.notify(&crate::render::escape(line)));
     Ok(if is_recovery {
         driver
     } else {
@@ -69,19 +72,6 @@ pub(super) fn next_command(verb: &str, target: &Target, run: &str) -> String {
     format!("`{}`", suggest_command(&format!("recover {verb} {run}"), target, &[]))
 }
 
-/// The clusters of one compose project have the same name.
-fn has_name_of(plan: &Plan, target: &Target) -> bool {
-    plan.cluster == target.name && (target.containers.is_none() || plan.backend == target.backend.name())
-}
-
-/// By its name; by an address, if one of them was given without a name.
-pub(super) fn is_cluster_of(plan: &Plan, target: &Target) -> bool {
-    let has_no_name = |cluster: &str| cluster.contains(':');
-    let is_member = |endpoint: &String| plan.members.iter().any(|member| member.urls.contains(endpoint));
-    has_name_of(plan, target)
-        || (has_no_name(&plan.cluster) || has_no_name(&target.name)) && target.endpoints.iter().any(is_member)
-}
-
 /// Refuses while a recovery of this cluster is not at its end, or may not be. What changes nothing goes on beside a damaged
 /// journal.
 pub(super) fn refuse_unfinished_recovery(
@@ -91,7 +81,7 @@ pub(super) fn refuse_unfinished_recovery(
     changes_nothing: bool,
 ) -> Result<(), Failure> {
     let unfinished = run_dirs.find_unfinished()?;
-    let is_of = |plan: &Plan| has_name_of(plan, target) || cluster_id == Some(&plan.cluster_id);
+    let is_of = |plan: &Plan| plan.has_name_of(target) || cluster_id == Some(&plan.cluster_id);
     if let Some((run, plan)) =
         unfinished.intact.iter().find(|(_, plan)| plan.purpose.is_recovery() && is_of(plan))
     {
@@ -105,41 +95,6 @@ pub(super) fn refuse_unfinished_recovery(
         Some(unreadable) if unreadable.is_newer || !changes_nothing => Err(unreadable.to_failure()),
         _ => Ok(()),
     }
-}
-
-/// While a recovery is not at its end, no other fix is safe: a member that it has stopped would serve old data beside the new.
-pub(super) fn advise_to_end_recovery(target: &Target, context: &Context) -> Option<String> {
-    let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok()?;
-    let mut unfinished = run_dirs.find_unfinished().ok()?.intact.into_iter();
-    let (run, plan) =
-        unfinished.find(|(_, plan)| plan.purpose.is_recovery() && is_cluster_of(plan, target))?;
-    let state = format!("Recovery {run} is not finished: start and change no member by hand.");
-    if run_dirs.find_busy_process(&run, &plan, &target.name).is_some() {
-        return Some(format!("{state} Another quorate is working on it."));
-    }
-    let [resume, rollback] = ["resume", "rollback"].map(|verb| next_command(verb, target, &run));
-    Some(format!("{state} Continue it with {resume}, or undo it with {rollback}."))
-}
-
-/// For a member that a restart has stopped: its command may be replacing the server's files. `is_marked`: the cluster says that one runs.
-pub(super) fn advise_to_end_restart(target: &Target, is_marked: bool, context: &Context) -> Option<String> {
-    let find_own = || {
-        let run_dirs = RunDirs::in_state_dir(context.state_dir()).ok()?;
-        run_dirs.find_unfinished().ok()?.intact.into_iter().find_map(|(run, plan)| {
-            let lines = journal::read_journal(&run_dirs.run_dir(&run).join(JOURNAL_FILE)).ok()?;
-            let held = list_held_members(&plan, &lines).join(", ");
-            let state = format!("Restart {run} has stopped {held}: do not start it by hand.");
-            let way_on = match run_dirs.find_busy_process(&run, &plan, &target.name) {
-                Some(_) => "Another quorate is working on it.".to_owned(),
-                None => format!("Continue the run with {}.", next_command("resume", target, &run)),
-            };
-            let is_own = plan.purpose == crate::plan::Purpose::Restart && is_cluster_of(&plan, target);
-            (is_own && !held.is_empty()).then(|| format!("{state} {way_on}"))
-        })
-    };
-    let elsewhere = "A restart is running, and starts each member that it stops: wait for its end. If it was interrupted, resume it on \
-                     its machine.";
-    find_own().or_else(|| is_marked.then(|| elsewhere.to_owned()))
 }
 
 /// What an unfinished run of upkeep has left, and what to type.
@@ -179,7 +134,7 @@ pub(super) fn find_open_upkeep(run_dirs: &RunDirs, target: &Target) -> Vec<OpenR
     let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
     let own = unfinished.filter(|(run, plan)| {
         !plan.purpose.is_recovery()
-            && is_cluster_of(plan, target)
+            && plan.is_of(target)
             && run_dirs.find_busy_process(run, plan, "").is_none()
     });
     let describe = |(run, plan): (String, Plan)| {

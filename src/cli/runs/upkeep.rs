@@ -1,6 +1,7 @@
 //! The course of a plan of upkeep: guards, dry run, confirmation, run.
 
 use super::supervisor::Checks;
+use super::takeover::SharedRuns;
 use super::{
     RunMode, RunSession, begin_journal, explain_refusal, find_open_upkeep, journal_failure, name_consent,
     open_driver, refuse_unfinished_recovery, warn_about_open_upkeep,
@@ -29,6 +30,9 @@ use std::time::Duration;
 
 /// How long the checks before the confirmation wait for a cluster that is not as they need it.
 const REHEARSAL_PATIENCE: Duration = Duration::from_millis(1500);
+
+/// For the look at each member's machine. That of a member that is being replaced may be off.
+const OPEN_RUN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Options of `defrag` and `restart`.
 #[derive(Debug, Args)]
@@ -83,6 +87,13 @@ pub(in crate::cli) struct MachineArgs {
     pub(in crate::cli) host_timeout: Duration,
 }
 
+impl Default for MachineArgs {
+    fn default() -> MachineArgs {
+        let Timeouts { service, host, .. } = Timeouts::default();
+        MachineArgs { service_timeout: service, host_timeout: host }
+    }
+}
+
 impl MachineArgs {
     pub(in crate::cli) fn timeouts(&self, ready: Duration) -> Timeouts {
         Timeouts { service: self.service_timeout, host: self.host_timeout, ready, ..Timeouts::default() }
@@ -112,6 +123,10 @@ impl<'a> UpkeepRun<'a> {
         let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
         let cluster_id = identify_cluster(&facts.common);
         refuse_unfinished_recovery(&run_dirs, target, Some(&cluster_id), is_dry_run)?;
+        // The hold of a recovery in containers shows by itself. A defragmentation uses no machine.
+        if purpose != Purpose::Defrag && target.containers.is_none() {
+            SharedRuns { target, host_timeout: OPEN_RUN_TIMEOUT }.refuse_open_recovery()?;
+        }
         let lock = (!is_dry_run).then(|| run_dirs.lock_cluster(&cluster_id)).transpose()?;
         let works_on_servers =
             |plan: &Plan| plan.steps.iter().any(|step| step.action.operation().starts_server());
@@ -244,8 +259,15 @@ impl<'a> UpkeepRun<'a> {
         let question = ConsentRequest { what: &words.question, word: &target.name, yes: args.yes };
         let consent = Consent::obtain(question, |prompt| context.prompt(prompt))?;
         let driver = &open_driver(plan, target, self.limits, context)?;
-        let session =
-            RunSession { plan, driver, target, way: RunMode::Run, yes: args.yes, shows_steps: true };
+        let session = RunSession {
+            plan,
+            driver,
+            target,
+            way: RunMode::Run,
+            yes: args.yes,
+            shows_steps: true,
+            shared: None,
+        };
         let (journal, ended) = self.execute(&session, &consent)?;
         report.add_result(
             &block_on(subject.backend.observe(&observe_options(context)))?,

@@ -1,0 +1,172 @@
+//! Runs of other machines: finds the copies of their journals, and makes one the run of this machine.
+
+use super::{journal_failure, next_command};
+use crate::backend::upkeep_mark::MarkHolder;
+use crate::cli::{Context, block_on};
+use crate::consent::Consent;
+use crate::failure::Failure;
+use crate::host::Hosts;
+use crate::plan::Plan;
+use crate::plan::journal::{self, JOURNAL_FILE, Journal, JournalFile};
+use crate::plan::runs::RunDirs;
+use crate::plan::shared::{self, SharedJournal, StoredRun, open_store};
+use crate::private;
+use crate::recover::planning::{QUERY_TIMEOUT, observe_options};
+use crate::site::gather::declare_containers;
+use crate::site::takeover::{AdoptedRun, OwnCluster, adopt_run};
+use crate::target::Target;
+use crate::transport::Deadline;
+use std::path::Path;
+use std::time::Duration;
+
+/// Where the copies of journals are.
+pub(in crate::cli) struct SharedRuns<'a> {
+    pub(in crate::cli) target: &'a Target,
+    pub(in crate::cli) host_timeout: Duration,
+}
+
+/// Gives each member its container as its machine, where the copies are on their volumes.
+pub(in crate::cli) fn declare_volumes(target: &mut Target) -> Result<(), Failure> {
+    if let Some(containers) = target.containers.clone() {
+        block_on(declare_containers(target, &containers))?;
+    }
+    Ok(())
+}
+
+impl SharedRuns<'_> {
+    fn open_hosts(&self) -> Hosts {
+        Hosts::new(self.host_timeout)
+            .with_volumes(self.target.containers.as_ref().map(|containers| containers.volumes.clone()))
+    }
+
+    /// Oldest first. With a plan, only its hosts are asked.
+    pub(in crate::cli) fn list(&self, plan: Option<&Plan>) -> Result<Vec<StoredRun>, Failure> {
+        let deadline = Deadline::after(self.host_timeout * 2);
+        block_on(async { open_store(self.target, &self.open_hosts(), plan).read_runs(deadline).await })
+    }
+
+    /// Only to be shown.
+    pub(in crate::cli) fn read_plan(&self, stored: &StoredRun) -> Result<Result<Plan, String>, Failure> {
+        let read =
+            block_on(async { open_store(self.target, &self.open_hosts(), None).read_plan(stored).await })?;
+        Ok(read.and_then(|bytes| stored.parse_plan(&bytes)))
+    }
+
+    /// Changes nothing.
+    pub(in crate::cli) fn adopt(
+        &self,
+        stored: &StoredRun,
+        run_dirs: &RunDirs,
+        context: &Context,
+    ) -> Result<AdoptedRun, Failure> {
+        let entry = &stored.entry;
+        let refuse = |why: String| {
+            Failure::refused(format!("run {} cannot be taken over, because {why}", entry.run))
+                .hint("this machine needs `host`, `data_dir` and `service` of each member in its config file")
+                .hint(format!("or continue it as {}", entry.holder.operator))
+                .hint("if that machine is lost: `quorate runbook show unfinished-run`")
+        };
+        if stored.unread.len() * 2 >= entry.places.len() && !stored.unread.is_empty() {
+            return Err(refuse(format!(
+                "{} may have a later copy of its journal, and cannot be read",
+                stored.unread.join(" and ")
+            )));
+        }
+        let plan = self.read_plan(stored)?.map_err(refuse)?;
+        let options = observe_options(context.state_dir(), context.now());
+        let options = crate::backend::ObserveOptions {
+            timeout: self.target.extend_timeout(QUERY_TIMEOUT / 2),
+            ..options
+        };
+        let own = block_on(async { OwnCluster::observe(self.target, &self.open_hosts(), &options).await })??;
+        adopt_run(stored, plan, &own, &run_dirs.run_dir(&entry.run), Path::exists).map_err(refuse)
+    }
+
+    /// For a run that ends without a step.
+    pub(in crate::cli) fn record_end(
+        &self,
+        (plan, journal): (&Plan, &Journal),
+        stored: &StoredRun,
+        run_dirs: &RunDirs,
+        consent: &Consent,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        let dir = run_dirs.run_dir(&plan.run_id);
+        let holder = MarkHolder { operator: context.name_operator(), token: shared::keep_token(Some(&dir))? };
+        let driver = super::open_driver(plan, self.target, Default::default(), context)?;
+        let clock = || context.now();
+        let copy = SharedJournal::new(&driver, (plan, &dir), holder, Some(stored), &clock);
+        block_on(copy.record(journal.lines(), consent))?.map_err(|error| Failure::refused(error.to_string()))
+    }
+
+    /// Refuses while the copy of a journal says that a recovery is not at its end.
+    pub(in crate::cli) fn refuse_open_recovery(&self) -> Result<(), Failure> {
+        let runs = self.list(None)?;
+        let Some(open) = runs.iter().rfind(|run| run.entry.purpose.is_recovery() && !run.is_over()) else {
+            return Ok(());
+        };
+        let (run, operator) = (&open.entry.run, &open.entry.holder.operator);
+        Err(Failure::refused(format!("the recovery {run} of {operator} is not finished"))
+            .hint(format!("to take it over and continue it: {}", next_command("resume", self.target, run)))
+            .hint(format!("or roll it back: {}", next_command("rollback", self.target, run))))
+    }
+}
+
+/// Whether the copy has steps that the journal of this machine lacks. Each entry is written just before its line.
+pub(in crate::cli) fn is_held_elsewhere(stored: &StoredRun, run_dirs: &RunDirs) -> bool {
+    let dir = run_dirs.run_dir(&stored.entry.run);
+    let lines = journal::read_journal(&dir.join(JOURNAL_FILE)).unwrap_or_default();
+    shared::read_token(&dir).as_ref() != Some(&stored.entry.holder.token)
+        || stored.entry.records.len() > lines.len()
+}
+
+/// Sentences for the confirmation.
+pub(in crate::cli) fn describe_takeover(stored: &StoredRun, context: &Context) -> String {
+    let entry = &stored.entry;
+    let age = context.now().duration_since(entry.written_at).as_secs().max(0).cast_unsigned();
+    let (holder, age) = (&entry.holder.operator, humantime::format_duration(Duration::from_secs(age)));
+    crate::render::escape(&format!(
+        "Run {} was begun by {}. {holder} last worked on it {age} ago. This machine takes it over: if that process still runs, it stops \
+         before its next step.",
+        entry.run, entry.begun_by
+    ))
+    .to_string()
+}
+
+/// An earlier journal of the run on this machine is kept under another name.
+pub(in crate::cli) fn write_adopted_run(
+    adopted: &AdoptedRun,
+    run_dirs: &RunDirs,
+    context: &Context,
+) -> Result<Journal, Failure> {
+    let dir = run_dirs.run_dir(&adopted.plan.run_id);
+    for dir in std::iter::once(&dir).chain(&adopted.dirs) {
+        private::create_private_dir(dir)?;
+    }
+    for (path, record) in &adopted.records {
+        private::create_private_dir(path.parent().unwrap_or(&dir))?;
+        private::write_private_file(path, record.to_string().as_bytes())?;
+    }
+    private::write_private_file(
+        &dir.join("plan.json"),
+        &serde_json::to_vec_pretty(&adopted.plan).map_err(std::io::Error::from)?,
+    )?;
+    // A journal that lacks its later lines would be rolled back only in part, so it gets its name when it is whole.
+    let scratch = run_dirs.create_scratch_dir()?;
+    let file = JournalFile::lock(scratch.path()).map_err(journal_failure)?;
+    let mut journal = Journal::open_for_plan(&adopted.plan, Box::new(file), adopted.plan.made_at)
+        .map_err(journal_failure)?;
+    for line in &adopted.lines {
+        journal.append(line.record.clone(), line.time).map_err(journal_failure)?;
+    }
+    let path = dir.join(JOURNAL_FILE);
+    if path.exists() {
+        std::fs::hard_link(
+            &path,
+            dir.join(format!("{JOURNAL_FILE}.until-{}", context.now().as_millisecond())),
+        )?;
+    }
+    std::fs::rename(scratch.path().join(JOURNAL_FILE), &path)?;
+    drop(journal);
+    Journal::open(Box::new(JournalFile::lock(&dir).map_err(journal_failure)?)).map_err(journal_failure)
+}
