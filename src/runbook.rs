@@ -24,6 +24,7 @@ macro_rules! pages {
 pages![
     "etcd-stuck-quorum",
     "member-does-not-start",
+    "unfinished-run",
     "after-recovery",
     "etcd-replace-member",
     "even-members",

@@ -8,12 +8,15 @@ use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
 use crate::drill::report::DrillVerdict;
 use crate::facts::{
-    BackendKind, Baseline, DrillFacts, Facts, LastDrill, MemberMachine, Observed, ServerActivity,
+    BackendKind, Baseline, DrillFacts, Facts, LastDrill, MemberMachine, Observed, OpenRun, ServerActivity,
 };
 use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
+use crate::plan::journal;
+use crate::plan::runs::RunDirs;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
+use crate::report::upkeep::list_held_members;
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, list_silent_machines, look_at_machines,
@@ -127,6 +130,34 @@ pub fn add_configured_keys(config: &Config, facts: &mut Facts) {
             Recipients::parse(given).map(|keys| keys.names().to_vec()).map_err(|failure| failure.message);
         backups.configured_keys = Some(Observed::from_result(keys));
     }
+}
+
+/// Adds the unfinished runs in the journals of this machine. A cluster that is whole does not wait for them to be read.
+pub fn add_own_runs(target: &Target, facts: &mut Facts, state_dir: Option<PathBuf>) {
+    let common = &mut facts.common;
+    let is_whole = common.machines.is_empty()
+        && common.members.iter().all(|member| member.reachable)
+        && common.endpoints.iter().all(|endpoint| endpoint.reach.trouble().is_none())
+        && common.list_open_runs().is_empty();
+    let Some(run_dirs) = RunDirs::in_state_dir(state_dir).ok().filter(|_| !is_whole) else { return };
+    // A run of an earlier release can leave old data without the marker of its end.
+    for machine in common.machines.values_mut() {
+        if let Observed::Known(machine) = machine {
+            machine.run.take_if(|run| run.only_at.is_some() && run_dirs.is_run_over(&run.id));
+        }
+    }
+    let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
+    let own = unfinished.filter(|(_, plan)| plan.is_of(target)).filter_map(|(run, plan)| {
+        let lines = journal::read_journal(&run_dirs.run_dir(&run).join(journal::JOURNAL_FILE)).ok()?;
+        let stopped = list_held_members(&plan, &lines);
+        (plan.purpose.is_recovery() || !stopped.is_empty()).then(|| OpenRun {
+            is_rolling_back: journal::is_rolled_back(&lines),
+            is_running: Some(run_dirs.find_busy_process(&run, &plan, &target.name).is_some()),
+            stopped,
+            ..plan.purpose.describe_open_run(&run)
+        })
+    });
+    common.own_runs = own.collect();
 }
 
 /// Of a fleet, only the machines in the config file count.

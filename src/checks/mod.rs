@@ -37,6 +37,7 @@ use crate::quorum::assess_quorum;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
+pub use quorum::unfinished_run::advise_to_end_run;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
 pub use selection::{Selection, list_groups, list_selectors};
 
@@ -83,7 +84,7 @@ pub fn find_check(slug: &str) -> Option<&'static Check> {
 
 /// Whether a selected check asks for the machines of members that do not serve.
 pub fn needs_machines(selection: &Selection) -> bool {
-    selection.includes(&quorum::start_failure::CHECK)
+    selection.includes(&quorum::start_failure::CHECK) || selection.includes(&quorum::unfinished_run::CHECK)
 }
 
 /// Whether a selected check asks who else writes to the disks of local members. A healthy check does not wait for that.

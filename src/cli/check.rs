@@ -10,7 +10,6 @@ pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
 use super::inspect::read_all_files;
-use super::runs::{advise_to_end_recovery, advise_to_end_restart};
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
 use crate::backend::ObserveOptions;
@@ -220,6 +219,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         warn_about_newer_last_run(target, context);
         survey.complete(target, &mut facts);
         survey::add_configured_keys(&config, &mut facts);
+        survey::add_own_runs(target, &mut facts, context.state_dir());
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());
         let selection = Gate::new(args, &config, Some(&target.name))?.selection;
         if args.before_restart.is_none()
@@ -245,20 +245,23 @@ pub(super) fn start_survey(
     )
 }
 
+const WAIT_FOR_RESTART: &str = "A restart is running, and starts each member that it stops: wait for its end. If it was interrupted, \
+                                continue it with `quorate recover resume`.";
+
 pub(super) fn complete_remedies(
     report: &mut ClusterReport,
     facts: &Facts,
     target: &Target,
     context: &Context,
 ) {
-    let common = &facts.common;
-    let is_whole = common.machines.is_empty()
-        && common.members.iter().all(|member| member.reachable)
-        && common.endpoints.iter().all(|endpoint| endpoint.reach.trouble().is_none());
-    let first = if is_whole { None } else { advise_to_end_recovery(target, context) };
+    let runs = facts.common.list_open_runs();
+    // A member that a recovery has stopped would serve old data beside the new, so no other fix is safe.
+    let first = runs.iter().find(|run| run.is_recovery).map(|run| checks::advise_to_end_run(run));
     // Without a quorum, and with a second member down, the usual fixes come first.
     let lacks_one = report.quorum.state.is_serving() && report.quorum.serving + 1 == report.quorum.voters;
-    let restart = lacks_one.then(|| advise_to_end_restart(target, report.is_restarting, context)).flatten();
+    let restart = report.is_restarting.then(|| WAIT_FOR_RESTART.to_owned());
+    let restart = restart.or_else(|| runs.first().map(|run| checks::advise_to_end_run(run)));
+    let restart = restart.filter(|_| lacks_one);
     for finding in &mut report.findings {
         let Some(remedy) = &mut finding.remedy else { continue };
         let is_only_stopped = finding.check == "quorum-margin"

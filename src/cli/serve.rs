@@ -141,6 +141,10 @@ impl Environment for Context {
         check::start_survey(BackendKind::ALL, self)
     }
 
+    fn find_state_dir(&self) -> Option<std::path::PathBuf> {
+        self.state_dir()
+    }
+
     fn complete_remedies(&self, report: &mut ClusterReport, facts: &Facts, target: &Target) {
         check::complete_remedies(report, facts, target, self);
     }

@@ -51,6 +51,8 @@ pub trait Environment: Send + Sync {
 
     fn start_survey(&self) -> std::io::Result<Survey>;
 
+    fn find_state_dir(&self) -> Option<std::path::PathBuf>;
+
     /// Completes the commands in the fixes.
     fn complete_remedies(&self, report: &mut ClusterReport, facts: &Facts, target: &Target);
 }

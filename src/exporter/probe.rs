@@ -148,6 +148,7 @@ impl ProbeState {
         self.add_files(&open, &mut facts, exporter, deadline.limited_to(deadline.remaining() / 2)).await;
         self.add_machines(&open, &selection, &mut facts, exporter, deadline).await;
         exporter.survey(&facts).add_shared(&mut facts);
+        survey::add_own_runs(&open.target, &mut facts, exporter.environment.find_state_dir());
         facts.common.baseline.clone_from(&open.baseline);
         let report = judge_cluster(&open, &selection, facts, is_restarting, exporter);
         self.connected =

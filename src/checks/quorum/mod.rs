@@ -15,12 +15,14 @@ mod single_voter;
 mod standalone_server;
 pub(super) mod start_failure;
 mod too_many_voters;
+pub(super) mod unfinished_run;
 mod unstarted_member;
 mod zone_spread;
 
 use crate::finding::Check;
 
 pub(super) const CHECKS: &[&Check] = &[
+    &unfinished_run::CHECK,
     &start_failure::CHECK,
     &quorum_lost::CHECK,
     &quorum_margin::CHECK,

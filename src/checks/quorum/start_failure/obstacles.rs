@@ -38,7 +38,7 @@ pub(super) fn diagnose_obstacle(machine: &MemberMachine) -> Option<Diagnosis> {
         PodObstacle::Gated if detail.contains("quorate.recovery/") => (
             "pod-gated",
             format!("A run of quorate holds the pod {name}, with the gate {detail}."),
-            "Do not remove the gate. Continue that run: `quorate recover resume`. The annotations of the StatefulSet name its machine.".to_owned(),
+            "Do not remove the gate. Continue that run: `quorate recover resume`.".to_owned(),
             LastStep::Nothing,
         ),
         PodObstacle::Gated => (
