@@ -22,7 +22,7 @@ use crate::site::container_hold::PlannedHold;
 use crate::site::gather::{self, FileReading};
 use clap::Args;
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(super) struct MachineOptions {
     /// Change only the member list, and print how to start the server
     #[arg(long)]

@@ -4,6 +4,7 @@ mod execute;
 mod change;
 #[cfg(test)]
 mod change_tests;
+mod emptied;
 mod list;
 mod machine;
 mod plan;

@@ -5,6 +5,7 @@ mod certificates;
 mod defrag;
 mod members;
 mod nospace;
+mod released_scripts;
 mod restart;
 
 use crate::cluster::{Cluster, CommandResult};
