@@ -3,6 +3,7 @@
 mod reseed_refused;
 pub(crate) mod reseed_rollback;
 mod rollback;
+mod takeover;
 mod tokens;
 mod trial;
 mod backup;
@@ -36,7 +37,7 @@ mod lost_journal;
 mod lone_survivor;
 mod older_database;
 pub(crate) mod oracle;
-mod other_operator;
+pub(crate) mod other_operator;
 mod own_keys;
 mod packed;
 mod present_data;

@@ -3,13 +3,22 @@
 use super::helpers::{Running, stuck};
 use super::oracle::{Ctl, cluster_id};
 use crate::cluster::{Cluster, CommandResult};
+use std::process::Command;
 
-/// Runs quorate as an operator on another machine does.
-pub(super) fn elsewhere(cluster: &Cluster, args: &[&str]) -> CommandResult {
-    let mut command = cluster.home.quorate();
-    command.env("XDG_STATE_HOME", cluster.home.path("elsewhere"));
+/// Makes it the command of an operator on another machine, whose user is `colleague`.
+pub(crate) fn as_colleague(cluster: &Cluster, mut command: Command) -> Command {
+    command.env("XDG_STATE_HOME", cluster.home.path("elsewhere")).env("SUDO_USER", "colleague");
+    command
+}
+
+pub(crate) fn command_elsewhere(cluster: &Cluster, args: &[&str]) -> Command {
+    let mut command = as_colleague(cluster, cluster.home.quorate());
     command.args(args).args(["--config", cluster.config()]);
-    CommandResult::new(args.join(" "), &command.output().expect("quorate starts"))
+    command
+}
+
+pub(crate) fn elsewhere(cluster: &Cluster, args: &[&str]) -> CommandResult {
+    CommandResult::new(args.join(" "), &command_elsewhere(cluster, args).output().expect("quorate starts"))
 }
 
 #[test]

@@ -19,7 +19,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A session must not end because a recovery on a busy machine takes a minute: by default 40 s are the most.
 /// The AdminServer takes a third of a start; recoveries without these options have one.
-pub(super) const LONG_SESSIONS: [&str; 2] =
+pub(crate) const LONG_SESSIONS: [&str; 2] =
     ["--server-arg=maxSessionTimeout=300000", "--server-arg=admin.enableServer=false"];
 
 /// Keys that a test writes.
