@@ -5,6 +5,8 @@ mod certificates;
 mod defrag;
 mod members;
 mod nospace;
+mod operators;
+mod quorum_watch;
 mod released_scripts;
 mod restart;
 

@@ -1,0 +1,58 @@
+//! The cluster breaks while a step of upkeep waits.
+
+use super::*;
+use crate::recover::helpers::{config_with_command, with};
+
+fn lab_command(cluster: &Cluster, verb: &str, member: &str) -> String {
+    format!(
+        "{} lab {verb} --dir {} {member}",
+        env!("CARGO_BIN_EXE_quorate"),
+        cluster.lab["dir"].as_str().expect("a path")
+    )
+}
+
+/// The stop of one follower is slow, and the other follower dies or freezes meanwhile.
+fn the_stopped_member_is_started_again(system: &str, version: &str, fault: &str) {
+    let cluster = Cluster::of(system, version, 3, &[]);
+    cluster.wait_until_warm();
+    let clients = start_clients(&cluster);
+    let [stopped, other] = &cluster.with_role("follower")[..] else { unreachable!("two followers") };
+    let stop = format!("{{}}; {}; sleep 8", lab_command(&cluster, fault, other));
+    let config = config_with_command(&cluster, "losing.toml", stopped, "stop", &stop);
+    let noted = cluster.home.path("noted");
+    let restart = ["restart", "--members", stopped, "--run", &format!("touch {}", noted.display()), "--yes"];
+    with(&cluster, &config, &restart).exits(75).says(&["started again"]);
+    assert!(!noted.exists(), "the command ran without a quorum");
+    assert_eq!(cluster.wait_for_quorum_state("at-risk").json()["clusters"][0]["quorum"]["serving"], 2);
+
+    cluster.lab(if fault == "pause" { "resume" } else { "start" }, &[other]);
+    cluster.wait_for_quorum_state("healthy");
+    cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+    clients.verify_writes();
+}
+cases!(the_stopped_member_is_started_again {
+    etcd("etcd", "3.6.16", "kill"), zookeeper("zookeeper", "3.9.5", "kill"), consul("consul", "1.14.11", "kill"),
+    etcd_frozen("etcd", "3.6.16", "pause"),
+});
+
+/// A command that is under way has changed the member, so it is not broken off.
+#[test]
+fn a_loss_during_the_command_is_said_at_once() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    let clients = start_clients(&cluster);
+    let gate = cluster.home.path("gate");
+    let command = format!(
+        "{}; until [ -e {} ]; do sleep 0.1; done",
+        lab_command(&cluster, "kill", "n3"),
+        gate.display()
+    );
+    let restart = ["restart", "--members=n2", "--run", &command, "--yes", "--config", cluster.config()];
+    let mut run = crate::recover::helpers::Running::start(&cluster, &restart);
+    run.says("QUORUM LOST");
+    cluster.home.file("gate", "");
+    let (_, said) = run.ends();
+    assert!(said.contains("start-n2: done"), "{said}");
+    assert_eq!(cluster.wait_for_quorum_state("at-risk").json()["clusters"][0]["quorum"]["serving"], 2);
+    clients.verify_writes();
+}
