@@ -1,0 +1,75 @@
+"""Restarts and recoveries of StatefulSets as clients of the Service see them, while Kubernetes and other people act too."""
+import json
+
+from harness import failures, wait
+from test_recover import Recovery
+
+PROBE = "readinessProbe: {httpGet: {path: /readyz, port: 2381},"
+BUDGET = "create poddisruptionbudget etcd --selector=app.kubernetes.io/name=etcd --max-unavailable="
+
+
+class SafeChanges(Recovery):
+    def list_pods(self):
+        return json.loads(self.kubectl("get pods -l statefulset.kubernetes.io/pod-name -o json"))["items"]
+
+    def test_a_restart_waits_for_ready_and_keeps_to_the_budget(self):
+        self.start("etcd", (PROBE, f"{PROBE} initialDelaySeconds: 20,"))
+        before = self.list_uids()
+        self.kubectl(f"{BUDGET}0")
+        self.assertIn("disruption budget etcd", self.run_here(f"quorate restart {self.target} --yes", codes=[4]).stderr)
+        self.kubectl("delete poddisruptionbudget etcd")
+        self.kubectl(f"{BUDGET}1")
+        self.run_here(f"quorate restart {self.target} --dry-run")
+        self.assertEqual(self.list_uids(), before)
+
+        end = self.start_writer("node1", "etcd", f"etcd.{self.namespace}.svc.cluster.local")
+        self.run_here(f"quorate restart {self.target} --yes")
+        self.assertEqual(self.list_uids() & before, set())
+        turns = []
+        for pod in self.list_pods():
+            [ready] = [one for one in pod["status"]["conditions"] if one["type"] == "Ready"]
+            self.assertEqual(ready["status"], "True")
+            turns.append((pod["metadata"]["creationTimestamp"], ready["lastTransitionTime"]))
+        times = [time for turn in sorted(turns) for time in turn]
+        self.assertEqual(times, sorted(times), "a pod was replaced before the last one was ready")
+        self.assert_keys("node1", "etcd", self.hosts, end())
+
+    def test_a_quorum_without_a_ready_pod_is_critical(self):
+        self.apply("etcd", ("path: /readyz", "path: /nowhere"), ready=False)
+        [finding] = failures(self.wait_until_healthy(), "ready-pods")
+        self.assertEqual(finding["severity"], "critical")
+
+    def test_a_colleague_resumes_after_an_upgrade_of_the_chart(self):
+        self.start("etcd")
+        end = self.write()
+        self.lose_two()
+        self.run_here(f"XDG_STATE_HOME=$(mktemp -d) ./interrupt aside-data-etcd-1 {self.target}")
+        self.assertTrue(failures(self.check(), "unfinished-run"))
+        [run] = json.loads(self.recover("status", "-o json").stdout)["runs"]
+        self.assertEqual(run["state"], "unfinished")
+
+        # As Helm does it: its strategy comes back, and the gate stays.
+        self.kubectl("set env statefulset/etcd UPGRADED=yes")
+        self.kubectl("patch statefulset etcd --patch-file /dev/stdin", stdin=json.dumps({"spec": {"updateStrategy": self.spec["updateStrategy"]}}))
+        self.assertIn(f"begun by {run['begun_by']}", " ".join(self.recover("resume", "--yes").stderr.split()))
+
+        wait("the upgrade arrives", lambda: ["UPGRADED" in json.dumps(pod["spec"]) for pod in self.list_pods()] == [True] * 3, 240)
+        self.kubectl("rollout status statefulset/etcd --timeout=120s")
+        self.wait_until_healthy()
+        self.assert_keys("node1", "etcd", self.hosts, end())
+        found = json.loads(self.kubectl("get statefulset etcd -o json --show-managed-fields"))
+        self.assertEqual(found["spec"]["updateStrategy"], self.spec["updateStrategy"])
+        owned = [entry["fieldsV1"] for entry in found["metadata"]["managedFields"] if entry["manager"] == "quorate"]
+        self.assertNotIn("f:spec", json.dumps(owned))
+
+    def test_no_rollback_starts_the_survivor_beside_an_empty_pair(self):
+        self.start("etcd")
+        keys = self.write()()
+        self.signal(2, "SIGSTOP")
+        self.lose(0, 1)
+        self.start_writer("node1", "etcd", self.hosts[0])()
+        self.signal(2, "SIGCONT")
+        self.run_here(f"./interrupt verify-online {self.target} --assume-dead=etcd-0,etcd-1")
+        self.assertIn("could lose its data", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
+        self.recover("resume", "--yes")
+        self.assert_recovered(keys)
