@@ -50,6 +50,17 @@ fn go_back(cluster: &Cluster, snapshot: &str, option: &str) -> CommandResult {
     cluster.run(&["recover", "run", "--snapshot", snapshot, "--replace-data", option])
 }
 
+#[test]
+fn the_plan_names_a_vault_that_goes_back_too() {
+    let cluster = start("consul", "1.14.11", 1);
+    assert!(put(&cluster, "vault/core/keyring"));
+    let good = make_mistake(&cluster);
+    cluster
+        .run(&["recover", "plan", "--snapshot", &good, "--replace-data"])
+        .exits(0)
+        .prints_phrase("Stop every Vault server first");
+}
+
 fn a_mistake_is_undone_and_so_is_that(backend: &str, version: &str, members: usize) {
     let cluster = start(backend, version, members);
     let good = make_mistake(&cluster);

@@ -59,3 +59,21 @@ pub(crate) fn read_config_text(path: &Path) -> Option<String> {
     let is_config = is_zookeeper && settings.get("dataDir").is_some_and(|dir| !dir.is_empty());
     is_config.then_some(text)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::offline::zookeeper::member_lines::find_line_fault;
+
+    #[test]
+    fn a_space_after_the_last_port_is_a_fault() {
+        let files = read_start_files(
+            Path::new("/nowhere/zoo.cfg"),
+            "tickTime=2000 \nserver.1=a:2888:3888 \nserver.2=b:2888:3888\n",
+        );
+        assert_eq!(files.file["tickTime"], "2000");
+        let fault = |key: &str| find_line_fault(key, &files.file[key]);
+        assert!(fault("server.1").is_some_and(|why| why.contains("a space")));
+        assert_eq!(fault("server.2"), None);
+    }
+}
