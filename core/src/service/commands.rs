@@ -9,7 +9,7 @@ use crate::deadline::Deadline;
 use crate::facts::ServiceRuns;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::trusted::ServerData;
-use crate::host::{Host, HostError};
+use crate::host::{Host, HostError, Process};
 use async_trait::async_trait;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -209,20 +209,37 @@ impl Manager for CommandLines {
     }
 }
 
-/// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way. An empty
-/// line stands for any.
+/// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way.
 pub(crate) async fn find_detached_process(
     host: &dyn Host,
     lines: &[&str],
     deadline: Deadline,
 ) -> Result<Option<String>, HostError> {
     let mut all = host.list_processes(&[], deadline).await?;
+    all.retain(|process| lines.iter().any(|line| process.argv.ends_with(&detached_argv(line))));
+    describe_own_process(&all, host, deadline).await
+}
+
+/// The same for a line that is not known, by a variable that it was given.
+pub(crate) async fn find_detached_process_with(
+    host: &dyn Host,
+    (name, value): (&str, &str),
+    deadline: Deadline,
+) -> Result<Option<String>, HostError> {
+    let mut all = host.list_processes(&[name], deadline).await?;
     all.retain(|process| {
-        let last = process.argv.last().and_then(|word| word.to_str()).unwrap_or_default();
-        lines
-            .iter()
-            .any(|line| process.argv.ends_with(&detached_argv(if line.is_empty() { last } else { line })))
+        let line = process.argv.last().and_then(|word| word.to_str()).unwrap_or_default();
+        let has_variable = |all: &Vec<_>| all.contains(&(name.into(), value.into()));
+        process.argv.ends_with(&detached_argv(line)) && process.env.as_ref().is_none_or(has_variable)
     });
+    describe_own_process(&all, host, deadline).await
+}
+
+async fn describe_own_process(
+    all: &[Process],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<Option<String>, HostError> {
     if all.is_empty() {
         return Ok(None);
     }

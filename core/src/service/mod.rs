@@ -10,7 +10,7 @@ mod static_pod;
 mod systemd;
 
 pub use commands::CommandLines;
-pub(crate) use commands::{detached_argv, find_detached_process};
+pub(crate) use commands::{detached_argv, find_detached_process, find_detached_process_with};
 pub use container::MemberContainer;
 pub(crate) use history::run_script;
 pub use history::{LogTail, ServiceHistory, read_log_file};

@@ -42,19 +42,22 @@ fn a_restart_is_taken_over_without_its_command() {
     cluster.wait_until_warm();
     let clients = start_clients(&cluster);
     hold_member(&cluster, "n1,n2,n3").kill();
-    cluster.home.file("gate", "");
     let report = cluster.check(&[]).json().to_string();
     assert!(report.contains("colleague@") && report.contains("do not start"), "{report}");
     cluster
         .run(&["recover", "resume", "--yes"])
         .exits(4)
         .says(&["never taken from another machine", "--command"]);
-    let noted = cluster.home.path("noted");
-    let command = format!("echo $QUORATE_MEMBER >> {}", noted.display());
-    cluster
-        .run(&["recover", "resume", "--yes", "--command", &command])
-        .exits(0)
-        .says(&["begun by colleague@"]);
+    let [noted, gate] = ["noted", "gate"].map(|name| cluster.home.path(name));
+    // It fails if it runs beside the first one.
+    let command = format!("test -e {} && echo $QUORATE_MEMBER >> {}", gate.display(), noted.display());
+    let resume = ["recover", "resume", "--yes", "--command", &command, "--config", cluster.config()];
+    let mut resumed = Running::start(&cluster, &resume);
+    resumed.says("begun by colleague@");
+    (0..5).for_each(|_| clients.wait_for_writes());
+    cluster.home.file("gate", "");
+    let (code, said) = resumed.ends();
+    assert_eq!(code, 0, "{said}");
     assert_eq!(std::fs::read_to_string(noted).expect("the command ran").lines().count(), 3);
     elsewhere(&cluster, &["recover", "resume", "--yes"]).exits(4).says(&["it is finished"]);
     clients.verify();

@@ -1,6 +1,6 @@
 use crate::host::HostError;
 use crate::plan::prelude::*;
-use crate::service::{detached_argv, find_detached_process};
+use crate::service::{detached_argv, find_detached_process, find_detached_process_with};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::time::Duration;
@@ -69,7 +69,13 @@ impl Operation for RunCommand {
 
     async fn is_idle(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
         let deadline = Deadline::after(driver.limits.host);
-        let found = find_detached_process(driver.find_host(&self.host)?, &[&self.line], deadline).await;
+        let host = driver.find_host(&self.host)?;
+        // A run that was taken over does not know the command of its first operator.
+        let found = match self.environment.get_key_value("QUORATE_DATA_DIR").filter(|_| self.line.is_empty())
+        {
+            Some((name, dir)) => find_detached_process_with(host, (name, dir), deadline).await,
+            None => find_detached_process(host, &[&self.line], deadline).await,
+        };
         Ok(found.map_err(error_text)?.map_or(CheckResult::Yes, CheckResult::No))
     }
 }
