@@ -56,7 +56,7 @@ fn a_recovery_that_another_operator_began_is_not_crossed_and_can_be_resumed() {
     assert!(text.contains("no other recovery is unfinished"), "{text}");
     // Who plans only now is told where the journal is.
     let journal = cluster.home.path("elsewhere/quorate/recover").display().to_string();
-    cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["is unfinished", &journal, "continue there"]);
+    cluster.run(&["recover", "run", "--yes"]).exits(4).says(&["is unfinished", &journal, "To take it over"]);
     first.signal("-CONT");
     let (code, text) = first.ends();
     assert_eq!(code, 0, "{text}");

@@ -52,14 +52,18 @@ fn roll_back_to_newer_disks(backend: &str, version: &str, part: &str, ways: &[&[
     has_keys(cluster, &["newer"]);
 }
 
-/// Each attempt is killed before its second rename.
+/// An attempt is killed at a later rename than the one before it, until a further step is undone. The copy of the journal needs some too.
 fn roll_back_with_kills(runs: &KilledRuns) {
     let rollback = format!("rollback {}", name_last_run(&runs.cluster));
-    for kills in 0..100 {
-        let (status, said) = runs.recover(&rollback, Some(("renameat2", 2)));
+    let (mut nth, mut undone) = (2, std::collections::BTreeSet::new());
+    for kills in 0..300 {
+        let (status, said) = runs.recover(&rollback, Some(("renameat2", nth)));
         if status.code().is_some() {
             return assert!(status.success() && kills > 0, "after {kills} kills: {said}");
         }
+        let before = undone.len();
+        undone.extend(said.lines().filter_map(|line| Some(line.split_once(": undone")?.0.to_owned())));
+        nth = if undone.len() > before { 2 } else { nth + 1 };
     }
     unreachable!("the rollback makes no progress");
 }
