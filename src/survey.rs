@@ -14,9 +14,9 @@ use crate::inventory::data_dir::observe_data_dirs;
 use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::plan::journal;
+use crate::plan::list_held_members;
 use crate::plan::runs::RunDirs;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
-use crate::report::upkeep::list_held_members;
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, list_silent_machines, look_at_machines,

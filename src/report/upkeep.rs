@@ -2,7 +2,7 @@
 
 use crate::facts::{EtcdStatus, Facts, Member};
 use crate::plan::journal::{self, JournalLine, JournalRecord, StepProgress};
-use crate::plan::{AnyOperation, MemberOutcome, MemberPlan, Plan, Step};
+use crate::plan::{MemberOutcome, MemberPlan, Plan, Step};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -160,30 +160,6 @@ pub fn list_steps(plan: &Plan, lines: &[JournalLine]) -> Vec<StepReport> {
         state: progress_name(journal::step_progress(lines, &step.id)),
     };
     plan.steps.iter().map(describe).collect()
-}
-
-/// Members that a run has stopped, or begun to stop, and has not started yet.
-pub fn list_held_members(plan: &Plan, lines: &[JournalLine]) -> Vec<String> {
-    let is_begun = |step: &Step| {
-        !matches!(journal::step_progress(lines, &step.id), StepProgress::NotStarted | StepProgress::Undone)
-    };
-    let starts = plan.steps.iter().filter(|step| !is_begun(step)).filter_map(|step| match &step.action {
-        AnyOperation::StartService(start) => Some((step, start)),
-        _ => None,
-    });
-    let held = starts.filter(|(_, start)| {
-        plan.steps.iter().filter(|step| is_begun(step) && !journal::is_started_again(lines, &step.id)).any(
-            |step| {
-                let stop = match &step.action {
-                    AnyOperation::StopMember(member) => &member.stop,
-                    AnyOperation::StopService(stop) => stop,
-                    _ => return false,
-                };
-                stop.host == start.host && stop.service == start.service
-            },
-        )
-    });
-    held.filter_map(|(step, _)| Some(step.id.split_once("-start-")?.1.to_owned())).collect()
 }
 
 /// State of a step, in a word.

@@ -39,12 +39,14 @@ pub mod upkeep_lock;
 mod variants;
 mod verified_snapshots;
 mod watch;
+mod held_members;
 #[cfg(test)]
 pub(crate) mod model;
 
 pub use condition::*;
 pub use container_ref::ContainerRef;
 pub use copies::{Position, RecoveryStart, SeenCopy};
+pub use held_members::list_held_members;
 pub(crate) use identity::parse_run_time;
 pub(crate) use identity::random_hex;
 pub use identity::{identify_cluster, new_run_id};
