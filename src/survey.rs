@@ -19,7 +19,8 @@ use crate::plan::runs::RunDirs;
 use crate::quorum::{mark_stopped_member, mark_vouched_members};
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
-    Doubt, MachineLook, add_members_here, find_damage, list_silent_machines, look_at_machines,
+    Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
+    look_at_machines,
 };
 use crate::snapshot::save::rank_candidates;
 use crate::target::Target;
@@ -157,7 +158,7 @@ pub fn add_own_runs(target: &Target, facts: &mut Facts, state_dir: Option<PathBu
             ..plan.purpose.describe_open_run(&run)
         })
     });
-    common.own_runs = own.collect();
+    common.runs.splice(..0, own);
 }
 
 /// Of a fleet, only the machines in the config file count.
@@ -209,6 +210,7 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
             .await;
     }
     set_machines(facts, machines);
+    facts.common.runs = find_runs_of_new_members(target, &facts.common, deadline).await;
 }
 
 /// In place of `add_machines`, when that has not ended. Without an entry, a machine would count as not declared.

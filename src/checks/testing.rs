@@ -51,7 +51,7 @@ pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
         forming: None,
         relayed_leader: None,
         workload: None,
-        own_runs: Vec::new(),
+        runs: Vec::new(),
         drills: None,
         baseline: None,
         unlisted: Vec::new(),

@@ -260,7 +260,9 @@ pub(super) fn complete_remedies(
     // Without a quorum, and with a second member down, the usual fixes come first.
     let lacks_one = report.quorum.state.is_serving() && report.quorum.serving + 1 == report.quorum.voters;
     let restart = report.is_restarting.then(|| WAIT_FOR_RESTART.to_owned());
-    let restart = restart.or_else(|| runs.first().map(|run| checks::advise_to_end_run(run)));
+    let mut missing = facts.common.voters().filter(|voter| !voter.reachable);
+    let holding = missing.find_map(|voter| runs.iter().find(|run| run.stopped.contains(&voter.label())));
+    let restart = restart.or_else(|| holding.map(|run| checks::advise_to_end_run(run)));
     let restart = restart.filter(|_| lacks_one);
     for finding in &mut report.findings {
         let Some(remedy) = &mut finding.remedy else { continue };

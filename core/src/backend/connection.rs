@@ -229,7 +229,7 @@ impl Connection {
             forming: None,
             relayed_leader: None,
             workload: None,
-            own_runs: Vec::new(),
+            runs: Vec::new(),
         }
     }
 

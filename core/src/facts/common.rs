@@ -315,9 +315,10 @@ pub struct CommonFacts {
     /// Set if the cluster was named by its StatefulSet or its containers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub workload: Option<Workload>,
-    /// By the journals of the machine that looked. They are read only if a member does not serve.
+    /// Unfinished runs, by the journals of the machine that looked and by the copies at members without a vote. They are read only if
+    /// the cluster is not whole.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub own_runs: Vec<super::OpenRun>,
+    pub runs: Vec<super::OpenRun>,
 }
 
 /// Which sets of voters are a quorum.

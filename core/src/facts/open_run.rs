@@ -29,7 +29,7 @@ impl CommonFacts {
     pub fn list_open_runs(&self) -> Vec<&OpenRun> {
         let at_members = self.machines.values().filter_map(|machine| machine.known()?.run.as_ref());
         let at_set = self.workload.iter().filter_map(|workload| workload.stateful_set.as_ref()?.run.as_ref());
-        let mut runs: Vec<&OpenRun> = self.own_runs.iter().chain(at_members).chain(at_set).collect();
+        let mut runs: Vec<&OpenRun> = self.runs.iter().chain(at_members).chain(at_set).collect();
         runs.sort_by_key(|run| (!run.is_recovery, &run.id));
         runs.dedup_by_key(|run| &run.id);
         runs

@@ -32,6 +32,7 @@ fn adopt(backend: BackendKind, plan: Value) -> Result<AdoptedRun, String> {
         run_dir: THEIR_DIR.into(),
         plan: String::new(),
         places: Vec::new(),
+        stopped: Vec::new(),
         records: Vec::new(),
         files: [("../outside.json".into(), json!(1)), ("/etc/outside.json".into(), json!(1))].into(),
     };

@@ -10,6 +10,7 @@ mod settings;
 pub use disk::find_damage;
 pub use doubt::Doubt;
 pub use here::add_members_here;
+pub use runs::find_runs_of_new_members;
 
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartObstacle,

@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, OpenRun};
+use crate::facts::{CommonFacts, Member, OpenRun};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::{QuorumState, assess_quorum};
@@ -45,7 +45,7 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
         let mut problem = Problem::new(severity, message)
             .with_value("work", run.work.as_str())
             .with_value("run", run.id.as_str())
-            .with_value("fix", advise_to_end_run(run))
+            .with_value("fix", advise_to_repair_first(run, facts).unwrap_or_else(|| advise_to_end_run(run)))
             .with_remedy("{fix}");
         problem.values.extend(run.operator.as_deref().map(|operator| ("operator", operator.into())));
         let age = run.last_step_at.map(|at| now.duration_since(at).as_secs().max(0) as f64);
@@ -55,14 +55,25 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
     Outcome::Judged { problems: runs.into_iter().map(describe).collect(), gaps: Vec::new() }
 }
 
+/// Upkeep does not go on while a voter is missing that it has not stopped itself.
+fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> {
+    let missing = facts.voters().filter(|voter| !voter.reachable).map(Member::label);
+    let others: Vec<String> = missing.filter(|name| !run.stopped.contains(name)).collect();
+    (!run.is_recovery && !others.is_empty()).then(|| {
+        format!(
+            "Run {} cannot go on without {}: bring that back first, and check again.",
+            run.id,
+            others.join(" and ")
+        )
+    })
+}
+
 /// Sentences. They also take the place of other fixes, which would work against the run.
 pub fn advise_to_end_run(run: &OpenRun) -> String {
     let id = &run.id;
     let state = match (run.is_recovery, run.stopped.join(", ")) {
         (true, _) => format!("Recovery {id} is not finished: start and change no member by hand."),
-        (false, names) if names.is_empty() => {
-            format!("Run {id} is not finished: do not start the member that it has stopped.")
-        }
+        (false, names) if names.is_empty() => format!("Run {id} is not finished."),
         (false, names) => format!("Run {id} has stopped {names}: do not start it by hand."),
     };
     let command = |verb: &str| format!("`quorate recover {verb} {}`", shell_join(&[format!("--run={id}")]));
@@ -81,5 +92,36 @@ pub fn advise_to_end_run(run: &OpenRun) -> String {
             format!("{state} If {operator} no longer works on it, take it over: continue {ways}.")
         }
         (_, None, None) => format!("{state} Continue {ways}."),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::testing::{TestFacts, assert_problems, etcd_cluster, find_evidence};
+
+    fn with_run(mut sample: TestFacts, is_recovery: bool) -> TestFacts {
+        let stopped = vec!["n2".to_owned()];
+        sample.0.common.runs.push(OpenRun { id: "r1".into(), is_recovery, stopped, ..OpenRun::default() });
+        sample
+    }
+
+    fn read_fix(sample: &TestFacts) -> String {
+        format!("{:?}", find_evidence(&CHECK, sample, "fix"))
+    }
+
+    #[test]
+    fn a_run_is_resumed_unless_another_voter_is_missing() {
+        let stopped = with_run(etcd_cluster(3).stop_member("n2"), false);
+        assert_problems(&CHECK, &stopped, &[Severity::Warning]);
+        assert!(read_fix(&stopped).contains("recover resume"));
+
+        let lost = || etcd_cluster(3).stop_member("n2").stop_member("n3").without_leader();
+        let fix = read_fix(&with_run(lost(), false));
+        assert!(fix.contains("without n3") && !fix.contains("recover resume"), "{fix}");
+
+        let recovery = with_run(lost(), true);
+        assert_problems(&CHECK, &recovery, &[Severity::Critical]);
+        assert!(read_fix(&recovery).contains("start and change no member by hand"));
     }
 }

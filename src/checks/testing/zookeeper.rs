@@ -69,7 +69,7 @@ pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
             forming: None,
             relayed_leader: None,
             workload: None,
-            own_runs: Vec::new(),
+            runs: Vec::new(),
             drills: None,
             baseline: None,
             unlisted: Vec::new(),

@@ -155,7 +155,7 @@ impl Facts {
                 forming: None,
                 relayed_leader: None,
                 workload: None,
-                own_runs: Vec::new(),
+                runs: Vec::new(),
                 drills: None,
                 baseline: None,
                 unlisted: Vec::new(),

@@ -90,7 +90,7 @@ mod tests {
                 forming: None,
                 relayed_leader: None,
                 workload: None,
-                own_runs: Vec::new(),
+                runs: Vec::new(),
             };
             NotServing { endpoint: "n1:2181".into() }.judge(&common)
         };

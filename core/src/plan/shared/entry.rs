@@ -41,6 +41,8 @@ pub struct Entry {
     pub plan: String,
     /// The members beside whose data this entry was to be written.
     pub places: Vec<String>,
+    /// The members that the run keeps stopped, for a reader without the plan.
+    pub stopped: Vec<String>,
     /// The journal after its plan.
     pub records: Vec<(Timestamp, JournalRecord)>,
     /// What steps have noted, by its path in `run_dir`.
@@ -81,6 +83,7 @@ impl Entry {
             run_dir: run_dir.to_owned(),
             plan: name_plan(stored),
             places: Vec::new(),
+            stopped: Vec::new(),
             records: Vec::new(),
             files: BTreeMap::new(),
         }
@@ -146,6 +149,7 @@ impl StoredRun {
         OpenRun {
             operator: Some(entry.holder.operator.clone()),
             last_step_at: Some(entry.written_at),
+            stopped: entry.stopped.clone(),
             is_rolling_back: journal::is_rolled_back(&entry.list_lines()),
             ..entry.purpose.describe_open_run(&entry.run)
         }

@@ -108,8 +108,8 @@ pub struct SharedJournal<'a> {
     driver: &'a LiveDriver,
     clock: &'a dyn Fn() -> Timestamp,
     run_dir: PathBuf,
-    /// As it is stored.
-    plan: Vec<u8>,
+    plan: &'a Plan,
+    stored_plan: Vec<u8>,
     /// The last one that was written; its number is 0 before the first.
     entry: RefCell<Entry>,
     has_failed: Cell<bool>,
@@ -119,7 +119,7 @@ impl<'a> SharedJournal<'a> {
     /// `earlier`: what the store had when this process was confirmed.
     pub fn new(
         driver: &'a LiveDriver,
-        (plan, run_dir): (&Plan, &Path),
+        (plan, run_dir): (&'a Plan, &Path),
         holder: MarkHolder,
         earlier: Option<&StoredRun>,
         clock: &'a dyn Fn() -> Timestamp,
@@ -131,7 +131,8 @@ impl<'a> SharedJournal<'a> {
             driver,
             clock,
             run_dir: run_dir.to_owned(),
-            plan: stored,
+            plan,
+            stored_plan: stored,
             entry: RefCell::new(entry),
             has_failed: Cell::new(false),
         }
@@ -161,8 +162,9 @@ impl<'a> SharedJournal<'a> {
         }
         let mut entry = self.entry.borrow().clone();
         entry.advance(lines, next, &self.run_dir, (self.clock)());
+        entry.stopped = super::list_held_members(self.plan, &entry.list_lines());
         entry.places = self.store.list_places();
-        match self.store.write(consent, &entry, &self.plan).await {
+        match self.store.write(consent, &entry, &self.stored_plan).await {
             Ok(()) => drop(self.entry.replace(entry)),
             Err(WriteError::Taken) => {
                 return Err(GateError::TakenOver(self.name_successor(&entry.run).await));

@@ -75,7 +75,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
                 forming: None,
                 relayed_leader: None,
                 workload: None,
-                own_runs: Vec::new(),
+                runs: Vec::new(),
                 drills: None,
                 baseline: None,
                 unlisted: Vec::new(),

@@ -1,7 +1,7 @@
 //! Unfinished runs, by what they keep beside the data of members.
 
 use super::MachineLook;
-use crate::facts::OpenRun;
+use crate::facts::{CommonFacts, OpenRun};
 use crate::host::{Host, Hosts};
 use crate::plan::Purpose;
 use crate::plan::run_files::BEGUN;
@@ -34,6 +34,38 @@ pub(super) async fn find_open_run(
     })
 }
 
+/// In the middle of a change of members or a recovery of etcd, every listed member can serve: the next one is a learner, or not listed yet.
+pub async fn find_runs_of_new_members(
+    target: &Target,
+    facts: &CommonFacts,
+    deadline: Deadline,
+) -> Vec<OpenRun> {
+    // A machine that is declared and gone must not hold up each check of a cluster that is sound.
+    let voters = facts.voters().count();
+    if target.containers.is_some()
+        || voters >= 3 && !voters.is_multiple_of(2) && voters == facts.members.len()
+    {
+        return Vec::new();
+    }
+    let hosts = &Hosts::new(deadline.remaining());
+    let new = target.members.iter().filter(|(name, member)| {
+        !facts.machines.contains_key(*name)
+            && !super::find_declared(name, member, &facts.members).any(|listed| listed.voter)
+    });
+    let first_half = deadline.limited_to(deadline.remaining() / 2);
+    let found = new.map(async |(_, member)| {
+        let host = hosts.open(member.host.as_ref()?).ok()?;
+        first_half.run(find_open_run(member, host.as_ref(), first_half)).await?
+    });
+    let mut runs: Vec<OpenRun> =
+        join_all(found).await.into_iter().flatten().filter(|run| run.only_at.is_none()).collect();
+    if !runs.is_empty() {
+        let ended = list_ended_runs(target, hosts, deadline).await;
+        runs.retain(|run| !ended.contains(&run.id));
+    }
+    runs
+}
+
 /// The end of a run is marked at one member, and a host can miss it. So the members that serve are asked too, if a run was found.
 pub(super) async fn drop_ended_runs(
     looks: &mut [&mut MachineLook],
@@ -44,6 +76,13 @@ pub(super) async fn drop_ended_runs(
     if looks.iter().all(|look| look.machine.run.is_none()) {
         return;
     }
+    let ended = list_ended_runs(target, hosts, deadline).await;
+    for look in looks {
+        look.machine.run.take_if(|run| ended.contains(&run.id));
+    }
+}
+
+async fn list_ended_runs(target: &Target, hosts: &Hosts, deadline: Deadline) -> BTreeSet<String> {
     let list_ended = async |member: &DeclaredMember| {
         let host = hosts.open(member.host.as_ref()?).ok()?;
         let runs =
@@ -57,9 +96,5 @@ pub(super) async fn drop_ended_runs(
         });
         Some(ended.map(|(id, _)| id).collect::<Vec<_>>())
     };
-    let ended: BTreeSet<String> =
-        join_all(target.members.values().map(list_ended)).await.into_iter().flatten().flatten().collect();
-    for look in looks {
-        look.machine.run.take_if(|run| ended.contains(&run.id));
-    }
+    join_all(target.members.values().map(list_ended)).await.into_iter().flatten().flatten().collect()
 }
