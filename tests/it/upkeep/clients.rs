@@ -74,6 +74,27 @@ impl Clients {
         wait("writes are acknowledged", || count() >= before + 6);
     }
 
+    /// Fails if a member takes a write, and lacks one that was acknowledged before.
+    #[track_caller]
+    pub(crate) fn assert_one_cluster(&self, system: &str, endpoints: &[&str]) {
+        let acknowledged = self.acknowledged.lock().expect("whole").clone();
+        for endpoint in endpoints {
+            let address = endpoint.rsplit('/').next().expect("a part");
+            let look = async {
+                let session = Session::without_lease(system, address).await?;
+                session.write(address, &format!("probe-{}", jiff::Timestamp::now().as_nanosecond())).await?;
+                session.list_keys(address).await
+            };
+            if let Ok(Some(found)) = super::block_on(async { tokio::time::timeout(ATTEMPT, look).await }) {
+                assert_eq!(
+                    acknowledged.difference(&found).next(),
+                    None,
+                    "{endpoint} takes writes without the data"
+                );
+            }
+        }
+    }
+
     /// Fails unless the cluster takes writes, has all that it acknowledged, and still has the lease.
     #[track_caller]
     pub(crate) fn verify(self) {
@@ -105,6 +126,14 @@ enum Session {
 
 async fn connect_etcd(address: &str) -> Option<etcd_client::Client> {
     etcd_client::Client::connect([address], None).await.ok()
+}
+
+/// A session ends if the ensemble has no quorum for longer than its timeout.
+async fn reconnect(client: &zookeeper_client::Client, address: &str) -> Option<zookeeper_client::Client> {
+    match client.state().is_terminated() {
+        true => zookeeper_client::Client::connect(address).await.ok(),
+        false => Some(client.clone()),
+    }
 }
 
 async fn ask_consul(address: &str, request: &str, body: &str) -> Option<serde_json::Value> {
@@ -152,11 +181,25 @@ impl Session {
         }
     }
 
+    async fn without_lease(system: &str, address: &str) -> Option<Session> {
+        Some(match system {
+            "etcd" => Session::Etcd(0),
+            "zookeeper" => {
+                let client = zookeeper_client::Client::connect(address).await.ok()?;
+                // An ensemble without the data lacks the parent.
+                let _ = client.create("/c", b"", &CreateMode::Persistent.with_acls(Acls::anyone_all())).await;
+                Session::Zookeeper(client)
+            }
+            _ => Session::Consul(String::new()),
+        })
+    }
+
     async fn write(&self, address: &str, key: &str) -> Option<()> {
         let path = format!("/c/{key}");
         match self {
             Session::Etcd(_) => connect_etcd(address).await?.put(path, "", None).await.ok().map(drop),
-            Session::Zookeeper(client) => client
+            Session::Zookeeper(client) => reconnect(client, address)
+                .await?
                 .create(&path, b"", &CreateMode::Persistent.with_acls(Acls::anyone_all()))
                 .await
                 .ok()
@@ -186,6 +229,7 @@ impl Session {
                 found.kvs().iter().map(|pair| name(pair.key_str().expect("text"))).collect()
             }
             Session::Zookeeper(client) => {
+                let client = reconnect(client, address).await?;
                 client.sync("/c").await.ok()?;
                 client.list_children("/c").await.ok()?.into_iter().collect()
             }

@@ -3,6 +3,7 @@
 pub(crate) mod clients;
 mod certificates;
 mod defrag;
+mod histories;
 mod members;
 mod nospace;
 mod operators;
