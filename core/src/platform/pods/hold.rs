@@ -65,7 +65,13 @@ pub(super) fn read_mark(set: &Value) -> Value {
 /// What a plan relies on, and the strategy that is put back.
 pub(super) fn describe_before(set: &Value) -> Value {
     let spec = &set["spec"];
-    json!({ "uid": set["metadata"]["uid"], "replicas": spec["replicas"], "revision": set["status"]["updateRevision"], "strategy": spec["updateStrategy"] })
+    let mut before = json!({
+        "uid": set["metadata"]["uid"], "replicas": spec["replicas"], "revision": set["status"]["updateRevision"], "strategy": spec["updateStrategy"],
+    });
+    if has_gate(&spec["template"]["spec"]) {
+        before["has_gate"] = json!(true);
+    }
+    before
 }
 
 fn make_mark(hold: &ContainerHold, before: &Value) -> Value {
@@ -331,11 +337,17 @@ impl ContainerRuntime for StatefulSetPods {
         loop {
             let set = self.read_settled_set(hold, deadline).await?;
             let spec = &set["spec"]["template"]["spec"];
+            // After a run whose journal was lost, the revision before this one is that of a template with the gate.
+            let revision = if before["has_gate"] == true {
+                &set["status"]["updateRevision"]
+            } else {
+                &before["revision"]
+            };
             let patch = if has_gate(spec) {
                 self.remove_other_helpers(deadline).await;
                 let template = json!({ "metadata": { "annotations": { GATE: null } }, "spec": { "schedulingGates": list_other_gates(spec) } });
                 json!({ "spec": { "template": template } })
-            } else if !self.release_pods(&before["revision"], deadline).await? {
+            } else if !self.release_pods(revision, deadline).await? {
                 continue;
             } else if read_mark(&set).is_null() {
                 if let Some(patch) =
