@@ -60,7 +60,11 @@ impl HeldCluster {
     /// A rollback lets the empty members serve again. A survivor that has restarted beside them is not ready, and an entry script that
     /// sees their cluster may delete its data. Returns the limit, as a sentence.
     fn forbid_rollback_after_stop(&self, steps: &mut [Step], situation: &Situation) -> Option<String> {
-        if !self.given_up.iter().any(|one| one.serves) || self.given_up.len() == situation.sites.len() {
+        let has_survivor = self.given_up.len() < situation.sites.len();
+        if !self.given_up.iter().any(|one| one.serves)
+            || !has_survivor
+            || stops_ensemble(situation, &self.given_up)
+        {
             return None;
         }
         let has_data = |host: &String| self.given_up.iter().all(|one| one.container != *host);
