@@ -1,5 +1,5 @@
 """Recoveries of compose projects."""
-from harness import on, wait
+from harness import failures, on, wait
 from test_docker import Project
 
 POLICY = '{{or .HostConfig.RestartPolicy.Name "no"}}'
@@ -53,6 +53,13 @@ class Recovery(Project):
 
     def test_consul(self):
         self.recover_twice("consul", "create")
+
+    def test_check_does_not_advise_to_start_an_empty_majority(self):
+        self.begin("etcd")
+        self.lose(2, "create")
+        cluster = self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
+        remedies = [finding["remedy"] for finding in failures(cluster, "start-failure")]
+        self.assertEqual(["Do not start it" in remedy and "docker start" not in remedy for remedy in remedies], [True, True], remedies)
 
     def test_a_removed_container_whose_volume_is_left(self):
         self.begin("etcd")
