@@ -374,7 +374,7 @@ mod tests {
             ("backup_dir", "/backup"),
         ];
         let commands = "renew trust_both new_certificate trust_new add_certificate listen_https accept_tls use_tls require_tls";
-        let set = set.into_iter().chain(commands.split(' ').map(|name| (name, "sh /root/step.sh")));
+        let set = set.into_iter().chain(commands.split(' ').map(|name| (name, "sh step.sh")));
         let set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         Placeholders { cluster: Some("prod".into()), set }
     }
