@@ -15,10 +15,13 @@
 //! What cannot be seen is never taken for either: the run stops and can be resumed. Cancelling is looked at between
 //! steps only.
 
+mod gate;
 mod rollback;
 mod upkeep;
 
-use super::journal::{self, Journal, JournalError, JournalLine, JournalRecord, StepProgress};
+pub use gate::{Gate, GateError};
+
+use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
 use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, Step};
 use crate::consent::Consent;
 use crate::transport::Deadline;
@@ -89,29 +92,6 @@ async fn run_watched<T>(
         futures_util::future::Either::Left((why, _)) => Err(why),
         futures_util::future::Either::Right((done, _)) => Ok(done),
     }
-}
-
-/// Decides before each change whether the run still belongs to this process.
-#[async_trait(?Send)]
-pub trait Gate {
-    /// `next` is about to be added to the journal.
-    async fn admit(
-        &self,
-        lines: &[JournalLine],
-        next: &JournalRecord,
-        consent: &Consent,
-    ) -> Result<(), GateError>;
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum GateError {
-    #[error("{0} has taken over this run")]
-    TakenOver(String),
-    /// Who has the lock, as a phrase.
-    #[error("{0} on this cluster")]
-    LockHeld(String),
-    #[error("this run has lost its lock: {0}")]
-    LockLost(String),
 }
 
 /// What a look gave.

@@ -34,6 +34,7 @@ pub(crate) mod server_logs;
 mod service;
 pub mod shared;
 pub mod shell;
+mod step_list;
 pub mod supervisor;
 pub mod upkeep_lock;
 mod variants;
@@ -53,6 +54,7 @@ pub use identity::{identify_cluster, new_run_id};
 pub use member_ref::MemberRef;
 pub use operation::*;
 pub use purpose::Purpose;
+pub use step_list::StepList;
 
 use crate::host::HostSpec;
 use crate::service::{ServiceManager, ServiceState};
@@ -380,41 +382,6 @@ pub struct Step {
     pub danger: Option<String>,
     /// The same as argument vectors that a person would type on the host.
     pub commands: Vec<Vec<String>>,
-}
-
-/// Steps of a plan that is being made.
-#[derive(Debug, Default)]
-pub struct StepList(pub Vec<Step>);
-
-impl StepList {
-    /// Adds a step, to which `fill` gives its words and conditions. Without them it has none, and needs no undoing.
-    pub fn add(
-        &mut self,
-        slug: &str,
-        phase: Phase,
-        host: &str,
-        action: impl Into<AnyOperation>,
-        fill: impl FnOnce(&mut Step),
-    ) {
-        let action = action.into();
-        let mut step = Step {
-            id: format!("{:02}-{slug}", self.0.len() + 1),
-            phase,
-            host: host.to_owned(),
-            what: String::new(),
-            why: String::new(),
-            pre: Vec::new(),
-            commands: action.operation().commands(),
-            action,
-            effect: Vec::new(),
-            settle_s: 0,
-            undo: Undo::NotNeeded("it changes no existing data".into()),
-            undo_pre: Vec::new(),
-            danger: None,
-        };
-        fill(&mut step);
-        self.0.push(step);
-    }
 }
 
 /// Parts of a plan, in order.
