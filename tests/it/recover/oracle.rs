@@ -168,7 +168,7 @@ pub(super) fn cluster_id(report: &Value) -> String {
     report["clusters"][0]["cluster_id"].as_str().expect("a cluster id").to_owned()
 }
 
-/// Every file below a directory, with its bytes.
+/// Every regular file below a directory, with its bytes. A server that was killed leaves its sockets.
 pub(super) fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     let mut found = Vec::new();
     let mut dirs = vec![dir.to_owned()];
@@ -176,7 +176,8 @@ pub(super) fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
         for entry in std::fs::read_dir(&dir).expect("a directory").flatten() {
             match entry.path() {
                 path if path.is_dir() => dirs.push(path),
-                path => found.push((path.clone(), std::fs::read(&path).expect("a file"))),
+                path if path.is_file() => found.push((path.clone(), std::fs::read(&path).expect("a file"))),
+                _ => {}
             }
         }
     }

@@ -28,13 +28,14 @@ fn read_run_elsewhere(cluster: &Cluster) -> Value {
     elsewhere(cluster, &["recover", "status", name(cluster), "-o", "json"]).json()["runs"][0].take()
 }
 
-/// Each file of the copies of journals.
+/// Each file of the copies of journals. The data beside them is not read: its servers remove files meanwhile.
 fn list_copies(cluster: &Cluster) -> Vec<(PathBuf, Vec<u8>)> {
-    let all = (0..3).flat_map(|member| files(data_dir(cluster, member).parent().expect("a parent")));
-    all.filter(|(path, _)| {
-        path.parent().is_some_and(|dir| dir.extension().is_some_and(|end| end == "journal"))
-    })
-    .collect()
+    let list = |member| std::fs::read_dir(data_dir(cluster, member).parent().expect("a parent"));
+    let beside = (0..3).flat_map(|member| list(member).expect("a directory")).flatten().map(|one| one.path());
+    beside
+        .filter(|dir| dir.extension().is_some_and(|end| end == "journal"))
+        .flat_map(|dir| files(&dir))
+        .collect()
 }
 
 fn verify_recovered(cluster: &Cluster, clients: Clients) {
