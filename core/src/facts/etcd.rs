@@ -86,6 +86,22 @@ impl EtcdFacts {
             .filter(|(member, _, status)| status.leader.as_ref() == Some(&member.id))
             .max_by_key(|(_, _, status)| status.raft_term)
     }
+
+    /// How far a learner is, and the leader's last index: as the leader tracks it, else by the learner's own commit index.
+    pub fn find_learner_progress(&self, facts: &super::CommonFacts, id: &str) -> Option<(RaftProgress, u64)> {
+        let (leader, native, status) = self.leader(facts)?;
+        let tracked = native
+            .vars
+            .known()
+            .and_then(|vars| Some((vars.progress.get(id)?.clone(), vars.progress.get(&leader.id)?.matched)));
+        tracked.or_else(|| {
+            let index = self.members_with_status(facts).find(|(member, ..)| member.id == id)?.2.raft_index;
+            Some((
+                RaftProgress { matched: index, next: index + 1, state: "StateReplicate".into() },
+                status.raft_index,
+            ))
+        })
+    }
 }
 
 impl EtcdMember {

@@ -72,26 +72,12 @@ fn judge_learner(etcd: &EtcdFacts, facts: &CommonFacts, learner: &Member, ready:
              promote it.",
         ));
     }
-    let Some((leader, native, leader_status)) = etcd.leader(facts) else {
-        let missing = "its progress: the leader, which tracks it, did not answer";
-        return tally.add_gap(missing, Severity::Warning);
+    let missing = match etcd.find_learner_progress(facts, &learner.id) {
+        Some((progress, leads)) => return tally.add_problem(progress_problem(&progress, leads, ready)),
+        None if etcd.leader(facts).is_none() => "its progress: the leader, which tracks it, did not answer",
+        None => "its progress: neither the leader nor the learner reports it",
     };
-    let progress = native.vars.known().map(|vars| &vars.progress);
-    let tracked = progress.and_then(|p| Some((p.get(&learner.id)?, p.get(&leader.id)?.matched)));
-    let own_index =
-        etcd.members_with_status(facts).find(|(m, _, _)| m.id == learner.id).map(|(_, _, s)| s.raft_index);
-    match (tracked, own_index) {
-        (Some((progress, leads)), _) => tally.add_problem(progress_problem(progress, leads, ready)),
-        // Without the leader's view, use the commit index that the learner itself reports.
-        (None, Some(index)) => {
-            let progress = RaftProgress { matched: index, next: index + 1, state: "StateReplicate".into() };
-            tally.add_problem(progress_problem(&progress, leader_status.raft_index, ready));
-        }
-        (None, None) => {
-            let missing = "its progress: neither the leader nor the learner reports it";
-            tally.add_gap(missing, Severity::Warning);
-        }
-    }
+    tally.add_gap(missing, Severity::Warning);
 }
 
 fn progress_problem(progress: &RaftProgress, leads: u64, ready: f64) -> Problem {

@@ -106,17 +106,8 @@ impl Membership for Etcd {
     }
 
     fn learner_progress(&self, facts: &Facts, id: &str) -> Option<String> {
-        let etcd = facts.native.etcd()?;
-        let (leader, native, leads) = etcd.leader(&facts.common)?;
-        let progress = native.vars.known().map(|vars| &vars.progress);
-        let (has, of) = match progress.and_then(|p| Some((p.get(id)?.matched, p.get(&leader.id)?.matched))) {
-            Some(tracked) => tracked,
-            None => {
-                let own = etcd.members_with_status(&facts.common).find(|(m, _, _)| m.id == id)?.2;
-                (own.raft_index, leads.raft_index)
-            }
-        };
-        Some(format!("it has {has} of {of} log entries"))
+        let (progress, leads) = facts.native.etcd()?.find_learner_progress(&facts.common, id)?;
+        Some(format!("it has {} of {leads} log entries", progress.matched))
     }
 
     fn join_settings(&self, members: &ListedMembers, name: &str, peer_urls: &[String]) -> JoinSettings {
