@@ -8,8 +8,8 @@
 pub use quorate_core::{
     address, backend, consent, dialer, facts, failure, files, format, host, input, interrupt, inventory,
     kubernetes, lab, listener, lock, maintain, membership, offline, plan, platform, policy, private, probe,
-    quorum, quote, recover, repository, service, site, snapshot, stored, suggest, target, text, transport,
-    trust, value,
+    quorum, quote, recover, repository, service, site, snapshot, start, stored, suggest, target, text,
+    transport, trust, value,
 };
 
 pub mod runbook;

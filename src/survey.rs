@@ -20,7 +20,7 @@ use crate::quorum::{mark_stopped_member, mark_vouched_members};
 use crate::repository::{Access, Recipients, observe_backups};
 use crate::site::machine::{
     Doubt, MachineLook, add_members_here, find_damage, find_runs_of_new_members, list_silent_machines,
-    look_at_machines,
+    look_at_machines, look_at_member,
 };
 use crate::snapshot::save::rank_candidates;
 use crate::target::Target;
@@ -211,6 +211,15 @@ pub async fn add_machines(target: &Target, facts: &mut Facts, options: &ObserveO
     }
     set_machines(facts, machines);
     facts.common.runs = find_runs_of_new_members(target, &facts.common, deadline).await;
+}
+
+/// Adds the machine of the member with this name, id or address, if the config file has it.
+pub async fn add_machine_of(member: &str, target: &Target, facts: &mut Facts, timeout: Duration) {
+    let [member] = crate::checks::find_members(facts, member)[..] else { return };
+    let name = member.label();
+    if let Some(machine) = look_at_member(target, &name, Deadline::after(timeout)).await {
+        facts.common.machines.insert(name, Observed::from_result(machine));
+    }
 }
 
 /// In place of `add_machines`, when that has not ended. Without an entry, a machine would count as not declared.

@@ -11,6 +11,7 @@ pub mod text;
 pub mod facts;
 pub mod quorum;
 pub mod membership;
+pub mod start;
 pub mod policy;
 pub mod value;
 pub mod stored;

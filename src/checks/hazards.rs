@@ -23,10 +23,15 @@ impl HazardousProblem {
         member.reachable && self.has_hazard(&Hazard::NewConnections) && self.problem.is_about(&member.label())
     }
 
+    fn forbids_start(&self, member: &Member) -> bool {
+        self.has_hazard(&Hazard::Start) && self.problem.is_about(&member.label())
+    }
+
     /// `leader`: a member that restarts must connect to it again.
     fn forbids_restart(&self, member: &Member, leader: Option<&Member>) -> bool {
-        self.has_hazard(&Hazard::AnyRestart)
+        self.has_hazard(&Hazard::AnyStop)
             || self.has_hazard(&Hazard::Restart) && self.problem.is_about(&member.label())
+            || self.forbids_start(member)
             || self.cuts_off(member)
             || leader.is_some_and(|leader| self.cuts_off(leader))
     }
@@ -47,12 +52,30 @@ impl Hazards {
             hazards.problems.extend(problems.map(|problem| HazardousProblem { check, problem }));
             hazards.restart_gaps.extend(gaps.into_iter().filter(|gap| gap.decides_restart));
         }
+        for start in super::next_start::list_start_hazards(&facts.common) {
+            let is_same = |known: &HazardousProblem| {
+                known.check.slug == start.check.slug && known.problem.member == start.problem.member
+            };
+            if !hazards.problems.iter().any(is_same) {
+                hazards.problems.push(start);
+            }
+        }
         hazards
     }
 
     /// Why this member may not come back from a restart.
     pub(super) fn against_restart(&self, member: &Member, leader: Option<&Member>) -> Vec<&HazardousProblem> {
         self.problems.iter().filter(|found| found.forbids_restart(member, leader)).collect()
+    }
+
+    /// Why this member, which does not serve, must stay down.
+    pub(super) fn against_start(&self, member: &Member) -> Vec<&HazardousProblem> {
+        self.problems.iter().filter(|found| found.forbids_start(member)).collect()
+    }
+
+    /// Why no member that serves may be taken away, by whichever command.
+    pub fn against_any_stop(&self) -> impl Iterator<Item = &HazardousProblem> {
+        self.problems.iter().filter(|found| found.has_hazard(&Hazard::AnyStop))
     }
 
     /// Why these members cannot be counted on in an election.

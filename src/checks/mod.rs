@@ -2,6 +2,7 @@
 //! its `mod` line and its list entry in the `mod.rs` of its family.
 
 mod keeper;
+mod next_start;
 mod access;
 mod at_rest;
 mod backup;
@@ -37,6 +38,7 @@ use crate::quorum::assess_quorum;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
+pub use quorum::before_restart::find_members;
 pub use quorum::unfinished_run::advise_to_end_run;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
 pub use selection::{Selection, list_groups, list_selectors};

@@ -218,6 +218,14 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
         survey.complete(target, &mut facts);
+        if let Some(member) = &args.before_restart {
+            super::block_on(survey::add_machine_of(
+                member,
+                target,
+                &mut facts,
+                target.extend_timeout(DEFAULT_TIMEOUT),
+            ))?;
+        }
         survey::add_configured_keys(&config, &mut facts);
         survey::add_own_runs(target, &mut facts, context.state_dir());
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());

@@ -75,6 +75,10 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
     let options =
         DefragOptions { compact: args.compact, min_free_percent: args.min_free, skipped: args.skip.clone() };
     let defrag = Defrag::choose(&run.upkeep, &options).map_err(|refusal| run.refuse(&refusal))?;
+    // Under NOSPACE no write succeeds anyway.
+    if !defrag.is_rescue() {
+        subject.refuse_stop_obstacle()?;
+    }
     let scratch = defrag.is_rescue().then(|| run.run_dirs.create_scratch_dir()).transpose()?;
     let mut full = None;
     if let Some(scratch) = &scratch {

@@ -113,6 +113,11 @@ impl ObservedCluster {
             }
         }
     }
+
+    pub(super) fn refuse_stop_obstacle(&self) -> Result<(), Failure> {
+        let found = crate::guards::find_stop_obstacle(&self.facts, &self.policy);
+        found.map_or(Ok(()), |found| Err(Failure::refused(found.why).hint(found.instead)))
+    }
 }
 
 pub(super) fn observe_options(context: &Context) -> ObserveOptions {

@@ -6,8 +6,10 @@
 pub enum Hazard {
     /// Its member may not come back from a restart as it is now.
     Restart,
-    /// No member may restart.
-    AnyRestart,
+    /// A start of its member would lose data or make a second cluster, also if that does not serve now.
+    Start,
+    /// No member that serves may be stopped: not for a restart, a replacement or a defragmentation.
+    AnyStop,
     /// Only old connections join its member to the others. It does not come back from a restart, and it cannot be
     /// counted on in an election or by a new member.
     NewConnections,

@@ -11,7 +11,7 @@ use crate::policy::Policy;
 pub struct ForbiddingFinding {
     /// As a lower-case phrase.
     pub why: String,
-    instead: String,
+    pub instead: String,
 }
 
 impl From<ForbiddingFinding> for ChangeVerdict {
@@ -27,25 +27,32 @@ pub fn find_forbidding_finding(
     changes: &[MembershipChange],
 ) -> Option<ForbiddingFinding> {
     let hazards = Hazards::find(facts, policy);
-    let HazardousProblem { check, problem } =
-        hazards.problems.iter().find(|found| forbids(found, &facts.common, changes))?;
+    Some(describe(hazards.problems.iter().find(|found| forbids(found, &facts.common, changes))?, facts))
+}
+
+/// The first finding with which no command stops or blocks a member that serves. A restart gets the same from `before-restart`.
+pub fn find_stop_obstacle(facts: &Facts, policy: &Policy) -> Option<ForbiddingFinding> {
+    Some(describe(Hazards::find(facts, policy).against_any_stop().next()?, facts))
+}
+
+fn describe(HazardousProblem { check, problem }: &HazardousProblem, facts: &Facts) -> ForbiddingFinding {
     let member = problem.member.as_ref().map(|member| format!("{member}: ")).unwrap_or_default();
     let runbook = check.runbook_page(facts.common.backend);
     let runbook = runbook.map(|page| format!(" Runbook: `quorate runbook show {}`.", page.name));
-    Some(ForbiddingFinding {
+    ForbiddingFinding {
         why: format!(
             "the check {} forbids this change: {member}{}",
             check.slug,
             problem.sentence().trim_end_matches('.')
         ),
         instead: format!("{}{}", problem.remedy.unwrap_or_default(), runbook.unwrap_or_default()),
-    })
+    }
 }
 
 fn forbids(found: &HazardousProblem, facts: &CommonFacts, changes: &[MembershipChange]) -> bool {
     let is_removed = |id: &String| changes.contains(&MembershipChange::Remove { id: id.clone() });
     found.problem.hazards.iter().any(|hazard| match hazard {
-        Hazard::Restart | Hazard::AnyRestart => false,
+        Hazard::Restart | Hazard::Start | Hazard::AnyStop => false,
         // Another leader may be the first step of the repair.
         Hazard::MemberChange => {
             changes.iter().any(|change| !matches!(change, MembershipChange::MoveLeader { .. }))

@@ -5,5 +5,5 @@ mod member_changes;
 mod quorum_tests;
 mod restart;
 
-pub use member_changes::{ForbiddingFinding, find_forbidding_finding};
+pub use member_changes::{ForbiddingFinding, find_forbidding_finding, find_stop_obstacle};
 pub use restart::{UPGRADE_GATE, find_upgrade_obstacle, judge_restart};

@@ -31,6 +31,9 @@ pub struct MemberMachine {
     /// By what lies beside its data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<super::OpenRun>,
+    /// `None` if its data directory is not known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start: Option<super::StartFacts>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

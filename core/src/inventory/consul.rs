@@ -3,7 +3,7 @@
 use super::InstalledServer;
 use super::launched::LaunchedServer;
 use crate::address::Address;
-use crate::facts::{BackendKind, ConsulLogStore};
+use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::parse_settings;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -151,8 +151,31 @@ fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
 }
 
 fn find_tls_file(server: &LaunchedServer, settings: &Settings, listener: &str, key: &str) -> Option<PathBuf> {
+    server.on_host(&find_tls_setting(settings, listener, key)?).ok()
+}
+
+fn find_tls_setting(settings: &Settings, listener: &str, key: &str) -> Option<String> {
     let places = [format!("tls.{listener}.{key}"), format!("tls.defaults.{key}"), key.to_owned()];
-    server.on_host(&places.iter().find_map(|place| settings.text(place))?).ok()
+    places.iter().find_map(|place| settings.text(place))
+}
+
+pub(super) async fn read_start_settings(
+    server: &LaunchedServer,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<StartSettings, String> {
+    let settings = Settings::read(server, host, deadline).await?;
+    let find = |key| find_tls_setting(&settings, "internal_rpc", key);
+    let verifies = ["verify_incoming", "verify_outgoing", "verify_server_hostname"].map(find);
+    let is_verified = verifies.into_iter().flatten().any(|value| value == "true");
+    let tls = ["cert_file", "ca_file"].map(|key| find(key).filter(|_| is_verified));
+    Ok(StartSettings {
+        place: server.found_as(),
+        serves_alone: server.command.has_switch("dev"),
+        bootstraps_alone: bootstraps_alone(&server.command, &settings),
+        refusal: None,
+        peer_files: super::start::read_pem_files(server, tls, host, deadline).await,
+    })
 }
 
 /// `bootstrap_expect = 1` is the same as `bootstrap` (agent/config/builder.go), and a server for development needs neither.

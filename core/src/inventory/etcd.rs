@@ -8,7 +8,7 @@ use super::units::read_unit_command;
 use super::{InstalledServer, find_server_command};
 use crate::address::Address;
 use crate::backend::DECLARED_PREFIX;
-use crate::facts::{BackendKind, ListedMember};
+use crate::facts::{BackendKind, ListedMember, StartSettings};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
@@ -18,7 +18,7 @@ use crate::target::{DeclaredMember, KnownPeers, TlsFiles};
 use crate::transport::Deadline;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The settings of k3s's etcd, in its data directory.
 const K3S_SETTINGS: &str = "server/db/etcd/config";
@@ -79,6 +79,9 @@ impl<'a> Settings<'a> {
         let Some(file) = &self.file else { return self.command.etcd_setting(flag).map(str::to_owned) };
         let value = match flag {
             "cert-file" | "key-file" | "trusted-ca-file" => &file["client-transport-security"][flag],
+            "peer-cert-file" | "peer-trusted-ca-file" => {
+                &file["peer-transport-security"][&flag["peer-".len()..]]
+            }
             _ => &file[flag],
         };
         let text = match value {
@@ -87,6 +90,17 @@ impl<'a> Settings<'a> {
             _ => return None,
         };
         Some(text).filter(|text| !text.is_empty())
+    }
+
+    /// A switch without a value is on, whatever word follows it.
+    fn is_on(&self, flag: &str) -> bool {
+        match &self.file {
+            Some(file) => file[flag] == true,
+            None => {
+                let value = self.command.flag(flag).or_else(|| self.command.etcd_setting(flag));
+                value.is_some_and(|value| !["0", "f", "false"].contains(&value.to_lowercase().as_str()))
+            }
+        }
     }
 
     pub(super) fn urls(&self, flag: &str) -> Vec<String> {
@@ -151,6 +165,36 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
     })
+}
+
+/// With the directory of its log.
+pub(super) async fn read_start_settings(
+    server: &LaunchedServer,
+    data_dir: &Path,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<(StartSettings, Option<PathBuf>), String> {
+    let settings = Settings::read(server, host, deadline).await?;
+    let initial = settings.urls("initial-cluster");
+    let names: BTreeSet<&str> = initial.iter().filter_map(|pair| Some(pair.split_once('=')?.0)).collect();
+    let finds_others =
+        ["discovery", "discovery-srv", "discovery-endpoints"].iter().any(|flag| settings.get(flag).is_some());
+    let is_new = settings.get("initial-cluster-state").is_none_or(|state| state == "new");
+    let tls = ["peer-cert-file", "peer-trusted-ca-file"].map(|flag| settings.get(flag));
+    let log = match settings.get("wal-dir") {
+        Some(dir) => server.on_host(&dir).ok(),
+        // A start command can have read it from a file of variables.
+        None if matches!(server.service, Some(ServiceManager::Commands(_))) => None,
+        None => Some(data_dir.join("member/wal")),
+    };
+    let found = StartSettings {
+        place: server.command.etcd_setting("config-file").map_or_else(|| server.found_as(), str::to_owned),
+        serves_alone: settings.is_on("force-new-cluster"),
+        bootstraps_alone: is_new && !finds_others && names.len() <= 1,
+        refusal: None,
+        peer_files: super::start::read_pem_files(server, tls, host, deadline).await,
+    };
+    Ok((found, log))
 }
 
 /// From `NAME=PEER_URL` of `--initial-cluster`. The others are taken to serve clients on the same port as this server.

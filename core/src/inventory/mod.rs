@@ -18,6 +18,7 @@ mod origin;
 mod pods;
 mod rancher;
 mod running;
+pub mod start;
 mod units;
 mod zookeeper;
 

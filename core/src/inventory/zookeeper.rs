@@ -4,9 +4,13 @@ use super::InstalledServer;
 use super::launched::LaunchedServer;
 use crate::address::Address;
 use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
-use crate::facts::{BackendKind, ZookeeperConfig, ZookeeperServer};
-use crate::host::Host;
+use crate::backend::zookeeper::read_quorum_stores;
+use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
+use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;
+use crate::host::path_map::PathMap;
+use crate::host::{Host, HostError};
+use crate::offline::zookeeper::find_start_refusals;
 use crate::target::{DeclaredMember, KnownPeers, TlsFiles};
 use crate::transport::Deadline;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +22,8 @@ const START_SCRIPT: &str = "zkServer.sh";
 
 /// Those of Kafka, and of Confluent's packages of it. Their argument is the configuration.
 const KAFKA_SCRIPTS: [&str; 2] = ["zookeeper-server-start.sh", "zookeeper-server-start"];
+
+const MYID_LIMIT: u64 = 4096;
 
 const TLS_SCHEME: &str = "zk+tls://";
 
@@ -117,6 +123,45 @@ pub(super) async fn describe_server(
         consul: None,
         paths: server.paths.clone(),
         found_as: server.found_as(),
+    })
+}
+
+/// That of a server with this `zoo.cfg`.
+pub(super) fn build_command(config: &Path) -> LaunchCommand {
+    let argv = ["java", SERVER_CLASSES[0], &config.display().to_string()].map(str::to_owned).into();
+    LaunchCommand { argv, ..LaunchCommand::default() }
+}
+
+pub(super) async fn read_start_settings(
+    server: &LaunchedServer,
+    data_dir: &Path,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<StartSettings, String> {
+    let (config, text) = read_config(server, host, deadline).await?;
+    let file = parse_start_settings(&text);
+    let dynamic = match file.get("dynamicConfigFile") {
+        Some(path) => Some(server.read_properties(host, &server.on_host(path)?, deadline).await?),
+        None => None,
+    };
+    let myid = match host.read_file(&data_dir.join("myid"), MYID_LIMIT, deadline).await {
+        Ok(bytes) => Some(String::from_utf8_lossy(&bytes).lines().next().unwrap_or_default().to_owned()),
+        Err(HostError::NotFound(_)) => None,
+        Err(error) => return Err(error.to_string()),
+    };
+    let dynamic = dynamic.as_deref().map(parse_start_settings);
+    let files = ZookeeperStartFiles { file, dynamic, myid, left_over: None };
+    let lines = files.dynamic.as_ref().unwrap_or(&files.file);
+    // A key store has the key too, which stays on its machine.
+    let is_here = host.is_local() && server.paths == PathMap::default();
+    Ok(StartSettings {
+        place: config.display().to_string(),
+        serves_alone: lines.keys().filter(|key| key.starts_with("server.")).count() <= 1,
+        bootstraps_alone: false,
+        refusal: find_start_refusals(&files)
+            .first()
+            .map(|refusal| format!("{}: {}", refusal.at, refusal.what)),
+        peer_files: is_here.then(|| read_quorum_stores(|key| files.file.get(key).cloned(), &text)).flatten(),
     })
 }
 

@@ -13,8 +13,8 @@ use crate::plan::{
 };
 use crate::site::Site;
 use crate::site::declarations::{check_declarations, check_service_is_own};
-use crate::site::startable::check_startable;
 use crate::site::steps::list_command_variables;
+use crate::start::{ExpectedData, StartFault};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ pub fn plan_restart(
     let turns = find_turns(&members, sites)?;
     check_declarations(sites, &upkeep.facts.common)?;
     turns.iter().try_for_each(|(member, site)| check_service_is_own(upkeep.target, member, site))?;
-    check_startable(turns.iter().copied())?;
+    turns.iter().try_for_each(|(member, site)| check_start(upkeep, options, member, site))?;
     let mut list = RestartSteps {
         upkeep,
         options,
@@ -77,11 +77,33 @@ pub fn plan_restart(
     let stays = |other: &&MemberRef| members.iter().all(|member| member.label() != other.name);
     list.finished = list.serving.iter().filter(stays).cloned().collect();
     if options.is_without_quorum {
-        list.restart_without_quorum(&turns)?;
+        list.restart_without_quorum(&turns);
     } else {
         turns.iter().for_each(|(member, site)| list.restart_member(member, site));
     }
     Ok(finish_plan(upkeep, options, &members, list.steps).with_hash())
+}
+
+/// The command may correct what is wrong with files and settings: then the executor judges the start, after the command.
+fn check_start(
+    upkeep: &Upkeep<'_>,
+    options: &RestartOptions,
+    member: &Member,
+    site: &Site,
+) -> Result<(), Refusal> {
+    let common = &upkeep.facts.common;
+    let data = if member.started { ExpectedData::Own } else { ExpectedData::Any };
+    let Some(problem) = site.judge_start(member, data, common) else { return Ok(()) };
+    let is_skipped = options.skipped.iter().any(|slug| slug == problem.fault.check(common.backend));
+    let forbids = match problem.fault {
+        _ if site.service.standing.prevents_start().is_some() => true,
+        StartFault::DataUnknown | StartFault::Outvotes if options.is_without_quorum => true,
+        _ if options.command.is_some() => false,
+        StartFault::DataUnknown | StartFault::NoData => false,
+        // A member that does not serve loses nothing if it does not come back.
+        fault => fault.is_harmful() || member.reachable && !is_skipped,
+    };
+    if forbids { Err(site.refuse_start(member, &problem)) } else { Ok(()) }
 }
 
 /// A plan without its hash.

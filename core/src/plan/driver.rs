@@ -4,7 +4,7 @@ use super::executor::{CheckResult, Driver, StepWatch};
 use super::member_change::ChangeResult;
 use super::supervisor::Supervisor;
 use super::verified_snapshots::VerifiedSnapshots;
-use super::{AnyCondition, AnyOperation, HoldContainers, LOCAL_HOST, Plan};
+use super::{AnyCondition, AnyOperation, HoldContainers, LOCAL_HOST, Plan, StartService};
 use crate::backend::consul::Consul;
 use crate::backend::etcd::Etcd;
 use crate::backend::zookeeper::Zookeeper;
@@ -13,6 +13,7 @@ use crate::consent::Consent;
 use crate::facts::{BackendKind, Facts};
 use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
+use crate::start::ExpectedData;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -341,6 +342,10 @@ impl Driver for LiveDriver {
 
     async fn find_lost_quorum(&self) -> Option<String> {
         self.look_for_lost_quorum().await
+    }
+
+    async fn find_harm(&self, start: &StartService, data: ExpectedData) -> Option<String> {
+        Box::pin(self.find_harm_of_start(start, data)).await
     }
 
     async fn renew_hold(&self, hold: &HoldContainers, consent: &Consent) -> Result<(), String> {

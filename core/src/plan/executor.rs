@@ -15,15 +15,18 @@
 //! What cannot be seen is never taken for either: the run stops and can be resumed. Cancelling is looked at between
 //! steps only.
 
+mod error;
 mod gate;
 mod rollback;
 mod upkeep;
 
+pub use error::ExecutionError;
 pub use gate::{Gate, GateError};
 
 use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
-use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, Step};
+use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, StartService, Step};
 use crate::consent::Consent;
+use crate::start::ExpectedData;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use jiff::Timestamp;
@@ -64,6 +67,11 @@ pub trait Driver {
 
     /// Why the cluster has no quorum now; `None` if it has one, or if that is not known.
     async fn find_lost_quorum(&self) -> Option<String> {
+        None
+    }
+
+    /// Why this start would lose data or make a second cluster, and what to do about it.
+    async fn find_harm(&self, _: &StartService, _: ExpectedData) -> Option<String> {
         None
     }
 
@@ -149,68 +157,6 @@ pub enum StepEvent {
     },
 }
 
-/// Why a run ended before its end. All of it can be resumed, unless it says otherwise.
-#[derive(Debug, thiserror::Error)]
-pub enum ExecutionError {
-    /// What was done is not so any more.
-    #[error("step {step} was done, but its effect is gone: {why}")]
-    Regressed {
-        step: String,
-        /// What is not so.
-        why: String,
-    },
-    /// A precondition does not hold: nothing of the step was done.
-    #[error("step {step} not started: it requires that {what}, but {why}")]
-    NotAsPlanned { step: String, what: String, why: String },
-    /// The data is not what the plan saw: nothing of the step was done, and resuming does not help.
-    #[error("step {step} not started, because the data has changed since the plan was made: {why}")]
-    Outdated { step: String, why: String },
-    /// Something could not be seen.
-    #[error("step {step}: cannot check whether {what}: {why}")]
-    CannotSee {
-        step: String,
-        what: String,
-        /// Why not.
-        why: String,
-    },
-    #[error("step {step} failed: {why}")]
-    Failed { step: String, why: String },
-    #[error("stopped before step {step}")]
-    Cancelled {
-        /// Id of the next step.
-        step: String,
-    },
-    /// This run went back: it cannot go on.
-    #[error("this run was rolled back: make a new plan")]
-    WentBack,
-    /// Going back would lose what clients have written, or cannot be proven not to.
-    #[error("step {step} cannot be rolled back: {why}")]
-    NoReturn { step: String, why: String },
-    /// Something that an earlier process began goes on.
-    #[error("a command that an earlier process started for step {step} is still running: {why}")]
-    AtWork {
-        step: String,
-        /// What is seen of it.
-        why: String,
-    },
-    #[error("step {step} could not be undone: {why}")]
-    UndoFailed { step: String, why: String },
-    /// A step of upkeep has failed, and the cluster does not serve. `rescue` says what was done about that, as a further sentence.
-    #[error("QUORUM LOST, clients cannot write: {why}{rescue}. The run has stopped: {cause}")]
-    QuorumLost { cause: String, why: String, rescue: String },
-    #[error(transparent)]
-    Gate(#[from] GateError),
-    #[error(transparent)]
-    Journal(#[from] JournalError),
-}
-
-impl ExecutionError {
-    /// Whether this process may still change the cluster, and can record that.
-    fn leaves_run_to_this_process(&self) -> bool {
-        !matches!(self, ExecutionError::Gate(_) | ExecutionError::Journal(_) | ExecutionError::WentBack)
-    }
-}
-
 /// One process at work on a plan.
 pub struct Executor<'a> {
     /// The plan of the journal.
@@ -278,6 +224,14 @@ impl<'a> Executor<'a> {
             what: "the containers are still held".to_owned(),
             why,
         })
+    }
+
+    /// A rollback of a recovery also starts the members that ran without data before it.
+    async fn check_start(&self, step: &Step, action: &AnyOperation) -> Result<(), ExecutionError> {
+        let Some(start) = action.find_start() else { return Ok(()) };
+        let data = if self.plan.purpose.is_recovery() { ExpectedData::Any } else { ExpectedData::Own };
+        let harm = self.driver.find_harm(start, data).await;
+        harm.map_or(Ok(()), |why| Err(ExecutionError::HarmfulStart { step: step.id.clone(), why }))
     }
 
     /// Writes down that a change is about to be made.

@@ -30,6 +30,7 @@ pub mod refusal;
 pub mod rehearse;
 pub mod run_files;
 pub mod runs;
+mod safe_start;
 pub(crate) mod server_logs;
 mod service;
 pub mod shared;

@@ -8,6 +8,7 @@ use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quorum::{self, Quorum, QuorumState};
 use crate::quote;
 use crate::site::Site;
+use crate::start::{ExpectedData, StartProblem};
 
 /// What the operator confirmed, for the plan.
 pub(super) fn describe_assumed_dead(assumed: &[&Member]) -> Vec<Statement> {
@@ -211,6 +212,19 @@ pub(super) fn check_startable_members(
              confirm that with `{option}`."
         );
         for name in names {
+            let member = situation.facts.common.members.iter().find(|member| member.label() == **name);
+            let place = member.and_then(|member| Some((member, situation.sites.get(&member.name)?)));
+            let problem = place.and_then(|(member, site)| {
+                site.judge_start(member, ExpectedData::Any, &situation.facts.common)
+            });
+            if let Some(StartProblem { why, instead: first, .. }) =
+                problem.filter(|problem| problem.fault.is_harmful())
+            {
+                instead = format!(
+                    "Do not start {name} as it is: {why}. {first} {}",
+                    instead.replacen("Start", "Then start", 1)
+                );
+            }
             let last_seen = situation.sites.get(*name).and_then(|site| site.consul.last_seen);
             if let Some(obstacle) = last_seen.and_then(|time| explain_refused_start(time, situation.now)) {
                 instead += &format!(" On {name}, {obstacle}.");

@@ -27,7 +27,7 @@ impl Situation {
             let site = self.sites.get(&member.name);
             let why = match site.map(|site| (site, site.running.reason())) {
                 Some((site, None)) => {
-                    results.push(check_startable([(member, site)]));
+                    results.push(check_startable([(member, site)], common));
                     continue;
                 }
                 Some((_, Some(why))) => why.to_owned(),

@@ -23,6 +23,7 @@ use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostError, HostSpec, Hosts, Process, trusted};
+use crate::inventory::start::{StartPlace, read_start};
 use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
 use crate::plan::operation::fetch_files;
@@ -174,6 +175,7 @@ async fn inspect_site(
         identity: Observed::unknown("it was not read"),
         server_config: Observed::unknown("neither its process nor its unit shows it"),
         disk: Observed::unknown("its host was not queried"),
+        start: Default::default(),
         server_user: None,
         mount_owners: Vec::new(),
         free: Observed::unknown("its host was not queried"),
@@ -194,6 +196,18 @@ async fn inspect_site(
                 installed::inspect_server(&mut site, member, host.as_ref()).await
             }
         },
+    }
+    if let Some(host) =
+        hosts.open(&spec).ok().filter(|_| site.running.known().is_some() && !site.is_container())
+    {
+        let place = StartPlace {
+            backend,
+            service: Some(by),
+            data_dir,
+            wal_dir: member.wal_dir.as_deref(),
+            zoo_cfg: site.service.trace.find_zoo_cfg(),
+        };
+        site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
     }
     site
 }

@@ -13,12 +13,13 @@ pub use here::add_members_here;
 pub use runs::find_runs_of_new_members;
 
 use crate::facts::{
-    BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartObstacle,
-    TroubleKind,
+    BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartFacts,
+    StartObstacle, TroubleKind,
 };
 use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
 use crate::inventory::find_servers_of;
+use crate::inventory::start::{StartPlace, read_start};
 use crate::plan::ProcessSpec;
 use crate::quorum::fails_read_alone;
 use crate::service::{Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
@@ -166,11 +167,13 @@ async fn look_at_machine(
     }
     let pid = process.map(|process| process.id.pid);
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let (state, files, disk, run) = tokio::join!(
+    let zoo_cfg = settings.file.as_deref().filter(|_| backend == BackendKind::Zookeeper);
+    let (state, files, disk, run, start) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
         runs::find_open_run(member, host, deadline),
+        read_member_start(backend, member, zoo_cfg, host, deadline),
     );
     logs.splice(..0, files);
     let (activity, obstacle) = state;
@@ -188,12 +191,41 @@ async fn look_at_machine(
         data_dir: member.data_dir.as_deref().map(to_text),
         disk,
         run,
+        start,
         ..MemberMachine::default()
     };
     if let Some(service) = &mut machine.service {
         service.obstacle = service.obstacle.take().or(obstacle);
     }
     Ok(MachineLook { machine, logs: logs.into_iter().flatten().collect(), doubt: None })
+}
+
+async fn read_member_start(
+    backend: BackendKind,
+    member: &DeclaredMember,
+    zoo_cfg: Option<&Path>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<StartFacts> {
+    let (service, wal_dir) = (member.service.as_ref(), member.wal_dir.as_deref());
+    let place = StartPlace { backend, service, data_dir: member.data_dir.as_ref()?, wal_dir, zoo_cfg };
+    Some(read_start(place, host, deadline).await)
+}
+
+/// The machine of one member, whether that serves or not. `None` if the config file does not have it.
+pub async fn look_at_member(
+    target: &Target,
+    name: &str,
+    deadline: Deadline,
+) -> Option<Result<MemberMachine, String>> {
+    let member = target.members.get(name).filter(|_| target.containers.is_none())?;
+    let at = member.host.as_ref()?;
+    let look = async {
+        let hosts = Hosts::new(deadline.remaining());
+        let host = hosts.open(at).map_err(|error| error.to_string())?;
+        Ok(look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?.machine)
+    };
+    Some(deadline.run(look).await.unwrap_or_else(|| Err(format!("{} did not answer in time", at.name()))))
 }
 
 fn to_text(path: &Path) -> String {

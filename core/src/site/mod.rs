@@ -73,6 +73,8 @@ pub struct Site {
     pub server_config: Observed<ServerConfig>,
     /// What is in the data directory; `None` when nothing is at the path of its part.
     pub disk: Observed<Option<MemberDisk>>,
+    /// What it would start with. Not read in containers.
+    pub start: crate::facts::StartFacts,
     /// Whom files of its server have to belong to, by its unit.
     pub server_user: Option<Ownership>,
     /// Mount points in which its server has to make files, and whom they belong to.

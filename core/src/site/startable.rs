@@ -1,10 +1,11 @@
-//! Whether the services that a plan stops can be started again.
+//! Whether the servers that a plan stops may be started again.
 
 use super::Site;
-use crate::facts::Member;
+use crate::facts::{CommonFacts, Member, StartObstacle};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::quote::shell_join;
 use crate::service::{ServiceManager, ServiceState};
+use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 
 /// Refuses when a server could not make files in a mount point: a new disk belongs to root. `seed` is whose data is used.
 pub(crate) fn check_mount_owners<'a>(
@@ -41,29 +42,69 @@ pub(crate) fn check_mount_owners<'a>(
     Ok(())
 }
 
-/// Refuses when the service of one of these members would not start: the run would end with the cluster stopped.
-pub(crate) fn check_startable<'a>(
-    members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
-) -> Result<(), Refusal> {
-    for (member, site) in members {
-        let service = &site.service;
-        let Some(why) = service.standing.prevents_start() else { continue };
-        let instead = match (&service.manager, &service.standing) {
+impl Site {
+    /// `data`: what its server is to find when the plan starts it.
+    pub(crate) fn judge_start(
+        &self,
+        member: &Member,
+        data: ExpectedData,
+        facts: &CommonFacts,
+    ) -> Option<StartProblem> {
+        let (name, service) = (member.label(), self.service.describe());
+        let obstacle = self
+            .service
+            .standing
+            .prevents_start()
+            .map(|what| StartObstacle::Other { what: what.into(), cure: None });
+        let starter = Starter {
+            obstacle: obstacle.as_ref().map(|obstacle| (service.as_str(), obstacle)),
+            has_entry_script: self.is_container(),
+            ..Starter::new(&name, &self.start, data)
+        };
+        judge_start(&starter, &StartScene::around(&name, facts))
+    }
+
+    pub(crate) fn refuse_start(&self, member: &Member, problem: &StartProblem) -> Refusal {
+        let name = member.label();
+        let (why, instead) = match self.service.standing.prevents_start() {
+            Some(why) if problem.fault == StartFault::ServiceBlocked => (
+                format!("{} of {name} {why}: it could not start again", self.service.describe()),
+                self.advise_on_service(),
+            ),
+            _ => {
+                let verb = if problem.fault.is_harmful() { "must not start" } else { "would not come back" };
+                let place = if self.is_over_ssh() { format!("On {}: ", self.host) } else { String::new() };
+                (format!("{name} {verb}: {}", problem.why), format!("{place}{}", problem.instead))
+            }
+        };
+        Refusal::new(RefusalRule::CannotStart, why, instead)
+    }
+
+    fn advise_on_service(&self) -> String {
+        match (&self.service.manager, &self.service.standing) {
             (ServiceManager::Systemd(unit), ServiceState::Unit(word)) if word.starts_with("masked") => {
                 let unmask = shell_join(&["systemctl".into(), "unmask".into(), unit.0.clone()]);
-                format!("Run `{unmask}` on {}. It does not start the service; quorate starts it.", site.host)
+                format!("Run `{unmask}` on {}. It does not start the service; quorate starts it.", self.host)
             }
-            (_, ServiceState::WithoutKubelet) if site.about_to_start_s.is_some() => {
+            (_, ServiceState::WithoutKubelet) if self.about_to_start_s.is_some() => {
                 "Its machine has just started: make the plan again in some seconds.".into()
             }
             (_, ServiceState::WithoutKubelet) => {
-                format!("Run `systemctl start kubelet` on {}. Then make a new plan.", site.host)
+                format!("Run `systemctl start kubelet` on {}. Then make a new plan.", self.host)
             }
             _ => "Write a unit file for it, or declare `start`, `stop` and `status` commands as `service` of that member."
                 .into(),
-        };
-        let why = format!("{} of {} {why}: it could not start again", service.describe(), member.label());
-        return Err(Refusal::new(RefusalRule::CannotStart, why, instead));
+        }
     }
-    Ok(())
+}
+
+/// Refuses when one of these members, to which a plan gives new data, would not start or would leave the others.
+pub(crate) fn check_startable<'a>(
+    members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
+    facts: &CommonFacts,
+) -> Result<(), Refusal> {
+    members.into_iter().try_for_each(|(member, site)| {
+        let problem = site.judge_start(member, ExpectedData::Replaced, facts);
+        problem.map_or(Ok(()), |problem| Err(site.refuse_start(member, &problem)))
+    })
 }

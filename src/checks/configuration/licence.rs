@@ -46,7 +46,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
         _ => return Outcome::Clear(vec![("left", left)]),
     };
     let problem = Problem::new(severity, "the licence expires in {left}").with_value("left", left);
-    Outcome::from_problem(problem.with_hazards((days <= 0.0).then_some(Hazard::AnyRestart)))
+    Outcome::from_problem(problem.with_hazards((days <= 0.0).then_some(Hazard::AnyStop)))
 }
 
 /// Why a server may have a licence that it does not report; `None` for the Community edition, which has none.
@@ -76,7 +76,7 @@ mod tests {
         assert_problems(&CHECK, &with(13.0), &[Severity::Warning]);
         assert_problems(&CHECK, &with(3.0), &[Severity::Critical]);
         assert_eq!(with(3.0).hazards_of(&CHECK), []);
-        assert_eq!(with(-1.0).hazards_of(&CHECK), [Hazard::AnyRestart]);
+        assert_eq!(with(-1.0).hazards_of(&CHECK), [Hazard::AnyStop]);
     }
 
     #[test]

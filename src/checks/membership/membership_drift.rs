@@ -226,7 +226,7 @@ fn compare_raft_members(
         .with_value("ghosts", ghosts)
         .with_value("uncounted", uncounted)
         // The quorum is not the one that the member list shows.
-        .with_hazards([Hazard::MemberChange, Hazard::AnyRestart]);
+        .with_hazards([Hazard::MemberChange, Hazard::AnyStop]);
     Some(problem.on_member(member_label(facts, &raft.source)))
 }
 

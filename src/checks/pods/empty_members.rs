@@ -67,13 +67,13 @@ fn judge_volumes(
         (false, false) if found.new.iter().any(serves) && has_quorum => {
             let severity = if found.replace_others { Severity::Critical } else { Severity::Warning };
             Problem::new(severity, "{new} serve on volumes that were created {age} ago, without {old}: the old data may be only there")
-                .with_hazards([Hazard::AnyRestart, Hazard::MemberChange])
+                .with_hazards([Hazard::AnyStop, Hazard::MemberChange])
         }
         (false, false) if found.replace_others => Problem::new(
             Severity::Critical,
             "the volumes of {new} were created {age} ago: the old data is only on {old}",
         )
-        .with_hazards([Hazard::AnyRestart, Hazard::MemberChange]),
+        .with_hazards([Hazard::AnyStop, Hazard::MemberChange]),
         (false, false) => Problem::new(
             Severity::Warning,
             "the volumes of {new} were created {age} ago: the old data may be only on {old}",

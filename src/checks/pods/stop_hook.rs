@@ -29,14 +29,14 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                 Severity::Warning,
                 "the preStop hook removes the member from the cluster whenever its pod stops",
             )
-            .with_hazards([Hazard::AnyRestart]),
+            .with_hazards([Hazard::Restart]),
         ),
         // As a problem, `restart --skip` can pass over it.
         Observed::Unknown(why) => Outcome::from_problem(
             Problem::new(Severity::Info, "the preStop hook may remove the member from the cluster: {why}")
                 .with_value("why", why.as_str())
                 .with_remedy("Read it. If it leaves the member list alone, pass `--skip stop-hook`.")
-                .with_hazards([Hazard::AnyRestart]),
+                .with_hazards([Hazard::Restart]),
         ),
     })
 }

@@ -100,7 +100,7 @@ fn what_a_new_pod_would_lose_forbids_its_restart() {
     for hook in [Observed::Known(true), Observed::unknown("it runs a script")] {
         assert_eq!(
             with(|set, _| set.removes_on_stop = hook).hazards_of(&stop_hook::CHECK),
-            [Hazard::AnyRestart]
+            [Hazard::Restart]
         );
     }
 }

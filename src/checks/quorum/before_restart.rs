@@ -36,7 +36,7 @@ fn judge_not_requested(_: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
 
 /// The member with this name, id or address. Several, if it is not certain which server has this name, or if several have it:
 /// etcd without `--name` is called `default`.
-pub(in crate::checks) fn find_members<'a>(facts: &'a Facts, name: &str) -> Vec<&'a Member> {
+pub fn find_members<'a>(facts: &'a Facts, name: &str) -> Vec<&'a Member> {
     let servers = || facts.common.members.iter().chain(&facts.common.unlisted);
     let named: Vec<&Member> = servers().filter(|m| m.name == name).collect();
     if !named.is_empty() {
@@ -127,10 +127,14 @@ pub(in crate::checks) fn judge_restart<'a>(
         _ => Default::default(),
     };
     // A member that does not serve loses nothing if it does not come back.
-    if !member.reachable || problems.iter().any(|problem| problem.severity == Severity::Critical) {
+    let is_down = !member.reachable && hazards.against_start(member).is_empty();
+    if is_down || problems.iter().any(|problem| problem.severity == Severity::Critical) {
         return RestartJudgement { outcome, causes: Vec::new() };
     }
-    let (message, causes) = find_causes(facts, member, hazards, policy);
+    let (message, causes) = match member.reachable {
+        true => find_causes(facts, member, hazards, policy),
+        false => ("its start would harm the cluster: see {causes}", hazards.against_start(member)),
+    };
     if !causes.is_empty() {
         let slugs: BTreeSet<String> = causes.iter().map(|cause| cause.check.slug.to_owned()).collect();
         let problem = Problem::new(Severity::Critical, message).with_value("causes", Vec::from_iter(slugs));

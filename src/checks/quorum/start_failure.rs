@@ -4,11 +4,15 @@ mod obstacles;
 mod tests;
 
 use crate::causes::LastStep;
-use crate::facts::{BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
+use crate::checks::next_start::judge_next_start;
+use crate::facts::{
+    BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity, StartObstacle,
+};
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
 use crate::quote::command_line;
-use diagnosis::{Diagnosis, diagnose, diagnose_datacenter, has_lost_data};
+use crate::start::{StartFault, StartProblem};
+use diagnosis::{Diagnosis, diagnose, diagnose_datacenter};
 
 pub(in crate::checks) const CHECK: Check = Check {
     slug: "start-failure",
@@ -35,8 +39,8 @@ const SERVES_ALONE: &str = "Decide which cluster has the data that you want to k
     members too. If it is theirs, save a snapshot of this member, stop it, and replace it from there. If it is this one, stop the \
     other members, and keep their data.";
 
-const EMPTY_MAJORITY: &str = "Do not start it: empty members can form a cluster without the data. `quorate recover plan` reads the \
-    volumes, and says whether they may start.";
+/// In the evidence of a member that must not start.
+const UNSAFE_START: &str = "unsafe_start";
 
 /// A longer command of the user would fill the screen.
 const LONGEST_COMMAND: usize = 200;
@@ -68,7 +72,17 @@ fn judge(facts: &CommonFacts, consul: Option<&ConsulFacts>) -> Outcome {
             Observed::Known(machine) => {
                 let severity = if machine.is_called_by_other_cluster { Severity::Critical } else { severity };
                 let found = diagnose(facts, consul, name, machine)
-                    .or_else(|| diagnose_datacenter(consul?, facts, name, machine));
+                    .or_else(|| diagnose_datacenter(consul?, facts, name, machine))
+                    .or_else(|| {
+                        // Without a service there is no diagnosis, and other findings would say to start it.
+                        let is_running = machine.activity.known() == Some(&ServerActivity::Running);
+                        let harm =
+                            judge_next_start(name, machine, facts).filter(|one| one.fault.is_harmful());
+                        harm.filter(|harm| !is_running && !harm.fault.lacks_data())?;
+                        let unknown =
+                            Diagnosis::new("unknown", String::new(), String::new(), LastStep::Start);
+                        Some(Diagnosis { is_known: false, ..unknown })
+                    });
                 problems.extend(found.map(|found| describe(found, name, machine, facts, severity)));
             }
         }
@@ -88,17 +102,8 @@ fn describe(
     facts: &CommonFacts,
     severity: Severity,
 ) -> Problem {
-    // Without its data, a member of a cluster that has run must not simply start. A new one may.
-    let has_run = facts.forming.is_none()
-        && facts.reachable_members().next().is_some()
-        && facts.members.iter().any(|member| member.name == name && member.started);
-    if found.then == LastStep::Start && has_run && has_lost_data(machine) {
-        found.then = LastStep::Replace;
-    }
-    if found.then == LastStep::Start && may_start_empty_majority(machine, facts) {
-        "It has never run, like most members, so its volume may be empty.".clone_into(&mut found.summary);
-        (found.fix, found.then) = (EMPTY_MAJORITY.to_owned(), LastStep::Nothing);
-    }
+    let start = judge_next_start(name, machine, facts);
+    let is_harmful = start.as_ref().is_some_and(|problem| fit_to_start(&mut found, problem, machine));
     let is_stranger = |member: &Member| {
         member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
     };
@@ -131,6 +136,9 @@ fn describe(
         .with_value("fix", steps.join(" "))
         .with_value("cure", name_cure(found.then, found.is_known))
         .with_remedy("{fix}");
+    if is_harmful {
+        problem = problem.with_value(UNSAFE_START, "yes");
+    }
     if let Some(line) = found.line {
         problem = problem.with_value(if found.is_known { "log_line" } else { "last_error" }, line);
     }
@@ -143,14 +151,40 @@ fn describe(
     }
 }
 
-/// Containers that were created again, beside one that has run.
-fn may_start_empty_majority(machine: &MemberMachine, facts: &CommonFacts) -> bool {
-    let has_never_run = |machine: &&MemberMachine| {
-        machine.container.as_ref().is_some_and(|container| container.has_never_run)
-    };
-    let new = facts.machines.values().filter_map(Observed::known).filter(has_never_run).count();
-    let all = facts.workload.as_ref().map_or(0, |workload| workload.containers.len());
-    has_never_run(&machine) && new * 2 > all && new < all
+/// Makes the fix safe to follow. Returns whether it now forbids the start.
+fn fit_to_start(found: &mut Diagnosis, problem: &StartProblem, machine: &MemberMachine) -> bool {
+    let is_held =
+        machine.service.as_ref().is_some_and(|service| service.obstacle == Some(StartObstacle::Held));
+    let StartProblem { fault, why, instead } = problem;
+    match (found.then, fault) {
+        (LastStep::Replace, _) => return false,
+        (LastStep::Nothing, _) if is_held || fault.lacks_data() || !fault.is_harmful() => return false,
+        // The service has its own diagnosis.
+        (_, StartFault::Held | StartFault::ServiceBlocked | StartFault::DataUnknown) => return false,
+        (_, fault) if fault.lacks_data() && machine.container.is_none() => {
+            found.then = LastStep::Replace;
+            return false;
+        }
+        // The log may have named the same.
+        _ if found.is_known && !fault.is_harmful() => return false,
+        _ => {}
+    }
+    if !found.is_known {
+        let id = if fault.is_harmful() { "unsafe-start" } else { "start-would-fail" };
+        // Whether a volume is empty is for a plan to find out.
+        *found = Diagnosis {
+            is_known: !fault.lacks_data(),
+            ..Diagnosis::new(id, String::new(), String::new(), found.then)
+        };
+    }
+    if fault.is_harmful() {
+        found.summary = format!("It must not start: {why}. {}", found.summary).trim_end().to_owned();
+        (found.fix, found.then) =
+            (format!("Do not start it yet. {instead} Then check again."), LastStep::Nothing);
+    } else {
+        (found.summary, found.fix) = (format!("It would not come back: {why}."), instead.clone());
+    }
+    fault.is_harmful()
 }
 
 fn name_cure(then: LastStep, is_known: bool) -> &'static str {
@@ -259,6 +293,8 @@ pub(in crate::checks) fn mark_consequences(findings: &mut [Finding], facts: &Com
         }
         QuorumState::Healthy | QuorumState::Unknown => false,
     };
+    let forbids_start = |finding: &Finding| finding.evidence.iter().any(|(name, _)| *name == UNSAFE_START);
+    let is_explained = is_explained || facts.workload.is_none() && findings.iter().any(forbids_start);
     // Autopilot removes a Consul server that is down, and adds it again when it starts.
     let will_return = |finding: &Finding| {
         finding.check.slug == CHECK.slug

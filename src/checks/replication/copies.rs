@@ -10,7 +10,7 @@ pub(super) const COMPARE_ETCD_COPIES: &str = "Keep the data of every member: the
     runbook.";
 
 /// A new member, and a member that was away for long, receive the leader's copy.
-pub(super) const KEEP_COPIES: [Hazard; 2] = [Hazard::MemberChange, Hazard::AnyRestart];
+pub(super) const KEEP_COPIES: [Hazard; 2] = [Hazard::MemberChange, Hazard::AnyStop];
 
 /// Size and history of a member's data.
 pub(super) fn describe_copy(native: &EtcdMember, status: &EtcdStatus) -> String {

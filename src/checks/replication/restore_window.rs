@@ -47,7 +47,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome 
                     .with_value("age", Value::Millis(age))
                     .with_value("restore", Value::Millis(restore))
                     .with_value("server", server.label())
-                    .with_hazards((age < restore).then_some(Hazard::AnyRestart)),
+                    .with_hazards((age < restore).then_some(Hazard::AnyStop)),
             );
         }
         tally.add_evidence("oldest_entry", Value::Millis(age));
@@ -82,6 +82,6 @@ mod tests {
         assert_problems(&CHECK, &with(30_000.0, 20_000.0), &[Severity::Warning]);
         assert_problems(&CHECK, &with(10_000.0, 20_000.0), &[Severity::Critical]);
         assert_eq!(with(30_000.0, 20_000.0).hazards_of(&CHECK), []);
-        assert_eq!(with(10_000.0, 20_000.0).hazards_of(&CHECK), [Hazard::AnyRestart]);
+        assert_eq!(with(10_000.0, 20_000.0).hazards_of(&CHECK), [Hazard::AnyStop]);
     }
 }

@@ -1,9 +1,7 @@
-use crate::facts::{
-    Authority, Certificate, CommonFacts, ConsulFacts, EtcdFacts, ListenerKind, Member, PeerFiles,
-    ZookeeperFacts,
-};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, PeerFiles, ZookeeperFacts};
 use crate::finding::{Check, Family, Gap, Hazard, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
+use crate::start::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
 const REMEDY: &str = "Do not restart it yet. Put the old files back, or change the CA in three rolling restarts: trust both CAs, use the \
                       new certificates, drop the old CA.";
@@ -27,16 +25,8 @@ pub(super) const CHECK: Check = Check {
     ],
 };
 
-/// A member that answers.
-struct Peer<'a> {
-    member: &'a Member,
-    files: Option<&'a PeerFiles>,
-    /// In seconds since 1970, if the server reads its CA file only when it starts.
-    trust_read_at: Option<f64>,
-}
-
 fn judge_etcd(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
-    let peers = etcd.members_with_status(facts).map(|(member, native, _)| Peer {
+    let peers = etcd.members_with_status(facts).map(|(member, native, _)| TrustingPeer {
         member,
         files: native.vars.known().and_then(|vars| vars.peer_files.as_ref()),
         trust_read_at: native.metrics.known().and_then(|metrics| metrics.process_start_seconds),
@@ -47,7 +37,7 @@ fn judge_etcd(etcd: &EtcdFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
 fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let peers = zookeeper.responding_members().filter_map(|native| {
         let files = native.here.known().and_then(|here| here.peer_files.as_ref());
-        Some(Peer { member: facts.find_member(&native.id)?, files, trust_read_at: None })
+        Some(TrustingPeer { member: facts.find_member(&native.id)?, files, trust_read_at: None })
     });
     judge_peers(&peers.collect::<Vec<_>>())
 }
@@ -55,20 +45,21 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, facts: &CommonFacts, _: &Policy) 
 fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let peers = consul.responding_members(facts).map(|(member, native)| {
         let files = native.here.known().and_then(|here| here.config.known()?.peer_files.as_ref());
-        Peer { member, files, trust_read_at: None }
+        TrustingPeer { member, files, trust_read_at: None }
     });
     judge_peers(&peers.collect::<Vec<_>>())
 }
 
-fn judge_peers(peers: &[Peer<'_>]) -> Outcome {
-    let local: Vec<(&Peer<'_>, &PeerFiles)> =
+fn judge_peers(peers: &[TrustingPeer<'_>]) -> Outcome {
+    let local: Vec<(&TrustingPeer<'_>, &PeerFiles)> =
         peers.iter().filter_map(|peer| Some((peer, peer.files?))).collect();
     if local.is_empty() {
         return Outcome::NotApplicable("no server on this machine verifies its peers by a CA file".into());
     }
     let (mut problems, mut gaps) = (Vec::new(), Vec::new());
     for (own, files) in &local {
-        let others: Vec<&Peer<'_>> = peers.iter().filter(|peer| peer.member.id != own.member.id).collect();
+        let others: Vec<&TrustingPeer<'_>> =
+            peers.iter().filter(|peer| peer.member.id != own.member.id).collect();
         match (judge_files(files, &others), files.chain.reason().or(files.authorities.reason())) {
             (Some(problem), _) => {
                 problems.push(problem.on_member(own.member.label()).with_hazards([Hazard::Restart]))
@@ -87,60 +78,25 @@ fn judge_peers(peers: &[Peer<'_>]) -> Outcome {
     }
 }
 
-fn judge_files(files: &PeerFiles, others: &[&Peer<'_>]) -> Option<Problem> {
+fn judge_files<'a>(files: &'a PeerFiles, others: &[&TrustingPeer<'a>]) -> Option<Problem> {
     let problem = |message| Problem::new(Severity::Warning, message);
     if let Some(why) = &files.unfit {
         let problem =
             problem("it cannot start with its TLS files for peers: {why}").with_value("why", why.as_str());
         return Some(problem.with_remedy("Do not restart it yet. Put the right files in place."));
     }
-    let (chain, own_trust) = (files.chain.known()?, files.authorities.known()?);
-    let issuer = chain.last()?.issuer.as_str();
-    for other in others {
-        // Members nearly always have the same CA file, so that of this member stands in for one that cannot be read from here.
-        let read = other.files.and_then(|files| Some((files.ca_file.as_str(), files.authorities.known()?)));
-        let (ca_file, trust) = read.unwrap_or((&files.ca_file, own_trust));
-        let found = match find_signers(trust, chain).as_slice() {
-            [] => problem(
-                "its certificate {file} is from {issuer}, which is not in {ca_file}: {peer} will refuse it after a restart",
-            ),
-            signers
-                if other.trust_read_at.is_some_and(|at| {
-                    signers.iter().all(|ca| ca.not_before.as_second() as f64 > at + 1.0)
-                }) =>
-            {
-                problem(
-                    "its certificate {file} is from {issuer}, which is newer than the start of {peer}: that member has not read it yet",
-                )
-            }
-            _ => match other.find_chain().filter(|theirs| find_signers(own_trust, theirs).is_empty()) {
-                Some(theirs) => {
-                    let problem = problem(
-                        "its CA file {ca_file} lacks {issuer}: after a restart it will refuse {peer}",
-                    );
-                    let problem = problem
-                        .with_value("ca_file", files.ca_file.as_str())
-                        .with_value("peer", other.member.label());
-                    return Some(problem.with_value("issuer", theirs.last()?.issuer.as_str()));
-                }
-                None => continue,
-            },
-        };
-        let found = found.with_value("file", files.cert_file.as_str()).with_value("issuer", issuer);
-        return Some(found.with_value("ca_file", ca_file).with_value("peer", other.member.label()));
-    }
-    None
-}
-
-fn find_signers<'a>(trust: &'a [Authority], chain: &[Certificate]) -> Vec<&'a Authority> {
-    trust.iter().filter(|authority| authority.has_signed(chain)).collect()
-}
-
-impl Peer<'_> {
-    /// What it presents to its peers now, else what it has on disk.
-    fn find_chain(&self) -> Option<&[Certificate]> {
-        let listeners = self.member.listeners.iter().filter(|listener| listener.kind == ListenerKind::Peer);
-        let chains = listeners.map(|listener| &listener.chain).chain(self.files.map(|files| &files.chain));
-        chains.filter_map(|chain| chain.known()).find(|chain| !chain.is_empty()).map(Vec::as_slice)
-    }
+    let Distrust { kind, peer, issuer, ca_file } = find_distrust(files, others)?;
+    let found = match kind {
+        DistrustKind::NotTrusted => problem(
+            "its certificate {file} is from {issuer}, which is not in {ca_file}: {peer} will refuse it after a restart",
+        ),
+        DistrustKind::NotReadYet => problem(
+            "its certificate {file} is from {issuer}, which is newer than the start of {peer}: that member has not read it yet",
+        ),
+        DistrustKind::DoesNotTrust => {
+            problem("its CA file {ca_file} lacks {issuer}: after a restart it will refuse {peer}")
+        }
+    };
+    let found = found.with_value("file", files.cert_file.as_str()).with_value("issuer", issuer);
+    Some(found.with_value("ca_file", ca_file).with_value("peer", peer))
 }

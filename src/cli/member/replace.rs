@@ -59,6 +59,9 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     if member.reachable && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));
     }
+    if member.reachable {
+        subject.refuse_stop_obstacle()?;
+    }
     let own_name = match subject.target.backend {
         // Its number is its identity, and goes to the server that takes its place.
         BackendKind::Zookeeper => format!("server.{}", member.id),

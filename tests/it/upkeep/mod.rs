@@ -10,6 +10,7 @@ mod operators;
 mod quorum_watch;
 mod released_scripts;
 mod restart;
+mod starts;
 
 use crate::cluster::{Cluster, CommandResult};
 use crate::recover::interrupt::kill_when_it_says;

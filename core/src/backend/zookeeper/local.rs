@@ -217,7 +217,10 @@ impl ServerProcess {
                 swapped_bytes: read_swapped_bytes(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
                 stores: read_key_stores(&settings, &self.text, now),
-                peer_files: read_quorum_stores(&settings, &self.text),
+                peer_files: read_quorum_stores(
+                    |key| settings.get(key).map(|value| value.to_string()),
+                    &self.text,
+                ),
                 files: None,
             }),
             file: Observed::Known(settings),
@@ -306,9 +309,9 @@ fn read_key_stores(settings: &Settings, text: &str, now: Timestamp) -> BTreeMap<
 }
 
 /// Each store has its own password, in the `zoo.cfg` or in a file.
-fn read_quorum_stores(settings: &Settings, text: &str) -> Option<PeerFiles> {
-    settings.get("sslQuorum").filter(|is_on| is_on.eq_ignore_ascii_case("true"))?;
-    let find = |store: &str, key: &str| settings.get(&format!("ssl.quorum.{store}.{key}")).map(PathBuf::from);
+pub(crate) fn read_quorum_stores(get: impl Fn(&str) -> Option<String>, text: &str) -> Option<PeerFiles> {
+    get("sslQuorum").filter(|is_on| is_on.eq_ignore_ascii_case("true"))?;
+    let find = |store: &str, key: &str| get(&format!("ssl.quorum.{store}.{key}")).map(PathBuf::from);
     let read = |what, path: &Path| {
         if !path.as_os_str().is_empty() {
             return peer_files::read_named_file(what, path);

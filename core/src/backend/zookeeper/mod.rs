@@ -33,6 +33,8 @@ mod znodes;
 pub(crate) use ensemble_session::EnsembleSession;
 pub use znodes::ZnodeClient;
 
+pub(crate) use local::read_quorum_stores;
+
 use super::commit_probe::CommitProbe;
 use super::connection::Connection;
 use super::membership::Membership;

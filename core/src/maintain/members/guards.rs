@@ -63,13 +63,13 @@ impl Joining<'_> {
             );
         }
         self.check_log_is_known(site)?;
-        check_startable([(&new, site)])?;
-        check_mount_owners([(&new, site)], self.model.unwrap_or(site))?;
         match site.backend {
-            BackendKind::Etcd => Ok(()),
-            BackendKind::Zookeeper => self.check_zookeeper(upkeep, site),
-            BackendKind::Consul => self.check_consul(upkeep, site, &new),
+            BackendKind::Etcd => {}
+            BackendKind::Zookeeper => self.check_zookeeper(upkeep, site)?,
+            BackendKind::Consul => self.check_consul(upkeep, site, &new)?,
         }
+        check_startable([(&new, site)], &upkeep.facts.common)?;
+        check_mount_owners([(&new, site)], self.model.unwrap_or(site))
     }
 
     /// With a wrong `host`, another member would be stopped and emptied.

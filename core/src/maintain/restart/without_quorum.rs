@@ -1,7 +1,7 @@
 //! A restart of a cluster that has no quorum, although every member has its data: no member can come back before a majority has restarted.
 
 use super::{RestartSteps, START_TIMEOUT_S};
-use crate::facts::{BackendKind, Member, Observed};
+use crate::facts::Member;
 use crate::maintain::Upkeep;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{MemberRef, MembersServe, Phase};
@@ -22,24 +22,8 @@ pub(super) fn choose_members<'a>(upkeep: &'a Upkeep<'_>) -> Result<Vec<&'a Membe
     Ok(members)
 }
 
-/// Members that start without data can form a second cluster, or outvote the data.
-fn require_data(member: &Member, site: &Site) -> Result<(), Refusal> {
-    let has_log = site.backend != BackendKind::Etcd || site.wal_is_there;
-    let why = match &site.disk {
-        Observed::Known(Some(disk)) if disk.db_bytes > 0 && has_log => return Ok(()),
-        Observed::Known(_) => format!("{} has no data in {}", member.label(), site.data_dir.display()),
-        Observed::Unknown(why) => format!("the data of {} cannot be read: {why}", member.label()),
-    };
-    Err(Refusal::new(
-        RefusalRule::CannotStart,
-        why,
-        "Do not start it. See what is left: `quorate recover plan`.",
-    ))
-}
-
 impl RestartSteps<'_> {
-    pub(super) fn restart_without_quorum(&mut self, turns: &[(&Member, &Site)]) -> Result<(), Refusal> {
-        turns.iter().try_for_each(|(member, site)| require_data(member, site))?;
+    pub(super) fn restart_without_quorum(&mut self, turns: &[(&Member, &Site)]) {
         self.finished.clear();
         for (at, (member, site)) in turns.iter().enumerate() {
             let member = MemberRef::from(*member);
@@ -56,7 +40,6 @@ impl RestartSteps<'_> {
                 }
             }
         }
-        Ok(())
     }
 
     fn stop_service(&mut self, member: &MemberRef, site: &Site) {

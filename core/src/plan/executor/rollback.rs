@@ -80,6 +80,7 @@ impl Executor<'_> {
             let why = format!("it requires that {}, but {}", not.what, not.why);
             return Err(self.record_undo_failure(step, why)?);
         }
+        self.check_start(step, action).await?;
         self.announce(JournalRecord::Undoing { step: id() }, consent).await?;
         (self.emit)(StepEvent::Undoing { step: id() });
         let answer = self.driver.apply(action, consent).await;

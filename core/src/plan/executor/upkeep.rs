@@ -39,6 +39,7 @@ impl<'a> Executor<'a> {
         // Preconditions wait, and end their wait when a stop is requested.
         let is_ready = self.check_preconditions(step).await;
         self.check_not_cancelled(step).and(is_ready)?;
+        self.check_start(step, &step.action).await?;
         self.take_step(step, began, consent).await
     }
 
@@ -81,7 +82,11 @@ impl<'a> Executor<'a> {
             let name = &stopped.member.name;
             // Recorded first: a run that is resumed stops the member again.
             self.append_record(JournalRecord::Failed { step: stop.id.clone(), why: why.clone() })?;
-            rescue = match self.driver.apply(action, consent).await {
+            let started = match self.check_start(stop, action).await {
+                Ok(()) => self.driver.apply(action, consent).await,
+                Err(harm) => Err(harm.to_string()),
+            };
+            rescue = match started {
                 Ok(()) => {
                     self.append_record(JournalRecord::Failed {
                         step: stop.id.clone(),

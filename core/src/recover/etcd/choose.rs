@@ -87,7 +87,7 @@ pub(super) fn choose_recovery<'a>(
     let joiners: Vec<(&Member, &Site)> = joiners.collect();
     let of_members = joiners.iter().copied().chain([(seed, seed_site)]).flat_map(|(member, site)| {
         [
-            check_startable([(member, site)]),
+            check_startable([(member, site)], common),
             check_mount_owners([(member, site)], seed_site),
             site.check_log_known(&member.label()),
         ]

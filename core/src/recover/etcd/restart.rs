@@ -55,7 +55,7 @@ pub(super) fn plan_restart(situation: &Situation, common: &CommonFacts) -> Resul
         return Ok(None);
     }
     check_no_unmanaged_server(situation, common)?;
-    check_startable(restart.members_to_start())?;
+    check_startable(restart.members_to_start(), &situation.facts.common)?;
     Ok(Some(restart.build_plan()))
 }
 

@@ -57,6 +57,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         }
         chosen.alone = Some(survivor);
     }
+    crate::site::startable::check_startable(chosen.joiners.iter().copied(), chosen.common)?;
     zookeeper_login::check_login(situation)?;
     chosen.restarted = chosen.choose_restart(&data)?;
     let id = &chosen.cluster_id;

@@ -177,6 +177,7 @@ fn sample_site(name: &str) -> Site {
                 Observed::Known(damaged_copy(name))
             },
         })),
+        start: Default::default(),
         server_user: None,
         mount_owners: Vec::new(),
         free: Observed::Known(1 << 40),

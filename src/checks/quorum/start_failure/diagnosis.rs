@@ -120,7 +120,7 @@ fn is_etcd_hanging(facts: &CommonFacts, member: &Member, log: &LogReading) -> bo
     has_stopped_logging || trouble.includes_peer_port() && facts.reachable_members().next().is_some()
 }
 
-pub(super) fn has_lost_data(machine: &MemberMachine) -> bool {
+fn has_lost_data(machine: &MemberMachine) -> bool {
     machine.disk.known().is_some_and(|disk| !disk.has_data)
 }
 

@@ -1,0 +1,223 @@
+//! Reads what a member would start with: its service and its files as they are now, not as its process has read them.
+
+use super::launched::LaunchedServer;
+use super::{consul, etcd, find_server_command, zookeeper};
+use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings};
+use crate::host::launch::LaunchCommand;
+use crate::host::path_map::PathMap;
+use crate::host::{Host, HostError};
+use crate::listener::peer_files::read_peer_files;
+use crate::service::{Launch, ServiceManager};
+use crate::target::TlsFiles;
+use crate::transport::Deadline;
+use crate::transport::tls::TlsFileError;
+use std::io::{Error, ErrorKind};
+use std::path::{Path, PathBuf};
+
+/// A CA file with all public roots has some hundred thousand bytes.
+const CERTIFICATES_LIMIT: u64 = 1 << 20;
+
+/// Where a member is.
+#[derive(Debug, Clone, Copy)]
+pub struct StartPlace<'a> {
+    pub backend: BackendKind,
+    pub service: Option<&'a ServiceManager>,
+    pub data_dir: &'a Path,
+    /// As it is declared.
+    pub wal_dir: Option<&'a Path>,
+    /// The `zoo.cfg` that its process was seen with. It counts if the service does not show one.
+    pub zoo_cfg: Option<&'a Path>,
+}
+
+pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartFacts {
+    let read = read_settings(place, host, deadline).await;
+    let data_dir = place.data_dir;
+    let list = async |dir: &Path| match host.list_dir(dir, deadline).await {
+        Ok(names) => Ok(names.iter().map(|name| name.to_string_lossy().into_owned()).collect::<Vec<_>>()),
+        Err(HostError::NotFound(_)) => Ok(Vec::new()),
+        Err(error) => Err(error.to_string()),
+    };
+    let has = |names: Result<Vec<String>, String>, is_data: fn(&str) -> bool| {
+        names.map(|names| names.iter().any(|name| is_data(name)))
+    };
+    let mut has_peers_file = false;
+    let has_data = match place.backend {
+        // etcd decides by its log. Where the place of that is unknown, the database stands for it.
+        BackendKind::Etcd => match read.as_ref().ok().and_then(|(_, log)| log.as_deref()).or(place.wal_dir) {
+            Some(log) => has(list(log).await, |name| name.ends_with(".wal")),
+            None => has(list(&data_dir.join("member/snap")).await, |name| name == "db"),
+        },
+        BackendKind::Zookeeper => has(list(&data_dir.join("version-2")).await, |name| {
+            name.starts_with("snapshot.") || name.starts_with("log.")
+        }),
+        BackendKind::Consul => {
+            let names = list(&data_dir.join("raft")).await;
+            has_peers_file = names.iter().flatten().any(|name| name == "peers.json");
+            has(names, |name| name == "raft.db" || name == "wal")
+        }
+    };
+    StartFacts {
+        data_dir: data_dir.display().to_string(),
+        has_data: Observed::from_result(has_data),
+        has_peers_file,
+        settings: Observed::from_result(read.map(|(settings, _)| settings)),
+    }
+}
+
+/// With the directory of etcd's log, if they tell it.
+async fn read_settings(
+    place: StartPlace<'_>,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<(StartSettings, Option<PathBuf>), String> {
+    let service = place.service.ok_or("its service is not known")?;
+    let (command, paths) = match (find_command(service, place.backend, host, deadline).await, place.zoo_cfg) {
+        (Err(_), Some(path)) => (zookeeper::build_command(path), PathMap::default()),
+        (found, _) => found?,
+    };
+    let service = Some(service.clone());
+    let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
+    match place.backend {
+        BackendKind::Etcd => etcd::read_start_settings(&server, place.data_dir, host, deadline).await,
+        BackendKind::Zookeeper => {
+            Ok((zookeeper::read_start_settings(&server, place.data_dir, host, deadline).await?, None))
+        }
+        BackendKind::Consul => Ok((consul::read_start_settings(&server, host, deadline).await?, None)),
+    }
+}
+
+async fn find_command(
+    service: &ServiceManager,
+    backend: BackendKind,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<(LaunchCommand, PathMap), String> {
+    let launched = match service {
+        ServiceManager::Commands(lines) => {
+            let argv = ["sh", "-c", &lines.start].map(str::to_owned).into();
+            vec![(LaunchCommand { argv, ..LaunchCommand::default() }, PathMap::default())]
+        }
+        other => match other.kind().read_launch(host, deadline).await? {
+            Launch::Command(command) => vec![(command, PathMap::default())],
+            Launch::Containers(_, all) => all.into_iter().map(|one| (one.command, one.paths)).collect(),
+        },
+    };
+    let mut servers =
+        launched.into_iter().filter_map(|(command, paths)| Some((find_server_command(&command)?, paths)));
+    let name = service.kind().describe();
+    match servers.find(|((found, _), _)| *found == backend) {
+        None => Err(format!("{name} does not start the server itself")),
+        Some(((_, command), _)) if command.argv.iter().any(|word| word.contains(['$', '`'])) => {
+            Err(format!("a shell completes the command of {name}"))
+        }
+        Some(((_, command), paths)) => Ok((command, paths)),
+    }
+}
+
+/// No key leaves its machine. A relative path is left out: the directory of a start command is not known.
+pub(super) async fn read_pem_files(
+    server: &LaunchedServer,
+    [cert, ca]: [Option<String>; 2],
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<PeerFiles> {
+    let on_host = |path: Option<String>| server.on_host(&path.filter(|path| path.starts_with('/'))?).ok();
+    let (cert, ca) = (on_host(cert)?, on_host(ca)?);
+    let fetch = |path| host.read_file(path, CERTIFICATES_LIMIT, deadline);
+    let (cert_bytes, ca_bytes) = tokio::join!(fetch(&cert), fetch(&ca));
+    let read = |what, path: &Path| {
+        (if path == cert { &cert_bytes } else { &ca_bytes }).as_ref().cloned().map_err(|error| {
+            let kind =
+                if matches!(error, HostError::NotFound(_)) { ErrorKind::NotFound } else { ErrorKind::Other };
+            TlsFileError::Unreadable { what, path: path.into(), source: Error::new(kind, error.to_string()) }
+        })
+    };
+    Some(read_peer_files(
+        &TlsFiles { cert: Some(cert.clone()), ca: Some(ca.clone()), ..TlsFiles::default() },
+        &read,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::host::local::LocalHost;
+    use std::time::Duration;
+
+    /// `DIR` stands for a directory that has these files.
+    async fn read(backend: BackendKind, start: &str, files: &[(&str, &str)]) -> StartFacts {
+        let dir = tempfile::tempdir().expect("a directory");
+        let fill = |text: &str| text.replace("DIR", &dir.path().display().to_string());
+        for (name, text) in files {
+            let path = dir.path().join(name);
+            std::fs::create_dir_all(path.parent().expect("a parent")).expect("made");
+            std::fs::write(path, fill(text)).expect("written");
+        }
+        let lines = serde_json::json!({ "commands": { "start": fill(start), "stop": "", "status": "" } });
+        let service = serde_json::from_value(lines).expect("a service");
+        let place = StartPlace {
+            backend,
+            service: Some(&service),
+            data_dir: dir.path(),
+            wal_dir: None,
+            zoo_cfg: None,
+        };
+        read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
+    }
+
+    /// Whether it has data, serves alone, and bootstraps alone.
+    fn summarize(facts: &StartFacts) -> Option<[bool; 3]> {
+        let settings = facts.settings.known()?;
+        Some([*facts.has_data.known()?, settings.serves_alone, settings.bootstraps_alone])
+    }
+
+    #[tokio::test]
+    async fn etcd_is_read_from_flags_variables_and_its_file() {
+        let files =
+            [("member/wal/0-0.wal", ""), ("member/snap/db", ""), ("etcd.yaml", "force-new-cluster: true\n")];
+        for (start, expected) in [
+            ("etcd --initial-cluster a=http://a:1,b=http://b:1", Some([true, false, false])),
+            ("nohup etcd --initial-cluster a=http://a:1,a=http://a:2 >log &", Some([true, false, true])),
+            ("etcd --initial-cluster-state existing --wal-dir DIR/other", Some([false, false, false])),
+            ("etcd --force-new-cluster --name a", Some([true, true, true])),
+            ("etcd --force-new-cluster=false", Some([true, false, true])),
+            ("ETCD_FORCE_NEW_CLUSTER=1 etcd", Some([true, true, true])),
+            ("etcd --config-file DIR/etcd.yaml", Some([true, true, true])),
+            ("etcd $OPTIONS", None),
+            ("./start.sh", None),
+        ] {
+            assert_eq!(summarize(&read(BackendKind::Etcd, start, &files).await), expected, "{start}");
+        }
+        let missing =
+            read(BackendKind::Etcd, "etcd --peer-cert-file DIR/c --peer-trusted-ca-file DIR/ca", &[]).await;
+        let files = missing.settings.known().and_then(|settings| settings.peer_files.as_ref());
+        assert!(
+            files.and_then(|files| files.unfit.as_ref()).is_some_and(|why| why.ends_with("does not exist"))
+        );
+    }
+
+    #[tokio::test]
+    async fn zookeeper_is_read_as_its_server_reads_it() {
+        let read = async |lines: &str| {
+            let config =
+                format!("tickTime=2000\ninitLimit=5\nsyncLimit=2\nclientPort=2181\ndataDir=DIR\n{lines}");
+            let files = [("zoo.cfg", config.as_str()), ("myid", "1\n"), ("version-2/snapshot.0", "")];
+            read(BackendKind::Zookeeper, "zkServer.sh start DIR/zoo.cfg", &files).await
+        };
+        let refusal =
+            |facts: &StartFacts| facts.settings.known().and_then(|settings| settings.refusal.clone());
+        let whole = read("server.1=a:1:2\nserver.2=b:1:2\n").await;
+        assert_eq!((summarize(&whole), refusal(&whole)), (Some([true, false, false]), None));
+        for lines in ["", "server.1=a:1:2\n"] {
+            assert_eq!(summarize(&read(lines).await), Some([true, true, false]), "{lines}");
+        }
+        assert!(refusal(&read("server.1=a:1:2 \nserver.2=b:1:2\n").await).is_some());
+    }
+
+    #[tokio::test]
+    async fn consul_is_read_with_its_peers_file() {
+        let files = [("raft/peers.json", "[]"), ("conf/a.hcl", "bootstrap_expect = 1")];
+        let found = read(BackendKind::Consul, "consul agent -server -config-dir DIR/conf", &files).await;
+        assert_eq!((summarize(&found), found.has_peers_file), (Some([false, false, true]), true));
+    }
+}

@@ -1,0 +1,288 @@
+//! What a member will do if it starts now. `check --before-restart`, the fixes of `check`, the planners and the executor all ask
+//! [`judge_start`].
+
+#[cfg(test)]
+mod tests;
+mod trust;
+
+pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
+
+use crate::facts::{BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings};
+use crate::quorum::assess_quorum;
+
+/// A member that is about to start.
+#[derive(Debug, Clone, Copy)]
+pub struct Starter<'a> {
+    pub name: &'a str,
+    pub facts: &'a StartFacts,
+    pub data: ExpectedData,
+    /// What its service is called, and what keeps that from starting it.
+    pub obstacle: Option<(&'a str, &'a StartObstacle)>,
+    /// In a container, a script that quorate cannot read decides what becomes of the data.
+    pub has_entry_script: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ExpectedData {
+    /// It has been a member, and is to go on with what it had.
+    Own,
+    /// It is new, or it has run without data before.
+    Any,
+    /// A plan sets its data aside before the start.
+    Replaced,
+    /// Its container has never run, like those of most members: their volumes may be new.
+    MaybeNewVolume,
+}
+
+/// The cluster beside which it starts.
+#[derive(Debug, Clone)]
+pub struct StartScene<'a> {
+    pub backend: BackendKind,
+    /// Whether there is a voter other than this member.
+    pub has_other_voters: bool,
+    pub is_serving: bool,
+    /// Whether members without its data serve as a cluster of their own.
+    pub is_other_cluster_serving: bool,
+    /// The other members that answer.
+    pub peers: Vec<&'a Member>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StartFault {
+    /// Its settings make it leave the others.
+    ServesAlone,
+    /// A file replaces its member list.
+    ForcedMembers,
+    /// It has no data, and makes a cluster of its own.
+    BootstrapsAlone,
+    /// It has no data, and there is no quorum that could give it some.
+    Outvotes,
+    /// It may lose its data to a cluster of empty members.
+    LosesData,
+    /// A run of quorate keeps it stopped.
+    Held,
+    ServiceBlocked,
+    SettingsRejected,
+    Untrusted,
+    /// It has no data. The leader of ZooKeeper or Consul sends it a copy; etcd exits.
+    NoData,
+    DataUnknown,
+}
+
+/// Why a member does not simply join the others again.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StartProblem {
+    pub fault: StartFault,
+    /// A lower-case phrase about "it".
+    pub why: String,
+    /// What to do first, as sentences.
+    pub instead: String,
+}
+
+impl StartFault {
+    /// Whether the start can lose data or make a second cluster. The others at worst leave the member down.
+    pub fn is_harmful(self) -> bool {
+        use StartFault::{BootstrapsAlone, ForcedMembers, LosesData, Outvotes, ServesAlone};
+        matches!(self, ServesAlone | ForcedMembers | BootstrapsAlone | Outvotes | LosesData)
+    }
+
+    pub fn lacks_data(self) -> bool {
+        matches!(self, StartFault::BootstrapsAlone | StartFault::Outvotes | StartFault::NoData)
+    }
+
+    /// The check that reports the same of a server that runs, and by whose name `restart --skip` passes over it.
+    pub fn check(self, backend: BackendKind) -> &'static str {
+        match (self, backend) {
+            (StartFault::ServesAlone | StartFault::SettingsRejected, BackendKind::Zookeeper) => "start-files",
+            (StartFault::ServesAlone, _) => "unsafe-flags",
+            (StartFault::ForcedMembers, _) => "recovery-file",
+            (StartFault::Untrusted, _) => "peer-trust",
+            _ => "start-failure",
+        }
+    }
+}
+
+impl<'a> Starter<'a> {
+    pub fn new(name: &'a str, facts: &'a StartFacts, data: ExpectedData) -> Starter<'a> {
+        Starter { name, facts, data, obstacle: None, has_entry_script: false }
+    }
+}
+
+impl<'a> StartScene<'a> {
+    pub fn around(name: &str, facts: &'a CommonFacts) -> StartScene<'a> {
+        let is_serving = assess_quorum(facts).state.is_serving();
+        let has_other_voters = match facts.voters().collect::<Vec<_>>()[..] {
+            [] => facts.machines.len() > 1,
+            // One that does not answer may be this member, under the name of its address.
+            [only] => only.reachable && only.label() != name,
+            _ => true,
+        };
+        let peers = facts.reachable_members().filter(|member| member.label() != name).collect();
+        StartScene {
+            backend: facts.backend,
+            has_other_voters,
+            is_serving,
+            is_other_cluster_serving: false,
+            peers,
+        }
+    }
+
+    /// The one in which a start can do the most harm. A start that is harmless here needs no look at the cluster.
+    pub fn worst(backend: BackendKind) -> StartScene<'static> {
+        let peers = Vec::new();
+        StartScene {
+            backend,
+            has_other_voters: true,
+            is_serving: false,
+            is_other_cluster_serving: false,
+            peers,
+        }
+    }
+}
+
+/// The worst that is known. `None` if the member joins the others with its data, as far as its files and settings could be read.
+pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let settings = starter.facts.settings.known();
+    let (harmful, harmless): (Vec<_>, Vec<_>) = [
+        judge_other_cluster(starter, scene),
+        settings.and_then(|settings| judge_member_list(settings, scene)),
+        judge_peers_file(starter, scene),
+        starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
+        settings.and_then(|settings| judge_settings(starter, settings)),
+        settings.and_then(|settings| judge_certificates(settings, scene)),
+        judge_data(starter, scene),
+    ]
+    .into_iter()
+    .flatten()
+    .partition(|problem| problem.fault.is_harmful());
+    harmful.into_iter().chain(harmless).next()
+}
+
+fn problem(fault: StartFault, why: impl Into<String>, instead: impl Into<String>) -> StartProblem {
+    StartProblem { fault, why: why.into(), instead: instead.into() }
+}
+
+fn judge_other_cluster(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let why = match scene.backend {
+        _ if !scene.is_other_cluster_serving => return None,
+        BackendKind::Zookeeper => "it would join the empty servers, and drop its data",
+        // Bitnami's deletes a data directory that has another cluster id than the members that serve.
+        _ if starter.has_entry_script => "it could lose its data when it starts beside them",
+        _ => return None,
+    };
+    Some(problem(StartFault::LosesData, why, "Stop the empty members first."))
+}
+
+fn judge_member_list(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let place = &settings.place;
+    let (cause, instead) = match scene.backend {
+        _ if !settings.serves_alone || !scene.has_other_voters => return None,
+        BackendKind::Etcd => ("has --force-new-cluster", format!("Remove that setting from {place}.")),
+        BackendKind::Zookeeper => {
+            ("lists no other server", format!("Write the `server.N` lines of the ensemble to {place}."))
+        }
+        BackendKind::Consul => ("has -dev", format!("Remove that option from {place}.")),
+    };
+    let why = format!("it would serve as a cluster of its own, because {place} {cause}");
+    Some(problem(StartFault::ServesAlone, why, instead))
+}
+
+fn judge_peers_file(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let is_read = starter.facts.has_peers_file && starter.data != ExpectedData::Replaced;
+    let file = format!("{}/raft/peers.json", starter.facts.data_dir);
+    (is_read && scene.has_other_voters).then(|| {
+        problem(
+            StartFault::ForcedMembers,
+            format!("it would take its member list from {file}, and could serve apart from the others"),
+            "Move that file out of raft/, unless you are recovering the cluster by hand.",
+        )
+    })
+}
+
+fn judge_service(service: &str, obstacle: &StartObstacle) -> StartProblem {
+    match obstacle {
+        StartObstacle::Held => problem(
+            StartFault::Held,
+            format!("a run of quorate keeps {service} stopped"),
+            "See which run, and how to continue it: `quorate recover status`.",
+        ),
+        StartObstacle::Other { what, cure } => problem(
+            StartFault::ServiceBlocked,
+            format!("{service} {what}"),
+            match cure {
+                Some(cure) => format!("If that is not on purpose: `{cure}`."),
+                None => "Correct the service, or `service` of the member in the config file.".to_owned(),
+            },
+        ),
+    }
+}
+
+/// A plan that replaces the data also writes `myid`.
+fn judge_settings(starter: &Starter<'_>, settings: &StartSettings) -> Option<StartProblem> {
+    let has_files = starter.data != ExpectedData::Replaced && starter.facts.has_data.known() == Some(&true);
+    let refusal = settings.refusal.as_ref().filter(|_| has_files)?;
+    let why = format!("it would reject its settings: {refusal}");
+    Some(problem(StartFault::SettingsRejected, why, format!("Correct {}.", settings.place)))
+}
+
+fn judge_certificates(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let files = settings.peer_files.as_ref()?;
+    if let Some(unfit) = &files.unfit {
+        let why = format!("it cannot use its TLS files for peers: {unfit}");
+        return Some(problem(StartFault::Untrusted, why, "Put the right files in place."));
+    }
+    let peers: Vec<TrustingPeer<'_>> =
+        scene.peers.iter().map(|member| TrustingPeer { member, files: None, trust_read_at: None }).collect();
+    let Distrust { kind, peer, issuer, ca_file } = find_distrust(files, &Vec::from_iter(&peers))?;
+    let why = match kind {
+        DistrustKind::DoesNotTrust => format!("it would refuse {peer}, because {ca_file} lacks {issuer}"),
+        DistrustKind::NotTrusted | DistrustKind::NotReadYet => {
+            format!("{peer} would refuse it: {} is from {issuer}, which is not in {ca_file}", files.cert_file)
+        }
+    };
+    let instead = "Put the old files back. To change the CA: `quorate runbook show change-ca`.";
+    Some(problem(StartFault::Untrusted, why, instead))
+}
+
+fn judge_data(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
+    let dir = &starter.facts.data_dir;
+    match (starter.data, &starter.facts.has_data) {
+        (ExpectedData::MaybeNewVolume, _) => Some(problem(
+            StartFault::Outvotes,
+            "its volume may be empty, and empty members can form a cluster without the data",
+            "`quorate recover plan` reads the volumes, and says whether they may start.",
+        )),
+        (ExpectedData::Own, Observed::Unknown(why)) => Some(problem(
+            StartFault::DataUnknown,
+            format!("its data cannot be read: {why}"),
+            "Solve this problem, or correct `data_dir` of that member in the config file.",
+        )),
+        (ExpectedData::Own, Observed::Known(false)) => Some(judge_empty_start(starter, scene, dir)),
+        _ => None,
+    }
+}
+
+fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -> StartProblem {
+    let mount = "If its disk is only not mounted, mount it.";
+    if !scene.is_serving {
+        return problem(
+            StartFault::Outvotes,
+            format!(
+                "it has no data in {dir}, and without a quorum it can help to form a cluster without the data"
+            ),
+            format!("{mount} Otherwise see what is left: `quorate recover plan`."),
+        );
+    }
+    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
+    let instead = format!("{mount} Otherwise give it new data: `{replace}`.");
+    match starter.facts.settings.known().is_some_and(|settings| settings.bootstraps_alone) {
+        true => problem(
+            StartFault::BootstrapsAlone,
+            format!(
+                "it has no data in {dir}, and with its settings it would make an empty cluster of its own"
+            ),
+            instead,
+        ),
+        false => problem(StartFault::NoData, format!("it has no data in {dir}"), instead),
+    }
+}

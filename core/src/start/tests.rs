@@ -1,0 +1,84 @@
+use super::*;
+use StartFault::*;
+
+fn sound() -> StartFacts {
+    StartFacts {
+        data_dir: "/data".into(),
+        has_data: Observed::Known(true),
+        has_peers_file: false,
+        settings: Observed::Known(StartSettings::default()),
+    }
+}
+
+fn with_settings(settings: StartSettings, has_data: bool) -> StartFacts {
+    StartFacts { settings: Observed::Known(settings), has_data: Observed::Known(has_data), ..sound() }
+}
+
+/// Beside a quorum, without one, and as the only voter.
+fn judge(facts: &StartFacts, data: ExpectedData, backend: BackendKind) -> [Option<StartFault>; 3] {
+    [(true, true), (true, false), (false, false)].map(|(has_other_voters, is_serving)| {
+        let scene = StartScene { has_other_voters, is_serving, ..StartScene::worst(backend) };
+        judge_start(&Starter::new("n1", facts, data), &scene).map(|problem| problem.fault)
+    })
+}
+
+#[test]
+fn a_start_is_judged_by_data_and_settings_on_every_system() {
+    let alone = with_settings(StartSettings { serves_alone: true, ..Default::default() }, true);
+    let first =
+        |has_data| with_settings(StartSettings { bootstraps_alone: true, ..Default::default() }, has_data);
+    let empty = with_settings(StartSettings::default(), false);
+    let forced = StartFacts { has_peers_file: true, ..sound() };
+    let unread = StartFacts { has_data: Observed::unknown("no right"), ..sound() };
+    let by_script = StartFacts { settings: Observed::unknown("a script"), ..empty.clone() };
+    let rejected =
+        with_settings(StartSettings { refusal: Some("no myid".into()), ..Default::default() }, true);
+    for backend in BackendKind::ALL {
+        for (facts, data, expected) in [
+            (&sound(), ExpectedData::Own, [None; 3]),
+            (&alone, ExpectedData::Own, [Some(ServesAlone), Some(ServesAlone), None]),
+            (&alone, ExpectedData::Replaced, [Some(ServesAlone), Some(ServesAlone), None]),
+            (&first(true), ExpectedData::Own, [None; 3]),
+            (&first(false), ExpectedData::Own, [Some(BootstrapsAlone), Some(Outvotes), Some(Outvotes)]),
+            (&empty, ExpectedData::Own, [Some(NoData), Some(Outvotes), Some(Outvotes)]),
+            (&by_script, ExpectedData::Own, [Some(NoData), Some(Outvotes), Some(Outvotes)]),
+            (&empty, ExpectedData::Any, [None; 3]),
+            (&forced, ExpectedData::Own, [Some(ForcedMembers), Some(ForcedMembers), None]),
+            (&forced, ExpectedData::Replaced, [None; 3]),
+            (&unread, ExpectedData::Own, [Some(DataUnknown); 3]),
+            (&unread, ExpectedData::MaybeNewVolume, [Some(Outvotes); 3]),
+            (&rejected, ExpectedData::Own, [Some(SettingsRejected); 3]),
+            (&rejected, ExpectedData::Replaced, [None; 3]),
+        ] {
+            assert_eq!(judge(facts, data, backend), expected, "{backend:?} {data:?} {facts:?}");
+        }
+    }
+}
+
+#[test]
+fn harm_comes_before_what_only_keeps_it_down() {
+    let masked =
+        StartObstacle::Other { what: "is masked".into(), cure: Some("systemctl unmask etcd".into()) };
+    let judge = |facts: &StartFacts| {
+        let starter = Starter {
+            obstacle: Some(("the unit etcd", &masked)),
+            ..Starter::new("n1", facts, ExpectedData::Own)
+        };
+        judge_start(&starter, &StartScene::worst(BackendKind::Etcd)).map(|problem| problem.fault)
+    };
+    assert_eq!(judge(&sound()), Some(ServiceBlocked));
+    assert_eq!(judge(&with_settings(StartSettings::default(), false)), Some(Outvotes));
+}
+
+#[test]
+fn beside_an_empty_cluster_zookeeper_and_entry_scripts_drop_the_data() {
+    let facts = sound();
+    let judge = |backend, has_entry_script| {
+        let starter = Starter { has_entry_script, ..Starter::new("n1", &facts, ExpectedData::Own) };
+        let scene = StartScene { is_other_cluster_serving: true, ..StartScene::worst(backend) };
+        judge_start(&starter, &scene).map(|problem| problem.fault)
+    };
+    assert_eq!(judge(BackendKind::Zookeeper, false), Some(LosesData));
+    assert_eq!(judge(BackendKind::Etcd, true), Some(LosesData));
+    assert_eq!(judge(BackendKind::Etcd, false), None);
+}

@@ -1,0 +1,82 @@
+//! No step, rollback or fix starts a member that would leave its cluster.
+
+use super::*;
+use crate::recover::helpers::{config_with_command, with};
+use crate::recover::oracle::data_dir;
+
+/// The failed findings of `check`, with their fixes.
+fn read_findings(cluster: &Cluster, config: &str) -> String {
+    let report = with(cluster, config, &["check", "--only", "quorum", "-o", "json"]).json();
+    let findings = report["clusters"][0]["findings"].as_array().expect("findings").iter();
+    findings.filter(|one| one["status"] == "fail").map(|one| format!("{} {}\n", one["summary"], one["remedy"])).collect()
+}
+
+fn a_command_that_spoils_the_start_leaves_the_member_stopped(system: &str, version: &str) {
+    let cluster = Cluster::of(system, version, 3, &[]);
+    cluster.wait_until_warm();
+    let clients = start_clients(&cluster);
+    let dir = data_dir(&cluster, 1);
+    let (file, spoil) = match system {
+        "consul" => (dir.join("raft/peers.json"), "echo '[]' >"),
+        _ => (dir.with_file_name("zoo.cfg"), "sed -i '/^server\\.\\|^dynamicConfigFile/d'"),
+    };
+    let before = std::fs::read(&file).ok();
+    let command = format!("{spoil} {}", file.display());
+    for args in [&["restart", "--members=n2", "--run", &command][..], &["recover", "resume"], &["recover", "rollback"]] {
+        cluster.run(&[args, &["--yes"]].concat()).exits(75).says(&["n2 must not start"]);
+        assert_ne!(cluster.home.run(&["lab", "status", "--member", "n2"]).code, 0, "n2 runs after {args:?}");
+    }
+    match before {
+        Some(text) => std::fs::write(&file, text),
+        None => std::fs::remove_file(&file),
+    }
+    .expect("repaired");
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+    clients.verify_writes();
+}
+cases!(a_command_that_spoils_the_start_leaves_the_member_stopped {
+    zookeeper("zookeeper", "3.9.5"), consul("consul", "1.14.11"),
+});
+
+#[test]
+fn a_flag_that_was_left_in_the_service_is_found_before_any_start() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    let start = format!("{} --data-dir {} --force-new-cluster", cluster.program(), data_dir(&cluster, 1).display());
+    let config = config_with_command(&cluster, "forced.toml", "n2", "start", &start);
+    for is_running in [true, false] {
+        with(&cluster, &config, &["check", "--before-restart=n2"]).exits(4).says(&["--force-new-cluster"]);
+        with(&cluster, &config, &["restart", "--members=n2", "--yes"]).exits(4).says(&["n2 must not start"]);
+        if is_running {
+            cluster.lab("kill", &["n2"]);
+            cluster.wait_for_quorum_state("at-risk");
+        }
+    }
+    with(&cluster, &config, &["member", "replace", "n2", "--yes"]).exits(4).says(&["n2 must not start"]);
+    let said = read_findings(&cluster, &config);
+    assert!(said.contains("Do not start it yet") && !said.contains("Start "), "{said}");
+    assert!(read_findings(&cluster, cluster.config()).contains("Start it: `"));
+
+    cluster.lab("kill", &["n3"]);
+    cluster.wait_for_quorum_state("lost");
+    with(&cluster, &config, &["recover", "plan"]).exits(4).says(&["Do not start n2 as it is"]);
+}
+
+#[test]
+fn a_member_whose_disk_is_gone_does_not_start_without_a_quorum() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    let clients = start_clients(&cluster);
+    let (dir, lab) = (data_dir(&cluster, 1), cluster.lab["dir"].as_str().expect("a path"));
+    let away = dir.with_extension("away");
+    let quorate = env!("CARGO_BIN_EXE_quorate");
+    let command = format!("mv {} {}; {quorate} lab kill --dir {lab} n3", dir.display(), away.display());
+    cluster.run(&["restart", "--members=n2", "--run", &command, "--yes"]).exits(75).says(&["has no data"]);
+    assert!(!dir.exists(), "n2 has started");
+    std::fs::rename(away, dir).expect("mounted again");
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    cluster.lab("start", &["n3"]);
+    cluster.wait_for_quorum_state("healthy");
+    clients.verify_writes();
+}
