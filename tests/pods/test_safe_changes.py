@@ -1,7 +1,8 @@
 """Restarts and recoveries of StatefulSets as clients of the Service see them, while Kubernetes and other people act too."""
 import json
+import time
 
-from harness import failures, wait
+from harness import failures, on, wait
 from test_recover import Recovery
 
 PROBE = "readinessProbe: {httpGet: {path: /readyz, port: 2381},"
@@ -72,4 +73,36 @@ class SafeChanges(Recovery):
         self.run_here(f"./interrupt verify-online {self.target} --assume-dead=etcd-0,etcd-1")
         self.assertIn("could lose its data", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
         self.recover("resume", "--yes")
+        self.assert_recovered(keys)
+
+    def test_an_empty_pair_that_forms_after_the_plan_is_stopped(self):
+        self.start("etcd")
+        keys = self.write()()
+        self.lose_two()
+        self.run_here(f"./interrupt hold {self.target}")
+        self.signal(2, "SIGSTOP")
+        wait("the empty pair serves", lambda: on("node1", f"./client list etcd {self.hosts[0]}"), 300)
+        self.start_writer("node1", "etcd", self.hosts[0])()
+        self.signal(2, "SIGCONT")
+        said = " ".join(self.recover("resume", "--yes", codes=[75]).stderr.split())
+        self.assertIn("the data has changed since the plan was made: etcd-0", said)
+        self.assertEqual(self.kubectl("get pods etcd-0 etcd-1").count("SchedulingGated"), 2)
+        self.recover("rollback", "--yes")
+        self.start_writer("node1", "etcd", self.hosts[0])()
+        self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
+        self.assert_recovered(keys)
+
+    def test_a_zookeeper_survivor_that_has_dropped_its_data_is_not_recovered_from(self):
+        self.start("zookeeper")
+        keys = self.write()()
+        saved = self.keep_snapshot()
+        self.signal(0, "SIGSTOP")
+        time.sleep(5)
+        self.lose(1, 2)
+        wait("the empty pair serves", lambda: on("node1", f"./client list zookeeper {self.hosts[1]}"))
+        self.signal(0, "SIGCONT")
+        [finding] = failures(self.wait_until_healthy(), "empty-members")
+        self.assertIn("the old data is gone", finding["summary"])
+        self.assertIn("--snapshot FILE", " ".join(self.recover("run", "--assume-dead=zk-1,zk-2 --yes", codes=[4]).stderr.split()))
+        self.recover("run", f"--snapshot {saved} --assume-dead=zk-0,zk-1,zk-2 --yes")
         self.assert_recovered(keys)

@@ -1,6 +1,6 @@
 //! The pods or containers in which the servers of a cluster run.
 
-use super::{Member, Observed};
+use super::{BackendKind, Facts, Member, Observed};
 use crate::address::Address;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -59,6 +59,9 @@ pub struct StatefulSet {
     /// A recovery has given the data to the claims that were created until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub filled_until: Option<Timestamp>,
+    /// Its number of replicas has not changed since then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scaled_at: Option<Timestamp>,
     /// `podManagementPolicy: OrderedReady`.
     pub is_ordered: bool,
     /// `whenScaled: Delete`.
@@ -111,6 +114,11 @@ const TOGETHER: SignedDuration = SignedDuration::from_mins(2);
 /// A StatefulSet with Parallel creates its claims within this time.
 const FIRST_CLAIMS: SignedDuration = SignedDuration::from_secs(10);
 
+const NODES_IN_FLIGHT: u64 = 2;
+
+/// With OrderedReady, each claim waits until the pod before it is ready.
+const ORDERED_CLAIMS: SignedDuration = SignedDuration::from_mins(15);
+
 /// A majority of the pods whose claims were created together, later than the cluster.
 #[derive(Debug, PartialEq)]
 pub struct NewVolumes<'a> {
@@ -145,6 +153,23 @@ impl Workload {
         named.or_else(|| at(false)).or_else(|| at(true))
     }
 
+    /// For a container whose member follows a leader. etcd and ZooKeeper let it do that with other data, if the ends of the logs fit.
+    pub fn has_data_of_leader(&self, container: &ServerContainer, facts: &Facts) -> bool {
+        let Some(zookeeper) = facts.native.zookeeper() else {
+            return facts.common.backend == BackendKind::Consul;
+        };
+        let (mut own, mut others) = (None, Vec::new());
+        for server in zookeeper.responding_members() {
+            let nodes = server.srvr.known().and_then(|srvr| srvr.nodes);
+            match facts.common.find_member(&server.id).and_then(|member| self.find_container(member)) {
+                Some(found) if found.name == container.name => own = nodes,
+                _ => others.extend(nodes),
+            }
+        }
+        // Clients write between the answers.
+        own.zip(others.into_iter().max()).is_some_and(|(own, most)| own <= most + NODES_IN_FLIGHT)
+    }
+
     /// The containers are in the order of their ordinals.
     pub fn find_new_volumes(&self) -> Option<NewVolumes<'_>> {
         let times = || self.containers.iter().filter_map(|container| container.volume_created_at);
@@ -161,8 +186,10 @@ impl Workload {
             let is_old = |one: &ServerContainer| age(one).is_some_and(|age| age.is_negative());
             let new: Vec<&ServerContainer> = self.containers.iter().filter(|one| is_new(one)).collect();
             let old: Vec<&ServerContainer> = self.containers.iter().filter(|one| is_old(one)).collect();
-            let replace_others =
-                old.is_empty() || self.containers.iter().skip_while(|one| !is_new(one)).any(is_old);
+            let delay = if set.is_ordered { ORDERED_CLAIMS } else { FIRST_CLAIMS };
+            let replace_others = old.is_empty()
+                || set.scaled_at.is_some_and(|at| created_at.duration_since(at) > delay)
+                || self.containers.iter().skip_while(|one| !is_new(one)).any(is_old);
             (new.len() * 2 > self.containers.len()).then_some(NewVolumes {
                 new,
                 old,
@@ -209,5 +236,20 @@ mod tests {
         assert_eq!(find(&[9000, 9001, 9002]), Some((3, 0, true)));
         assert_eq!(find(&[0, 9000, 9001]), Some((2, 1, false)), "or scaled up");
         assert_eq!(find(&[0, 60, 120]), Some((2, 1, false)), "or started in order");
+    }
+
+    #[test]
+    fn the_last_pods_replace_others_if_the_stateful_set_was_not_scaled_then() {
+        let replaces = |scaled: i64, is_ordered| {
+            let at = |second| Timestamp::from_second(second).ok();
+            let pod = |second| ServerContainer { volume_created_at: at(second), ..Default::default() };
+            let set =
+                StatefulSet { created_at: at(0), scaled_at: at(scaled), is_ordered, ..Default::default() };
+            let containers = [0, 9000, 9001].map(pod).into();
+            let workload = Workload { containers, stateful_set: Some(set), ..Default::default() };
+            workload.find_new_volumes().is_some_and(|found| found.replace_others)
+        };
+        assert!(replaces(0, false) && replaces(0, true) && replaces(8900, false));
+        assert!(!replaces(8999, false) && !replaces(8900, true) && !replaces(9500, false));
     }
 }

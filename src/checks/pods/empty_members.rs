@@ -1,5 +1,5 @@
 use super::{STATEFUL_SETS, judge_set};
-use crate::facts::{CommonFacts, NewVolumes, ServerContainer, Workload};
+use crate::facts::{Facts, NewVolumes, ServerContainer, Workload};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::list_serving_voters;
@@ -14,7 +14,7 @@ pub(super) const CHECK: Check = Check {
     runbook: Some("pods"),
     thresholds: &[],
     sources: &[STATEFUL_SETS],
-    rules: &[Rule::Common {
+    rules: &[Rule::Whole {
         judge,
         remedy: Remedy::same(
             "Do not restart or delete the pods with the old volumes, and do not scale to 0. `quorate recover plan` shows how the cluster gets their data back.",
@@ -25,8 +25,12 @@ pub(super) const CHECK: Check = Check {
 const COMPARE: &str =
     "Check that the cluster has your data. If it does not, stop its clients, and see the runbook.";
 
-fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
-    judge_set(facts, |workload, set| {
+const RESTORE: &str = "Stop its clients, and restore a backup: `quorate recover plan --snapshot FILE` shows how. Keep the old \
+    volume: an earlier snapshot file on it can serve as one.";
+
+fn judge(facts: &Facts, _: &Policy) -> Outcome {
+    let now = facts.taken_at;
+    judge_set(&facts.common, |workload, set| {
         if let Some(why) = &set.unread_claims {
             return Outcome::unknown(format!("the age of the claims: {why}"), Severity::Warning);
         }
@@ -40,9 +44,10 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
 fn judge_volumes(
     found: &NewVolumes<'_>,
     workload: &Workload,
-    facts: &CommonFacts,
+    all: &Facts,
     now: Timestamp,
 ) -> Option<Problem> {
+    let facts = &all.common;
     let serves = |container: &&ServerContainer| {
         let is_inside = |member| workload.find_container(member) == Some(container);
         list_serving_voters(facts)
@@ -59,6 +64,18 @@ fn judge_volumes(
         )
         .with_remedy(COMPARE),
         (true, _) => return None,
+        (false, true) if has_begun_anew(all) && found.old.iter().all(|old| workload.has_data_of_leader(old, all)) => {
+            Problem::new(
+                Severity::Critical,
+                "{new} began a new ensemble on empty volumes {age} ago, and {old} has joined it: the old data is gone",
+            )
+            .with_remedy(RESTORE)
+        }
+        (false, true) if has_begun_anew(all) => Problem::new(
+            Severity::Critical,
+            "{new} began a new ensemble on empty volumes {age} ago, and {old} follows it with other data: the old data is only there",
+        )
+        .with_hazards([Hazard::AnyStop, Hazard::MemberChange]),
         (false, true) => Problem::new(
             Severity::Warning,
             "{new} started on new volumes {age} ago, beside {old}: together they could outvote the old data",
@@ -87,4 +104,10 @@ fn judge_volumes(
             .with_value("created", Value::Time(found.created_at))
             .with_value("age", Value::Seconds(now.duration_since(found.created_at).as_secs().max(0) as f64)),
     )
+}
+
+/// A ZooKeeper leader that the old members have elected has a higher epoch than the first.
+fn has_begun_anew(facts: &Facts) -> bool {
+    let servers = facts.native.zookeeper().into_iter().flat_map(|zookeeper| zookeeper.responding_members());
+    servers.filter_map(|server| server.srvr.known()).any(|srvr| srvr.mode == "leader" && srvr.epoch() == 1)
 }

@@ -122,6 +122,23 @@ fn new_volumes_are_critical_while_the_old_one_does_not_serve() {
 }
 
 #[test]
+fn a_zookeeper_survivor_that_has_joined_a_new_ensemble_has_lost_its_data() {
+    let judge = |epoch: u64, own_nodes| {
+        let mut sample = crate::checks::testing::zookeeper_ensemble(3);
+        let scale = |set: &mut StatefulSet, _: &mut _| set.scaled_at = set.created_at;
+        sample.0.common.workload = in_pods([YEAR_HOURS, 1, 1], scale).0.common.workload;
+        for (name, nodes) in [("n1", own_nodes), ("n2", 5), ("n3", 5)] {
+            let srvr = sample.srvr_mut(name);
+            (srvr.zxid, srvr.nodes) = (epoch << 32 | 7, Some(nodes));
+        }
+        let outcome = empty_members::CHECK.run(&sample.0, &Default::default());
+        let crate::finding::Outcome::Judged { problems, .. } = outcome else { unreachable!("{outcome:?}") };
+        (problems[0].severity, problems[0].sentence().ends_with("the old data is gone"))
+    };
+    assert_eq!([judge(1, 5), judge(1, 84), judge(2, 5)], [(Critical, true), (Critical, false), (Warning, false)]);
+}
+
+#[test]
 fn no_remedy_starts_empty_members_or_scales_the_stateful_set() {
     use crate::checks::{Selection, evaluate_checks};
     let remedies = |hours| {

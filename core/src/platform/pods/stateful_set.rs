@@ -36,6 +36,16 @@ pub(super) fn read_zone(node: &Value) -> Option<String> {
     keys.iter().find_map(|key| node["metadata"]["labels"][*key].as_str()).map(str::to_owned)
 }
 
+/// The last change by a manager that owns `replicas`. That of the subresource `scale` may have no time.
+fn read_last_scaling(set: &Value) -> Option<jiff::Timestamp> {
+    if set["metadata"]["generation"] == 1 {
+        return read_creation(set);
+    }
+    let managers = set["metadata"]["managedFields"].as_array()?.iter();
+    let owners = managers.filter(|manager| !manager["fieldsV1"]["f:spec"]["f:replicas"].is_null());
+    owners.map(|owner| owner["time"].as_str()?.parse().ok()).collect::<Option<Vec<_>>>()?.into_iter().max()
+}
+
 impl StatefulSetPods {
     pub(super) fn describe_set(&self) -> StatefulSet {
         let spec = &self.set["spec"];
@@ -64,6 +74,7 @@ impl StatefulSetPods {
                 .as_str()
                 .and_then(|time| time.parse().ok()),
             created_at: read_creation(&self.set),
+            scaled_at: read_last_scaling(&self.set),
             is_ordered: spec["podManagementPolicy"] != "Parallel",
             deletes_claims_on_scale_down: retention["whenScaled"] == "Delete",
             deletes_claims_with_itself: retention["whenDeleted"] == "Delete",

@@ -24,6 +24,7 @@ pub(super) struct GivenUp {
     pub(super) data: Option<Option<Position>>,
     /// Whether it is in a quorum.
     pub(super) serves: bool,
+    pub(super) seen: SeenCopy,
 }
 
 fn is_dead(container: &ServerContainer, dead: &[String]) -> bool {
@@ -59,13 +60,10 @@ pub(super) fn check_quorum(
     let has_backup = operator.snapshot.is_some();
     let found = workload.find_new_volumes();
     let is_kept = |container: &ServerContainer| !is_dead(container, operator.dead);
+    let has_their_data =
+        |old: &ServerContainer| serving.contains(&old) && workload.has_data_of_leader(old, facts);
     let to_name: Vec<&ServerContainer> = match found {
-        // etcd and ZooKeeper let a member with other data follow a leader.
-        Some(found)
-            if found.old.iter().any(|old| {
-                is_kept(old) && (facts.common.backend != BackendKind::Consul || !serving.contains(old))
-            }) =>
-        {
+        Some(found) if found.old.iter().any(|old| is_kept(old) && !has_their_data(old)) => {
             if has_backup {
                 let old: Vec<&str> = found.old.iter().map(|one| one.name.as_str()).collect();
                 let why = format!(
@@ -82,6 +80,15 @@ pub(super) fn check_quorum(
             let instead = "If a member is lost, replace it: `quorate member replace`. If members have started empty and serve \
                            without your data, stop their containers, and name them with --assume-dead.";
             return refuse(has_quorum, instead.into());
+        }
+        Some(found) if !found.old.is_empty() && found.old.iter().all(|old| has_their_data(old)) => {
+            let old: Vec<&str> = found.old.iter().map(|one| one.name.as_str()).collect();
+            let why = format!(
+                "the members on new volumes serve, and {} has the same data as they have",
+                old.join(" and ")
+            );
+            let instead = "If they have your data, recover nothing. If not, that member has dropped it: add --snapshot FILE.";
+            return refuse(why, instead.into());
         }
         _ => {
             let instead = "If a member is lost, replace it: `quorate member replace`. If the cluster has started empty, add --snapshot FILE.";
@@ -127,7 +134,8 @@ pub(super) fn choose_members(
     let serving = list_serving(facts, workload);
     let choose = |(name, site): (&String, &Site)| {
         let container = workload.containers.iter().find(|one| one.name == site.host)?;
-        let end = copies.get(name)?.position;
+        let seen = copies.get(name)?;
+        let end = seen.position;
         // A database of etcd can have keys without a log of them: one that was restored, or whose log is lost.
         let database = site.disk.known().and_then(|disk| disk.as_ref()?.copy.known()?.database.as_ref());
         let is_empty = database.is_none_or(|database| database.revision <= 1)
@@ -138,6 +146,7 @@ pub(super) fn choose_members(
             hosts: container.hosts.clone(),
             data: (!is_empty).then_some(end),
             serves: serving.contains(&container),
+            seen: seen.clone(),
         })
     };
     sites.iter().filter_map(choose).collect()

@@ -7,12 +7,13 @@ use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir, PLAN_SCHEMA, Phase, Plan,
-    Statement, Step, StepList, SwitchContainers, Undo,
+    SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
 use crate::site::steps::{path_absent, path_exists};
+use crate::start::{ExpectedData, StartScene, Starter, judge_start};
 
 /// A leader steps down within some election timeouts.
 const STEP_DOWN_S: u32 = 30;
@@ -29,9 +30,14 @@ impl HeldCluster {
         let (stuck, unchanged): (Vec<_>, Vec<_>) = first.into_iter().partition(is_about_quorum);
         let hold = self.plan_hold(situation);
         hold.add_hold(&mut steps, unchanged.clone());
-        // The first entry of a new leader of Consul shows in the survivor's log. Empty servers take seconds to say that they have none.
-        let asks_quorum = situation.facts.common.backend != BackendKind::Consul
-            && self.given_up.iter().all(|one| !one.serves);
+        // The first entry of a new raft leader shows in the survivor's log. A quorum without it is one of empty members, which are
+        // stopped whatever they answer. Those of Consul take seconds to say that they have no leader.
+        let asks_quorum = self.given_up.iter().all(|one| !one.serves)
+            && match situation.facts.common.backend {
+                BackendKind::Zookeeper => true,
+                BackendKind::Etcd => self.given_up.iter().any(|one| one.data.is_some()),
+                BackendKind::Consul => false,
+            };
         let pre = if asks_quorum { [unchanged, stuck.clone()].concat() } else { unchanged };
         add_stops(&mut steps, situation, &self.given_up, pre);
         // That stays so, unlike the loss of the quorum in a cluster that goes on as the same one.
@@ -44,6 +50,7 @@ impl HeldCluster {
         add_running_survivors(&mut steps, situation, &plan.steps);
         self.add_missing_dirs(&mut steps);
         if let Some(step) = plan.steps.first_mut() {
+            step.pre.extend(self.require_still_empty(situation));
             step.pre.extend(self.list_still_absent(situation));
         }
         for step in std::mem::take(&mut plan.steps) {
@@ -71,10 +78,12 @@ impl HeldCluster {
         let stop = steps
             .iter_mut()
             .find(|step| matches!(&step.action, AnyOperation::StopService(stop) if has_data(&stop.host)))?;
-        let why = format!(
-            "the empty members would serve again, and {} could lose its data when it starts beside them",
-            stop.host
-        );
+        let (name, site) = situation.sites.iter().find(|(_, site)| site.host == stop.host)?;
+        let starter =
+            Starter { has_entry_script: true, ..Starter::new(name, &site.start, ExpectedData::Any) };
+        let scene = StartScene { is_other_cluster_serving: true, ..StartScene::worst(site.backend) };
+        let harm = judge_start(&starter, &scene)?.why;
+        let why = format!("the empty members would serve again, and {}", harm.replacen("it", &stop.host, 1));
         let limit = format!("It can be rolled back until {} is stopped. After that, {why}.", stop.host);
         (stop.undo, stop.undo_pre) = (Undo::Impossible(why), Vec::new());
         Some(limit)
@@ -125,6 +134,16 @@ impl HeldCluster {
                 step.effect = vec![path_exists(host, path)];
             });
         }
+    }
+
+    /// Empty members of etcd may have formed a cluster before they were stopped. The plan has not stated the loss of its writes, and
+    /// promises a rollback that would start the survivor beside it.
+    fn require_still_empty(&self, situation: &Situation) -> Option<AnyCondition> {
+        let empty = self.given_up.iter().filter(|one| one.data.is_none() && !one.serves);
+        let copies: Vec<SeenCopy> = empty.map(|one| one.seen.clone()).collect();
+        let can_serve =
+            situation.facts.common.backend == BackendKind::Etcd && copies.len() * 2 > situation.sites.len();
+        can_serve.then(|| Unmoved { copies, own_term: None }.into())
     }
 
     /// A member that started after the plan has made a directory that no step sets aside. That must show before the survivor is stopped.

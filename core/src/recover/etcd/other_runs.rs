@@ -52,7 +52,7 @@ fn advise_without_journal(found: &[&UnfinishedRun], situation: &Situation) -> St
         let over = touch_command(&run_path(&one.left.data_name, &one.run, FINISHED));
         return format!(
             "{} contains the recovered data, which is newer than all other data. Start its server: `{}`. Add the \
-             other members with `quorate member add`. Then mark the recovery as finished: `{}`.",
+             other members with `quorate member add --peer-urls=URL NAME`. Then mark the recovery as finished: `{}`.",
             site.data_dir.display(),
             to_command_line(site, &start),
             to_command_line(site, &[over])
