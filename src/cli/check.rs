@@ -262,6 +262,14 @@ pub(super) fn complete_remedies(
     target: &Target,
     context: &Context,
 ) {
+    prefer_open_runs(report, facts);
+    for remedy in report.findings.iter_mut().filter_map(|finding| finding.remedy.as_mut()) {
+        context.complete_advice(remedy, target);
+    }
+}
+
+/// Replaces the fixes that would work against a run.
+pub(super) fn prefer_open_runs(report: &mut ClusterReport, facts: &Facts) {
     let runs = facts.common.list_open_runs();
     // A member that a recovery has stopped would serve old data beside the new, so no other fix is safe.
     let first = runs.iter().find(|run| run.is_recovery).map(|run| checks::advise_to_end_run(run));
@@ -279,7 +287,6 @@ pub(super) fn complete_remedies(
         if let Some(advice) = first.as_ref().or(restart.as_ref().filter(|_| is_only_stopped)) {
             remedy.clone_from(advice);
         }
-        context.complete_advice(remedy, target);
     }
 }
 

@@ -38,6 +38,8 @@ mod status;
 mod suggest;
 mod context;
 #[cfg(test)]
+mod history_tests;
+#[cfg(test)]
 mod tests;
 
 pub use context::Context;

@@ -76,14 +76,19 @@ class SafeChanges(Recovery):
         self.assert_recovered(keys)
 
     def test_an_empty_pair_that_forms_after_the_plan_is_stopped(self):
-        self.start("etcd")
+        self.start("etcd", ("failureThreshold: 5", "failureThreshold: 50"))
+        # After a recovery, the survivor has another cluster id than empty members get.
+        self.recover_from_survivor()
         keys = self.write()()
-        self.lose_two()
+        for ordinal in [0, 1]:
+            self.lose(ordinal)
+            log = f"logs etcd-{ordinal}"
+            wait("it has begun a log", lambda log=log: "starting local member" in self.kubectl(log) and "became follower" in self.kubectl(log))
+            if ordinal == 0:
+                self.signal(0, "SIGSTOP")
         self.run_here(f"./interrupt hold {self.target}")
-        self.signal(2, "SIGSTOP")
-        wait("the empty pair serves", lambda: on("node1", f"./client list etcd {self.hosts[0]}"), 300)
+        self.signal(0, "SIGCONT")
         self.start_writer("node1", "etcd", self.hosts[0])()
-        self.signal(2, "SIGCONT")
         said = " ".join(self.recover("resume", "--yes", codes=[75]).stderr.split())
         self.assertIn("the data has changed since the plan was made: etcd-0", said)
         self.assertEqual(self.kubectl("get pods etcd-0 etcd-1").count("SchedulingGated"), 2)

@@ -3,12 +3,14 @@
 use super::journal::{self, JournalLine, StepProgress};
 use super::{AnyOperation, Plan, Step};
 
-/// Members that a run has stopped, or begun to stop, and has not started yet.
+/// Members that a run has stopped, or begun to stop, and has not started yet. A start that was interrupted may have left the hold.
 pub fn list_held_members(plan: &Plan, lines: &[JournalLine]) -> Vec<String> {
     let is_begun = |step: &Step| {
         !matches!(journal::step_progress(lines, &step.id), StepProgress::NotStarted | StepProgress::Undone)
     };
-    let starts = plan.steps.iter().filter(|step| !is_begun(step)).filter_map(|step| match &step.action {
+    let is_open =
+        |step: &&Step| !is_begun(step) || journal::step_progress(lines, &step.id) == StepProgress::InDoubt;
+    let starts = plan.steps.iter().filter(is_open).filter_map(|step| match &step.action {
         AnyOperation::StartService(start) => Some((step, start)),
         _ => None,
     });

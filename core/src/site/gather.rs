@@ -150,43 +150,8 @@ async fn inspect_site(
     let manager = by.clone();
     let program = super::machine::name_program(backend);
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
-    let mut site = Site {
-        backend,
-        host: at.name(),
-        spec: spec.clone(),
-        service: ServiceSpec { manager, standing: ServiceState::Commands, trace },
-        running: Observed::unknown("its host was not queried"),
-        timed_out: None,
-        about_to_start_s: None,
-        locked_by: None,
-        process: None,
-        service_mismatch: None,
-        consul: Default::default(),
-        other_data_dir: None,
-        other_wal_dir: None,
-        foreign_entry: None,
-        is_in_use: Observed::unknown("its host was not queried"),
-        data_dir: data_dir.to_owned(),
-        part: PathBuf::new(),
-        wal_dir: None,
-        log_is_mount: false,
-        wal_is_there: false,
-        wal_unknown: None,
-        identity: Observed::unknown("it was not read"),
-        server_config: Observed::unknown("neither its process nor its unit shows it"),
-        disk: Observed::unknown("its host was not queried"),
-        start: Default::default(),
-        server_user: None,
-        mount_owners: Vec::new(),
-        free: Observed::unknown("its host was not queried"),
-        program: Observed::unknown("its host was not queried"),
-        tool: Observed::unknown("its host was not queried"),
-        quota: None,
-        client_cert_auth: None,
-        image: None,
-        liveness_probe: None,
-        image_programs: Vec::new(),
-    };
+    let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
+    let mut site = Site::unread(backend, spec.clone(), service, data_dir.to_owned());
     match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
         Ok(host) => match (host.volumes(), backend) {

@@ -98,6 +98,49 @@ pub struct Site {
     pub image_programs: Vec<PathBuf>,
 }
 
+impl Site {
+    /// Before its host is asked.
+    pub fn unread(backend: BackendKind, spec: HostSpec, service: ServiceSpec, data_dir: PathBuf) -> Site {
+        Site {
+            backend,
+            host: spec.name(),
+            spec,
+            service,
+            running: Observed::unknown("its host was not queried"),
+            timed_out: None,
+            about_to_start_s: None,
+            locked_by: None,
+            process: None,
+            service_mismatch: None,
+            consul: Default::default(),
+            other_data_dir: None,
+            other_wal_dir: None,
+            foreign_entry: None,
+            is_in_use: Observed::unknown("its host was not queried"),
+            data_dir,
+            part: PathBuf::new(),
+            wal_dir: None,
+            log_is_mount: false,
+            wal_is_there: false,
+            wal_unknown: None,
+            identity: Observed::unknown("it was not read"),
+            server_config: Observed::unknown("neither its process nor its unit shows it"),
+            disk: Observed::unknown("its host was not queried"),
+            start: Default::default(),
+            server_user: None,
+            mount_owners: Vec::new(),
+            free: Observed::unknown("its host was not queried"),
+            program: Observed::unknown("its host was not queried"),
+            tool: Observed::unknown("its host was not queried"),
+            quota: None,
+            client_cert_auth: None,
+            image: None,
+            liveness_probe: None,
+            image_programs: Vec::new(),
+        }
+    }
+}
+
 /// Where a Consul server keeps its gossip keys, below its data directory.
 pub const KEYRING_FILE: &str = "serf/local.keyring";
 

@@ -135,7 +135,10 @@ fn a_zookeeper_survivor_that_has_joined_a_new_ensemble_has_lost_its_data() {
         let crate::finding::Outcome::Judged { problems, .. } = outcome else { unreachable!("{outcome:?}") };
         (problems[0].severity, problems[0].sentence().ends_with("the old data is gone"))
     };
-    assert_eq!([judge(1, 5), judge(1, 84), judge(2, 5)], [(Critical, true), (Critical, false), (Warning, false)]);
+    assert_eq!(
+        [judge(1, 5), judge(1, 84), judge(2, 5)],
+        [(Critical, true), (Critical, false), (Warning, false)]
+    );
 }
 
 #[test]

@@ -5,12 +5,10 @@ mod tests;
 
 use crate::causes::LastStep;
 use crate::checks::next_start::judge_next_start;
-use crate::facts::{
-    BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity, StartObstacle,
-};
+use crate::facts::{BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
-use crate::quote::command_line;
+use crate::quote::{command_line, shell_join};
 use crate::start::{StartFault, StartProblem};
 use diagnosis::{Diagnosis, diagnose, diagnose_datacenter};
 
@@ -103,6 +101,12 @@ fn describe(
     severity: Severity,
 ) -> Problem {
     let start = judge_next_start(name, machine, facts);
+    if found.id == "held"
+        && facts.list_open_runs().is_empty()
+        && quorum::assess_quorum(facts).state.is_serving()
+    {
+        advise_after_ended_run(&mut found, name, start.as_ref(), facts);
+    }
     let is_harmful = start.as_ref().is_some_and(|problem| fit_to_start(&mut found, problem, machine));
     let is_stranger = |member: &Member| {
         member.other_cluster_id.is_some() && (member.name == name || member.name.is_empty())
@@ -151,14 +155,30 @@ fn describe(
     }
 }
 
+/// A run that was abandoned leaves its hold. So does one that cannot be seen from here.
+fn advise_after_ended_run(
+    found: &mut Diagnosis,
+    name: &str,
+    start: Option<&StartProblem>,
+    facts: &CommonFacts,
+) {
+    let Some(member) = facts.members.iter().find(|member| member.name == name) else { return };
+    let next = match start {
+        Some(problem) if problem.fault.lacks_data() => command_line("quorate member replace", &[name]),
+        Some(problem) if problem.fault.is_harmful() => return,
+        _ if member.voter => shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")]),
+        _ => return,
+    };
+    found.fix += &format!(" If that run has ended: `{next}`.");
+}
+
 /// Makes the fix safe to follow. Returns whether it now forbids the start.
 fn fit_to_start(found: &mut Diagnosis, problem: &StartProblem, machine: &MemberMachine) -> bool {
-    let is_held =
-        machine.service.as_ref().is_some_and(|service| service.obstacle == Some(StartObstacle::Held));
     let StartProblem { fault, why, instead } = problem;
     match (found.then, fault) {
-        (LastStep::Replace, _) => return false,
-        (LastStep::Nothing, _) if is_held || fault.lacks_data() || !fault.is_harmful() => return false,
+        // It would do that with new data too.
+        (LastStep::Replace, fault) if *fault != StartFault::ServesAlone => return false,
+        (LastStep::Nothing, _) if fault.lacks_data() || !fault.is_harmful() => return false,
         // The service has its own diagnosis.
         (_, StartFault::Held | StartFault::ServiceBlocked | StartFault::DataUnknown) => return false,
         (_, fault) if fault.lacks_data() && machine.container.is_none() => {

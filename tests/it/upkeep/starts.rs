@@ -8,7 +8,10 @@ use crate::recover::oracle::data_dir;
 fn read_findings(cluster: &Cluster, config: &str) -> String {
     let report = with(cluster, config, &["check", "--only", "quorum", "-o", "json"]).json();
     let findings = report["clusters"][0]["findings"].as_array().expect("findings").iter();
-    findings.filter(|one| one["status"] == "fail").map(|one| format!("{} {}\n", one["summary"], one["remedy"])).collect()
+    findings
+        .filter(|one| one["status"] == "fail")
+        .map(|one| format!("{} {}\n", one["summary"], one["remedy"]))
+        .collect()
 }
 
 fn a_command_that_spoils_the_start_leaves_the_member_stopped(system: &str, version: &str) {
@@ -22,7 +25,11 @@ fn a_command_that_spoils_the_start_leaves_the_member_stopped(system: &str, versi
     };
     let before = std::fs::read(&file).ok();
     let command = format!("{spoil} {}", file.display());
-    for args in [&["restart", "--members=n2", "--run", &command][..], &["recover", "resume"], &["recover", "rollback"]] {
+    for args in [
+        &["restart", "--members=n2", "--run", &command][..],
+        &["recover", "resume"],
+        &["recover", "rollback"],
+    ] {
         cluster.run(&[args, &["--yes"]].concat()).exits(75).says(&["n2 must not start"]);
         assert_ne!(cluster.home.run(&["lab", "status", "--member", "n2"]).code, 0, "n2 runs after {args:?}");
     }
@@ -43,7 +50,8 @@ cases!(a_command_that_spoils_the_start_leaves_the_member_stopped {
 fn a_flag_that_was_left_in_the_service_is_found_before_any_start() {
     let cluster = Cluster::etcd("3.6.16", 3);
     cluster.wait_until_warm();
-    let start = format!("{} --data-dir {} --force-new-cluster", cluster.program(), data_dir(&cluster, 1).display());
+    let start =
+        format!("{} --data-dir {} --force-new-cluster", cluster.program(), data_dir(&cluster, 1).display());
     let config = config_with_command(&cluster, "forced.toml", "n2", "start", &start);
     for is_running in [true, false] {
         with(&cluster, &config, &["check", "--before-restart=n2"]).exits(4).says(&["--force-new-cluster"]);

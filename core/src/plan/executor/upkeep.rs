@@ -1,6 +1,6 @@
 //! Steps of upkeep: their effects do not last, and a cluster that loses its quorum meanwhile gets back the member that the run can spare.
 
-use super::{ExecutionError, Executor, StepEvent, StepWatch, run_watched};
+use super::{ExecutionError, Executor, GateError, StepEvent, StepWatch, run_watched};
 use crate::consent::Consent;
 use crate::plan::journal::{JournalRecord, STARTED_AGAIN, StepProgress};
 use crate::plan::{AnyOperation, Step, Undo};
@@ -81,7 +81,16 @@ impl<'a> Executor<'a> {
         {
             let name = &stopped.member.name;
             // Recorded first: a run that is resumed stops the member again.
-            self.append_record(JournalRecord::Failed { step: stop.id.clone(), why: why.clone() })?;
+            let record = JournalRecord::Failed { step: stop.id.clone(), why: why.clone() };
+            for gate in self.gates {
+                // A colleague may have changed the member since. A lost lock does not stand in the way of a rescue.
+                if let Err(taken @ GateError::TakenOver(_)) =
+                    gate.admit(self.journal.lines(), &record, consent).await
+                {
+                    return Err(taken.into());
+                }
+            }
+            self.append_record(record)?;
             let started = match self.check_start(stop, action).await {
                 Ok(()) => self.driver.apply(action, consent).await,
                 Err(harm) => Err(harm.to_string()),

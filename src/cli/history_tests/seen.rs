@@ -1,0 +1,195 @@
+//! The model as facts and sites, and what the real planners, guards and checks say about them.
+
+use super::cluster::{Listing, Process, Server, View, name};
+use crate::checks::testing::{consul_cluster, etcd_cluster, zookeeper_ensemble};
+use crate::checks::{Selection, evaluate_checks};
+use crate::cli::check::prefer_open_runs;
+use crate::facts::*;
+use crate::host::HostSpec;
+use crate::maintain::Upkeep;
+use crate::maintain::members::{Joining, Machine, plan_joining};
+use crate::maintain::restart::{RestartOptions, plan_restart};
+use crate::membership::MembershipChange;
+use crate::plan::{Ownership, Plan, ProcessSpec, ServiceSpec};
+use crate::policy::Policy;
+use crate::report::{ClusterReport, JudgedCluster};
+use crate::service::{ServiceManager, ServiceState};
+use crate::site::{MemberDisk, Site};
+use crate::target::Target;
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Work {
+    RestartAll,
+    /// With `--run`.
+    Upgrade,
+    Restart(usize),
+    Replace(usize),
+}
+
+pub(super) fn build_facts(backend: BackendKind, view: &View) -> Facts {
+    let size = view.servers.len();
+    let mut sample = match backend {
+        BackendKind::Etcd => etcd_cluster(size),
+        BackendKind::Zookeeper => zookeeper_ensemble(size),
+        BackendKind::Consul => consul_cluster(size),
+    };
+    for (at, server) in view.servers.iter().enumerate() {
+        sample = match server.process {
+            Process::Running => sample,
+            Process::Stopped => sample.stop_member(&name(at)),
+            Process::Frozen => sample.make_unreachable(&name(at), TroubleKind::NoAnswer),
+        };
+    }
+    let mut facts = sample.without_leader().0;
+    let common = &mut facts.common;
+    for (at, server) in view.servers.iter().enumerate().rev() {
+        let id = (at + 1).to_string();
+        let member = &mut common.members[at];
+        member.voter = server.listing == Listing::Voter;
+        if let Some(leader) = view.leader.filter(|_| member.reachable) {
+            member.leader = Observed::Known(Some((leader + 1).to_string()));
+            member.quorum_read = Observed::Known(QuorumRead::Served { ms: 1.0 });
+            member.role = if at == leader { Role::Leader } else { Role::Follower };
+        }
+        for listed in common.views.iter_mut().filter_map(|view| view.members.get_mut(&id)) {
+            listed.voter = server.listing == Listing::Voter;
+        }
+        if server.listing == Listing::Removed {
+            common.members.remove(at);
+            common.views.iter_mut().for_each(|view| drop(view.members.remove(&id)));
+        }
+    }
+    facts
+}
+
+pub(super) fn build_start(backend: BackendKind, at: usize, server: Server) -> StartFacts {
+    let is_consul = backend == BackendKind::Consul;
+    StartFacts {
+        data_dir: format!("/data/{}", name(at)),
+        has_data: Observed::Known(server.has_data),
+        has_peers_file: server.leaves_others && is_consul,
+        settings: Observed::Known(StartSettings {
+            place: "its settings".into(),
+            serves_alone: server.leaves_others && !is_consul,
+            bootstraps_alone: server.bootstraps_alone,
+            ..StartSettings::default()
+        }),
+    }
+}
+
+fn build_site(backend: BackendKind, at: usize, server: Server) -> Site {
+    let path = PathBuf::from(format!("/data/{}", name(at)));
+    let service = ServiceSpec {
+        manager: ServiceManager::systemd(name(at)),
+        standing: if server.is_held { ServiceState::Held } else { ServiceState::Unit("enabled".into()) },
+        trace: ProcessSpec { program: backend.name().into(), path: path.clone(), data_dir: None },
+    };
+    let owner = Ownership { uid: 0, gid: 0, mode: 0o700 };
+    let disk =
+        server.has_data.then(|| MemberDisk { db_bytes: 1, owner, copy: Observed::unknown("not read") });
+    Site {
+        running: Observed::Known(server.process != Process::Stopped),
+        identity: Observed::Known(Some((at + 1).to_string())),
+        disk: Observed::Known(disk),
+        start: build_start(backend, at, server),
+        ..Site::unread(backend, HostSpec::Local, service, path)
+    }
+}
+
+/// `None` if it is refused.
+pub(super) fn make_plan(backend: BackendKind, view: &View, work: Work) -> Option<Plan> {
+    let facts = build_facts(backend, view);
+    let target = Target {
+        name: "sample".into(),
+        backend,
+        endpoints: Vec::new(),
+        tls: Default::default(),
+        auth: None,
+        kubernetes_prefix: None,
+        snapshots: None,
+        members: Default::default(),
+        found_here: false,
+        containers: None,
+        lock_scope: Default::default(),
+        proxy_login: None,
+        dialer: Default::default(),
+    };
+    let upkeep = Upkeep { target: &target, facts: &facts, run_id: "r".into(), run_dir: "/state".into() };
+    let site = |at: usize| build_site(backend, at, view.servers[at]);
+    let Work::Replace(at) = work else {
+        let options = RestartOptions {
+            only: if let Work::Restart(at) = work { vec![name(at)] } else { Vec::new() },
+            command: (work == Work::Upgrade).then(|| "upgrade".to_owned()),
+            command_timeout: Duration::from_secs(1),
+            skipped: Vec::new(),
+            is_without_quorum: false,
+        };
+        let sites = (0..view.servers.len()).map(|at| (name(at), site(at))).collect();
+        return plan_restart(&upkeep, &options, &sites).ok().filter(|plan| !plan.steps.is_empty());
+    };
+    let (name, id) = (name(at), (at + 1).to_string());
+    let old = facts.common.find_member(&id);
+    let peer_urls = vec![format!("https://10.0.0.{id}:2380")];
+    let remove = old
+        .filter(|_| backend != BackendKind::Zookeeper)
+        .map(|_| MembershipChange::Remove { id: id.clone() });
+    let add = MembershipChange::Add { name: Some(name.clone()), peer_urls: peer_urls.clone(), learner: true };
+    let changes = remove.into_iter().chain((backend == BackendKind::Etcd).then_some(add));
+    let changes: Vec<_> = changes.map(|change| (change, String::new())).collect();
+    let joining = Joining {
+        name: &name,
+        server_id: (backend == BackendKind::Zookeeper).then_some(&id),
+        peer_urls: &peer_urls,
+        machine: &Machine { site: site(at), identity: Some(id.clone()), open_port: None },
+        old,
+        old_machine: None,
+        model: None,
+        hold: None,
+    };
+    plan_joining(&upkeep, &changes, &joining).ok().filter(|_| old.is_none_or(|old| !old.reachable))
+}
+
+/// The fixes of the findings that fail, in the order of the report, each with its member.
+pub(super) fn list_fixes(
+    backend: BackendKind,
+    view: &View,
+    runs: &[OpenRun],
+    reads_settings: bool,
+) -> Vec<(Option<String>, String)> {
+    let mut facts = build_facts(backend, view);
+    let is_silent =
+        |(_, server): &(usize, &Server)| server.process != Process::Running || view.leader.is_none();
+    let machines = view.servers.iter().enumerate().filter(is_silent).map(|(at, server)| {
+        let is_stopped = server.process == Process::Stopped;
+        let machine = MemberMachine {
+            activity: Observed::Known(if is_stopped {
+                ServerActivity::Stopped
+            } else {
+                ServerActivity::Running
+            }),
+            service: Some(ServiceRuns {
+                name: "its unit".into(),
+                start_line: Some(format!("systemctl restart {}", name(at))),
+                obstacle: server.is_held.then_some(StartObstacle::Held),
+                ..ServiceRuns::default()
+            }),
+            log: Observed::Known(LogReading::default()),
+            data_dir: Some(format!("/data/{}", name(at))),
+            disk: Observed::Known(DiskState { has_data: server.has_data, ..DiskState::default() }),
+            start: reads_settings.then(|| build_start(backend, at, *server)),
+            ..MemberMachine::default()
+        };
+        (name(at), Observed::Known(machine))
+    });
+    crate::survey::set_machines(&mut facts, machines.collect());
+    facts.common.runs = runs.to_vec();
+    let selection = Selection { only: vec!["quorum".into()], skip: Vec::new() };
+    let findings = evaluate_checks(&facts, &Policy::default(), &[], &selection);
+    let judged = JudgedCluster { facts, findings, declared_at: None };
+    let mut report = ClusterReport::new(&judged, crate::config::values::FailOn::Critical);
+    prefer_open_runs(&mut report, &judged.facts);
+    let failed = report.findings.into_iter().filter(|finding| finding.status == crate::finding::Status::Fail);
+    failed.filter_map(|finding| Some((finding.member, finding.remedy?))).collect()
+}
