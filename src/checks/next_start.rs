@@ -1,7 +1,7 @@
 //! What a member will do at its next start, by the look at its machine.
 
 use super::{HazardousProblem, find_check};
-use crate::facts::{CommonFacts, MemberMachine, Observed, StartFacts};
+use crate::facts::{CommonFacts, MemberMachine, Observed, ServerActivity, StartFacts};
 use crate::finding::{Hazard, Problem, Severity};
 use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 
@@ -54,6 +54,8 @@ pub(super) fn list_start_hazards(facts: &CommonFacts) -> impl Iterator<Item = Ha
             _ if fault.is_harmful() => Hazard::Start,
             // The user of a gate often may not read the data. A server that runs on it has some.
             StartFault::DataUnknown | StartFault::NoData => return None,
+            // With a new certificate it may not answer quorate, and still vote.
+            _ if machine.known()?.activity.known() == Some(&ServerActivity::Running) => Hazard::Start,
             _ => Hazard::Restart,
         };
         let problem = Problem::new(Severity::Warning, "at its next start: {why}").on_member(name);

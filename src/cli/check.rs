@@ -225,9 +225,17 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
                 &mut facts,
                 target.extend_timeout(DEFAULT_TIMEOUT),
             ))?;
+            warn_about_unread_start(&facts, context);
         }
         survey::add_configured_keys(&config, &mut facts);
+        let of_others = facts.common.runs.len();
         survey::add_own_runs(target, &mut facts, context.state_dir());
+        if facts.common.runs.len() > of_others {
+            let run_dirs = crate::plan::runs::RunDirs::in_state_dir(context.state_dir())?;
+            let ended =
+                super::runs::takeover::SharedRuns::at_a_glance(target).learn_of_ends(&run_dirs, context);
+            facts.common.runs.retain(|run| !ended.contains(&run.id));
+        }
         facts.common.baseline = survey::observe_baseline(&config, &target.name, context.sudo_uid());
         let selection = Gate::new(args, &config, Some(&target.name))?.selection;
         if args.before_restart.is_none()
@@ -237,6 +245,17 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         }
         run.judge(places[index], facts, &config, Some(target))
     })
+}
+
+fn warn_about_unread_start(facts: &Facts, context: &Context) {
+    for (name, machine) in &facts.common.machines {
+        let start = machine.known().and_then(|machine| machine.start.as_ref());
+        if let Some(why) = machine.reason().or_else(|| start?.settings.reason()) {
+            context.notify(&crate::render::escape(&format!(
+                "warning: the settings with which {name} will start were not read: {why}"
+            )));
+        }
+    }
 }
 
 pub(super) fn start_survey(

@@ -9,7 +9,7 @@ use crate::facts::Member;
 use crate::failure::Failure;
 use crate::guards::{self, UPGRADE_GATE};
 use crate::host::Hosts;
-use crate::maintain::observe::{find_sites, read_member_files};
+use crate::maintain::observe::{compare_histories, find_sites, read_member_files};
 use crate::maintain::restart::{RestartOptions, choose_members, plan_restart};
 use crate::maintain::restart_containers;
 use crate::plan::Plan;
@@ -142,7 +142,12 @@ fn plan_on_machines(
 ) -> Result<Plan, Failure> {
     let names: Vec<&str> = members.iter().map(|member| member.name.as_str()).collect();
     let hosts = || Hosts::new(args.machines.host_timeout);
-    let sites = block_on(async { find_sites(&subject.target, &names, &hosts(), FileReading::None).await })?;
+    let sites = block_on(async {
+        let hosts = hosts();
+        let mut sites = find_sites(&subject.target, &names, &hosts, FileReading::None).await;
+        compare_histories(&mut sites, &subject.target, &subject.facts, &hosts).await;
+        sites
+    })?;
     let plan = plan_restart(&run.upkeep, options, &sites).map_err(|refusal| run.refuse(&refusal))?;
     if args.run.is_some() && !args.without_quorum && !args.skip.iter().any(|slug| slug == UPGRADE_GATE) {
         let needs_gate = |member: &&&Member| {

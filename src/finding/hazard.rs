@@ -6,7 +6,7 @@
 pub enum Hazard {
     /// Its member may not come back from a restart as it is now.
     Restart,
-    /// A start of its member would lose data or make a second cluster, also if that does not serve now.
+    /// Its member must not be started or restarted, also if it does not answer now.
     Start,
     /// No member that serves may be stopped: not for a restart, a replacement or a defragmentation.
     AnyStop,

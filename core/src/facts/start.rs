@@ -12,6 +12,12 @@ pub struct StartFacts {
     /// Consul's `raft/peers.json`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_peers_file: bool,
+    /// ZooKeeper: the members that answer, and whose history has begun anew since its own ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub later_histories: Vec<String>,
+    /// The unfinished recovery that has left its mark beside its data. Only the executor reads this: `check` reports the run itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<String>,
     /// Unknown if its service starts a script.
     pub settings: Observed<StartSettings>,
 }

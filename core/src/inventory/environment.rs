@@ -88,13 +88,22 @@ fn read_peer_files(vars: &EtcdVars, process: &Process) -> Option<PeerFiles> {
     let mounts = |pid: &str| std::fs::read_link(format!("/proc/{pid}/ns/mnt")).ok();
     let is_contained = identify(&root)? != identify(Path::new("/"))?
         || mounts("self") != mounts(&process.id.pid.to_string());
-    let find = |flag: &str| {
+    let locate = |path: &str| {
         let path = process
             .cwd
             .as_deref()
             .unwrap_or(Path::new("/"))
-            .join(vars.flag_value(flag).filter(|path| !path.is_empty())?);
+            .join(Some(path).filter(|path| !path.is_empty())?);
         Some(if is_contained { root.join(path.strip_prefix("/").ok()?) } else { path })
+    };
+    // With a file of settings etcd ignores every flag and variable.
+    let file: Option<serde_json::Value> = match vars.flag_value("config-file").and_then(locate) {
+        Some(path) => Some(serde_saphyr::from_str(&crate::trust::read_text(path).ok()?).ok()?),
+        None => None,
+    };
+    let find = |flag: &str| match &file {
+        Some(file) => locate(file["peer-transport-security"][flag.trim_start_matches("peer-")].as_str()?),
+        None => locate(vars.flag_value(flag)?),
     };
     Some(read_pem_files(find("peer-cert-file")?, find("peer-key-file"), find("peer-trusted-ca-file")?))
 }

@@ -183,8 +183,6 @@ pub(super) async fn read_start_settings(
     let tls = ["peer-cert-file", "peer-trusted-ca-file"].map(|flag| settings.get(flag));
     let log = match settings.get("wal-dir") {
         Some(dir) => server.on_host(&dir).ok(),
-        // A start command can have read it from a file of variables.
-        None if matches!(server.service, Some(ServiceManager::Commands(_))) => None,
         None => Some(data_dir.join("member/wal")),
     };
     let found = StartSettings {

@@ -2,10 +2,11 @@
 
 use super::launched::LaunchedServer;
 use super::{consul, etcd, find_server_command, zookeeper};
+use crate::backend::zookeeper::parse::SERVER_CLASSES;
 use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings};
-use crate::host::launch::LaunchCommand;
+use crate::host::launch::{LaunchCommand, UnitLaunch};
 use crate::host::path_map::PathMap;
-use crate::host::{Host, HostError};
+use crate::host::{FileKind, Host, HostError};
 use crate::listener::peer_files::read_peer_files;
 use crate::service::{Launch, ServiceManager};
 use crate::target::TlsFiles;
@@ -15,7 +16,7 @@ use std::io::{Error, ErrorKind};
 use std::path::{Path, PathBuf};
 
 /// A CA file with all public roots has some hundred thousand bytes.
-const CERTIFICATES_LIMIT: u64 = 1 << 20;
+const FILE_LIMIT: u64 = 1 << 20;
 
 /// Where a member is.
 #[derive(Debug, Clone, Copy)]
@@ -25,8 +26,8 @@ pub struct StartPlace<'a> {
     pub data_dir: &'a Path,
     /// As it is declared.
     pub wal_dir: Option<&'a Path>,
-    /// The `zoo.cfg` that its process was seen with. It counts if the service does not show one.
-    pub zoo_cfg: Option<&'a Path>,
+    /// The file of settings that its process was seen with. It counts if the service does not show the server's command.
+    pub seen_settings: Option<&'a Path>,
 }
 
 pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> StartFacts {
@@ -61,6 +62,7 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
         has_data: Observed::from_result(has_data),
         has_peers_file,
         settings: Observed::from_result(read.map(|(settings, _)| settings)),
+        ..StartFacts::default()
     }
 }
 
@@ -71,9 +73,9 @@ async fn read_settings(
     deadline: Deadline,
 ) -> Result<(StartSettings, Option<PathBuf>), String> {
     let service = place.service.ok_or("its service is not known")?;
-    let (command, paths) = match (find_command(service, place.backend, host, deadline).await, place.zoo_cfg) {
-        (Err(_), Some(path)) => (zookeeper::build_command(path), PathMap::default()),
-        (found, _) => found?,
+    let (command, paths) = match find_command(service, place.backend, host, deadline).await {
+        Ok(found) => found,
+        Err(why) => (guess_command(place, host, deadline).await.ok_or(why)?, PathMap::default()),
     };
     let service = Some(service.clone());
     let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
@@ -94,8 +96,7 @@ async fn find_command(
 ) -> Result<(LaunchCommand, PathMap), String> {
     let launched = match service {
         ServiceManager::Commands(lines) => {
-            let argv = ["sh", "-c", &lines.start].map(str::to_owned).into();
-            vec![(LaunchCommand { argv, ..LaunchCommand::default() }, PathMap::default())]
+            vec![(read_shell_line(&lines.start, host, deadline).await?, PathMap::default())]
         }
         other => match other.kind().read_launch(host, deadline).await? {
             Launch::Command(command) => vec![(command, PathMap::default())],
@@ -114,6 +115,44 @@ async fn find_command(
     }
 }
 
+async fn guess_command(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> Option<LaunchCommand> {
+    let path = place.seen_settings.filter(|path| path.is_absolute() && *path != place.data_dir)?;
+    let is_file = host.stat(path, deadline).await.ok()??.kind != FileKind::Directory;
+    let words: &[&str] = match (place.backend, is_file) {
+        (BackendKind::Etcd, true) => &["etcd", "--config-file"],
+        (BackendKind::Zookeeper, true) => &["java", SERVER_CLASSES[0]],
+        (BackendKind::Consul, true) => &["consul", "agent", "-config-file"],
+        (BackendKind::Consul, false) => &["consul", "agent", "-config-dir"],
+        (BackendKind::Etcd | BackendKind::Zookeeper, false) => return None,
+    };
+    let argv = words.iter().map(|word| (*word).to_owned()).chain([path.display().to_string()]).collect();
+    Some(LaunchCommand { argv, ..LaunchCommand::default() })
+}
+
+/// With the variables of the files that it reads first.
+async fn read_shell_line(line: &str, host: &dyn Host, deadline: Deadline) -> Result<LaunchCommand, String> {
+    let mut command =
+        LaunchCommand { argv: ["sh", "-c", line].map(str::to_owned).into(), ..LaunchCommand::default() };
+    for part in command.started_commands() {
+        match part.argv.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+            ["." | "source", file] if file.starts_with('/') => {
+                let text = host
+                    .read_file(Path::new(file), FILE_LIMIT, deadline)
+                    .await
+                    .map_err(|error| error.to_string())?;
+                let lines = String::from_utf8_lossy(&text).replace("export ", "");
+                let read = UnitLaunch { command: LaunchCommand::default(), variable_files: Vec::new() };
+                command.env.extend(read.with_variables(std::iter::once(lines.as_str())).env);
+            }
+            ["." | "source" | "eval" | "export", ..] => {
+                return Err("a shell sets the variables of its server".to_owned());
+            }
+            _ => {}
+        }
+    }
+    Ok(command)
+}
+
 /// No key leaves its machine. A relative path is left out: the directory of a start command is not known.
 pub(super) async fn read_pem_files(
     server: &LaunchedServer,
@@ -123,7 +162,7 @@ pub(super) async fn read_pem_files(
 ) -> Option<PeerFiles> {
     let on_host = |path: Option<String>| server.on_host(&path.filter(|path| path.starts_with('/'))?).ok();
     let (cert, ca) = (on_host(cert)?, on_host(ca)?);
-    let fetch = |path| host.read_file(path, CERTIFICATES_LIMIT, deadline);
+    let fetch = |path| host.read_file(path, FILE_LIMIT, deadline);
     let (cert_bytes, ca_bytes) = tokio::join!(fetch(&cert), fetch(&ca));
     let read = |what, path: &Path| {
         (if path == cert { &cert_bytes } else { &ca_bytes }).as_ref().cloned().map_err(|error| {
@@ -160,7 +199,7 @@ mod tests {
             service: Some(&service),
             data_dir: dir.path(),
             wal_dir: None,
-            zoo_cfg: None,
+            seen_settings: None,
         };
         read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await
     }
@@ -173,8 +212,12 @@ mod tests {
 
     #[tokio::test]
     async fn etcd_is_read_from_flags_variables_and_its_file() {
-        let files =
-            [("member/wal/0-0.wal", ""), ("member/snap/db", ""), ("etcd.yaml", "force-new-cluster: true\n")];
+        let files = [
+            ("member/wal/0-0.wal", ""),
+            ("member/snap/db", ""),
+            ("etcd.yaml", "force-new-cluster: true\n"),
+            ("env", "export ETCD_FORCE_NEW_CLUSTER=true\nOPTIONS=--initial-cluster-state=existing\n"),
+        ];
         for (start, expected) in [
             ("etcd --initial-cluster a=http://a:1,b=http://b:1", Some([true, false, false])),
             ("nohup etcd --initial-cluster a=http://a:1,a=http://a:2 >log &", Some([true, false, true])),
@@ -183,11 +226,28 @@ mod tests {
             ("etcd --force-new-cluster=false", Some([true, false, true])),
             ("ETCD_FORCE_NEW_CLUSTER=1 etcd", Some([true, true, true])),
             ("etcd --config-file DIR/etcd.yaml", Some([true, true, true])),
+            ("set -a; . DIR/env; setsid etcd $OPTIONS", Some([true, true, false])),
+            (". env; etcd", None),
             ("etcd $OPTIONS", None),
             ("./start.sh", None),
         ] {
             assert_eq!(summarize(&read(BackendKind::Etcd, start, &files).await), expected, "{start}");
         }
+        let dir = tempfile::tempdir().expect("a directory");
+        let (file, service) =
+            (dir.path().join("etcd.yaml"), ServiceManager::static_pod(dir.path().join("none.yaml")));
+        std::fs::write(&file, "force-new-cluster: true\n").expect("written");
+        let (data_dir, seen_settings) = (dir.path(), Some(file.as_path()));
+        let place = StartPlace {
+            backend: BackendKind::Etcd,
+            service: Some(&service),
+            data_dir,
+            wal_dir: None,
+            seen_settings,
+        };
+        let by_process = read_start(place, &LocalHost, Deadline::after(Duration::from_secs(60))).await;
+        assert_eq!(summarize(&by_process), Some([false, true, true]));
+
         let missing =
             read(BackendKind::Etcd, "etcd --peer-cert-file DIR/c --peer-trusted-ca-file DIR/ca", &[]).await;
         let files = missing.settings.known().and_then(|settings| settings.peer_files.as_ref());

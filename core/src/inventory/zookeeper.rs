@@ -126,12 +126,6 @@ pub(super) async fn describe_server(
     })
 }
 
-/// That of a server with this `zoo.cfg`.
-pub(super) fn build_command(config: &Path) -> LaunchCommand {
-    let argv = ["java", SERVER_CLASSES[0], &config.display().to_string()].map(str::to_owned).into();
-    LaunchCommand { argv, ..LaunchCommand::default() }
-}
-
 pub(super) async fn read_start_settings(
     server: &LaunchedServer,
     data_dir: &Path,

@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::host::volumes::ObstacleKind;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::condition::find_open_port;
+use crate::plan::later_history::list_later_histories;
 use crate::plan::operation::read_log_identity;
 use crate::site::Site;
 use crate::site::gather::{FileReading, inspect_sites};
@@ -30,6 +31,20 @@ pub async fn find_sites(
     let mut declared = target.members.clone();
     declared.retain(|name, _| names.contains(&name.as_str()));
     inspect_sites(hosts, target.backend, &declared, reading).await
+}
+
+/// For the members that are stopped, and are to start with their own data.
+pub async fn compare_histories(
+    sites: &mut BTreeMap<String, Site>,
+    target: &Target,
+    facts: &Facts,
+    hosts: &Hosts,
+) {
+    for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
+        let peers = facts.common.reachable_members().map(Member::label);
+        site.start.later_histories =
+            list_later_histories(name, peers, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
+    }
 }
 
 /// What the hold of a run has to put back. The error says why its containers cannot be held.

@@ -98,12 +98,20 @@ fn check_start(
     let forbids = match problem.fault {
         _ if site.service.standing.prevents_start().is_some() => true,
         StartFault::DataUnknown | StartFault::Outvotes if options.is_without_quorum => true,
+        StartFault::LosesData => true,
         _ if options.command.is_some() => false,
         StartFault::DataUnknown | StartFault::NoData => false,
-        // A member that does not serve loses nothing if it does not come back.
-        fault => fault.is_harmful() || member.reachable && !is_skipped,
+        // A server that does not run loses nothing if it does not come back. One that does not answer may still vote.
+        fault => fault.is_harmful() || site.running.known() == Some(&true) && !is_skipped,
     };
-    if forbids { Err(site.refuse_start(member, &problem)) } else { Ok(()) }
+    let mut refusal = site.refuse_start(member, &problem);
+    if matches!(problem.fault, StartFault::Untrusted | StartFault::SettingsRejected) {
+        refusal.instead += &format!(
+            " If you know that it will come back, add --skip {}.",
+            problem.fault.check(common.backend)
+        );
+    }
+    if forbids { Err(refusal) } else { Ok(()) }
 }
 
 /// A plan without its hash.

@@ -113,6 +113,7 @@ pub struct LiveDriver {
     pub(super) has_lost_quorum: Cell<bool>,
     /// Whether a member that the run has stopped could bring the quorum back.
     pub(super) needs_member_back: Cell<bool>,
+    has_named_busy_command: Cell<bool>,
 }
 
 impl LiveDriver {
@@ -158,6 +159,7 @@ impl LiveDriver {
             given_command: None,
             has_lost_quorum: Cell::new(false),
             needs_member_back: Cell::new(false),
+            has_named_busy_command: Cell::new(false),
         })
     }
 
@@ -328,7 +330,13 @@ impl Driver for LiveDriver {
     }
 
     async fn is_idle(&self, action: &AnyOperation) -> CheckResult {
-        action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown)
+        let idle = action.operation().is_idle(self).await.unwrap_or_else(CheckResult::Unknown);
+        if let CheckResult::No(why) = &idle
+            && !self.has_named_busy_command.replace(true)
+        {
+            self.notify(&format!("waiting: {why}"));
+        }
+        idle
     }
 
     async fn wait_for_retry(&self, deadline: Deadline) -> bool {

@@ -15,6 +15,7 @@ mod identity;
 pub mod journal;
 mod journal_storage;
 pub mod journal_version;
+pub(crate) mod later_history;
 mod leftovers;
 pub mod member_change;
 mod member_ref;

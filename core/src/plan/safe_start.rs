@@ -1,13 +1,18 @@
 //! The last look before a server is started: a command of the user, or the time since the plan, may have changed what it will do.
 
 use super::driver::LiveDriver;
+use super::later_history::list_later_histories;
 use super::service::read_status;
+use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
-use super::{AnyOperation, StartService};
+use super::{AnyOperation, StartService, journal};
+use crate::facts::{BackendKind, Member};
+use crate::host::Host;
 use crate::inventory::start::{StartPlace, read_start};
 use crate::service::{RunStatus, ServiceManager};
 use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
 use crate::transport::Deadline;
+use std::path::Path;
 
 impl AnyOperation {
     /// The service that it starts on the files that are there, if that does not run.
@@ -36,7 +41,9 @@ impl LiveDriver {
         data: ExpectedData,
     ) -> Option<String> {
         let StartService { host, service } = start;
-        if matches!(service.manager, ServiceManager::Container(_)) {
+        if matches!(service.manager, ServiceManager::Container(_))
+            || read_status(self, host, service, true).await == Ok(RunStatus::Running)
+        {
             return None;
         }
         let trace = &service.trace;
@@ -51,16 +58,26 @@ impl LiveDriver {
             service: Some(&service.manager),
             data_dir,
             wal_dir: declared.and_then(|(_, member)| member.wal_dir.as_deref()),
-            zoo_cfg: trace.find_zoo_cfg(),
+            seen_settings: Some(&trace.path),
         };
-        let facts = read_start(place, self.find_host(host).ok()?, Deadline::after(self.limits.host)).await;
-        let starter = Starter::new(declared.map_or(host, |(name, _)| name), &facts, data);
+        let (machine, deadline) = (self.find_host(host).ok()?, Deadline::after(self.limits.host));
+        let name = declared.map_or(host, |(name, _)| name);
+        let mut facts = read_start(place, machine, deadline).await;
+        // The rollback of a recovery puts back what ran together before.
+        if data == ExpectedData::Own {
+            facts.recovery = self.find_open_recovery(machine, data_dir, deadline).await;
+            if backend == BackendKind::Zookeeper {
+                // The session of this look is in the log of an ensemble that no client has used yet.
+                let cluster = self.observe_quorum().await.common;
+                let peers = cluster.reachable_members().map(Member::label);
+                facts.later_histories =
+                    list_later_histories(name, peers, (&self.target, &self.machines), deadline).await;
+            }
+        }
+        let starter = Starter::new(name, &facts, data);
         let judge =
             |scene: &StartScene<'_>| judge_start(&starter, scene).filter(|found| found.fault.is_harmful());
         judge(&StartScene::worst(backend))?;
-        if read_status(self, host, service, true).await == Ok(RunStatus::Running) {
-            return None;
-        }
         let look = async || {
             let cluster = self.observe_members().await;
             let found = judge(&StartScene::around(starter.name, &cluster.common));
@@ -74,5 +91,25 @@ impl LiveDriver {
             Ok(_) => self.wait_until(look).await.unwrap_or_else(Some),
             Err(_) => look().await.unwrap_or_else(|delay| Some(delay.into_reason())),
         }
+    }
+
+    /// One host can have missed the end of a run, so the others are asked too if it shows one.
+    async fn find_open_recovery(
+        &self,
+        host: &dyn Host,
+        data_dir: &Path,
+        deadline: Deadline,
+    ) -> Option<String> {
+        let here = find_runs_at(host, data_dir, deadline).await.ok()?;
+        let is_open = |at: &RunAtMember| {
+            at.last.as_ref().is_some_and(|(entry, _)| {
+                entry.purpose.is_recovery() && !journal::is_over(&entry.list_lines())
+            })
+        };
+        here.values().find(|at| is_open(at) && !at.files.is_over())?;
+        let all = open_store(&self.target, &self.machines, None).read_runs(deadline).await;
+        all.into_iter()
+            .rfind(|run| run.entry.purpose.is_recovery() && !run.is_over())
+            .map(|run| run.entry.run)
     }
 }

@@ -102,11 +102,6 @@ impl ProcessSpec {
         }
     }
 
-    /// ZooKeeper's process is recognised by that file, if it was found.
-    pub(crate) fn find_zoo_cfg(&self) -> Option<&Path> {
-        (self.program == "java" && self.data_dir.is_some() && self.path.is_absolute()).then_some(&self.path)
-    }
-
     pub(crate) fn is_program(&self, path: &Path) -> bool {
         path.file_name().is_some_and(|name| name == self.program.as_str())
     }

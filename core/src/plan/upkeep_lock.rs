@@ -24,6 +24,9 @@ const WATCH_INTERVAL: Duration = Duration::from_millis(500);
 /// A member can be behind the one that took the last write.
 const SWAP_ATTEMPTS: usize = 5;
 
+/// Bytes. The renewals of an hour take a few hundred thousand.
+const QUOTA_MARGIN: u64 = 1 << 20;
+
 pub struct UpkeepLock<'a> {
     driver: &'a LiveDriver,
     plan: &'a Plan,
@@ -94,7 +97,7 @@ impl<'a> UpkeepLock<'a> {
         let mut state = self.state.lock().await;
         let facts = self.driver.observe_members().await;
         if is_near_quota(&facts) {
-            return Err("a write could raise the alarm NOSPACE".to_owned());
+            return Err("the database is at its quota".to_owned());
         }
         if !crate::quorum::assess_quorum(&facts.common).state.is_serving() {
             return Err("the cluster has no quorum".to_owned());
@@ -109,7 +112,10 @@ impl<'a> UpkeepLock<'a> {
                 if other.holder.is_none() {
                     return Ok(Some(other));
                 }
-                let later = self.wait_for_renewal(&other, found.as_deref(), &mut state).await?;
+                // A holder that could not be watched is not known to be dead.
+                let Ok(later) = self.wait_for_renewal(&other, found.as_deref(), &mut state).await else {
+                    return Ok(Some(other));
+                };
                 if let Some(renewed) = later.as_deref().filter(|_| later != found).and_then(UpkeepMark::parse)
                 {
                     return Ok(Some(renewed));
@@ -256,6 +262,10 @@ impl<'a> UpkeepLock<'a> {
 impl Gate for UpkeepLock<'_> {
     /// A process that was suspended learns here that it has lost the lock.
     async fn admit(&self, _: &[JournalLine], _: &JournalRecord, consent: &Consent) -> Result<(), GateError> {
+        // Without a quorum a renewal only waits, and the next step may be the start that brings it back.
+        if self.driver.has_lost_quorum.get() {
+            return Ok(());
+        }
         self.renew_if_due(consent, HOLDER_SILENCE / 2).await;
         self.state.lock().await.lost_to.clone().map_or(Ok(()), |other| Err(GateError::LockLost(other)))
     }
@@ -265,7 +275,7 @@ fn is_near_quota(facts: &Facts) -> bool {
     let mut members = facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
     members.any(|member| {
         member.status.known().is_some_and(|status| {
-            matches!(member.quota(status).known(), Some(Quota::Bytes(quota)) if status.db_size > quota / 20 * 19)
+            matches!(member.quota(status).known(), Some(Quota::Bytes(quota)) if status.db_size + QUOTA_MARGIN > *quota)
         })
     })
 }

@@ -170,7 +170,7 @@ async fn inspect_site(
             service: Some(by),
             data_dir,
             wal_dir: member.wal_dir.as_deref(),
-            zoo_cfg: site.service.trace.find_zoo_cfg(),
+            seen_settings: Some(&site.service.trace.path),
         };
         site.start = read_start(place, host.as_ref(), Deadline::after(HOST_TIMEOUT)).await;
     }

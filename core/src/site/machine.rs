@@ -21,6 +21,7 @@ use crate::host::{Host, HostSpec, Hosts, Process, trusted};
 use crate::inventory::find_servers_of;
 use crate::inventory::start::{StartPlace, read_start};
 use crate::plan::ProcessSpec;
+use crate::plan::later_history::list_later_histories;
 use crate::quorum::fails_read_alone;
 use crate::service::{Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
 use crate::target::{DeclaredMember, Target};
@@ -67,6 +68,7 @@ pub async fn look_at_machines(
             let look = async {
                 let host = hosts.open(at).map_err(|error| error.to_string())?;
                 let mut look = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?;
+                compare_history(name, &mut look.machine, (target, hosts), &facts.common, deadline).await;
                 look.machine.endpoint = member.endpoint.clone().filter(|_| target.found_here);
                 Ok(MachineLook { doubt, ..look })
             };
@@ -167,13 +169,12 @@ async fn look_at_machine(
     }
     let pid = process.map(|process| process.id.pid);
     let user = service.as_ref().and_then(|service| service.user.as_deref());
-    let zoo_cfg = settings.file.as_deref().filter(|_| backend == BackendKind::Zookeeper);
     let (state, files, disk, run, start) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
         read_log_files(member, &settings, pid, host, deadline),
         disk::read_disk(backend, member, user, host, deadline),
         runs::find_open_run(member, host, deadline),
-        read_member_start(backend, member, zoo_cfg, host, deadline),
+        read_member_start(backend, member, settings.file.as_deref(), host, deadline),
     );
     logs.splice(..0, files);
     let (activity, obstacle) = state;
@@ -203,19 +204,37 @@ async fn look_at_machine(
 async fn read_member_start(
     backend: BackendKind,
     member: &DeclaredMember,
-    zoo_cfg: Option<&Path>,
+    seen_settings: Option<&Path>,
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<StartFacts> {
     let (service, wal_dir) = (member.service.as_ref(), member.wal_dir.as_deref());
-    let place = StartPlace { backend, service, data_dir: member.data_dir.as_ref()?, wal_dir, zoo_cfg };
+    let place = StartPlace { backend, service, data_dir: member.data_dir.as_ref()?, wal_dir, seen_settings };
     Some(read_start(place, host, deadline).await)
+}
+
+/// It takes at most half of the time that is left: the rest of the look is worth more.
+async fn compare_history(
+    name: &str,
+    machine: &mut MemberMachine,
+    machines: (&Target, &Hosts),
+    facts: &CommonFacts,
+    deadline: Deadline,
+) {
+    if let Some(start) =
+        machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
+    {
+        let (peers, deadline) =
+            (facts.reachable_members().map(Member::label), deadline.limited_to(deadline.remaining() / 2));
+        start.later_histories = list_later_histories(name, peers, machines, deadline).await;
+    }
 }
 
 /// The machine of one member, whether that serves or not. `None` if the config file does not have it.
 pub async fn look_at_member(
     target: &Target,
     name: &str,
+    facts: &CommonFacts,
     deadline: Deadline,
 ) -> Option<Result<MemberMachine, String>> {
     let member = target.members.get(name).filter(|_| target.containers.is_none())?;
@@ -223,7 +242,9 @@ pub async fn look_at_member(
     let look = async {
         let hosts = Hosts::new(deadline.remaining());
         let host = hosts.open(at).map_err(|error| error.to_string())?;
-        Ok(look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?.machine)
+        let mut machine = look_at_machine(target.backend, member, at, host.as_ref(), deadline).await?.machine;
+        compare_history(name, &mut machine, (target, &hosts), facts, deadline).await;
+        Ok(machine)
     };
     Some(deadline.run(look).await.unwrap_or_else(|| Err(format!("{} did not answer in time", at.name()))))
 }

@@ -98,13 +98,15 @@ impl Site {
     }
 }
 
-/// Refuses when one of these members, to which a plan gives new data, would not start or would leave the others.
+/// Refuses when one of these members, to which a plan gives new data, would not start or would leave the others. A doubt about
+/// its certificates does not stand in the way of a repair.
 pub(crate) fn check_startable<'a>(
     members: impl IntoIterator<Item = (&'a Member, &'a Site)>,
     facts: &CommonFacts,
 ) -> Result<(), Refusal> {
     members.into_iter().try_for_each(|(member, site)| {
         let problem = site.judge_start(member, ExpectedData::Replaced, facts);
+        let problem = problem.filter(|problem| problem.fault != StartFault::Untrusted);
         problem.map_or(Ok(()), |problem| Err(site.refuse_start(member, &problem)))
     })
 }

@@ -45,6 +45,8 @@ pub struct StartScene<'a> {
     pub is_other_cluster_serving: bool,
     /// The other members that answer.
     pub peers: Vec<&'a Member>,
+    /// The member itself, if it answers.
+    pub own: Option<&'a Member>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,6 +59,10 @@ pub enum StartFault {
     BootstrapsAlone,
     /// It has no data, and there is no quorum that could give it some.
     Outvotes,
+    /// It has no data, and etcd does not let such a member join again. Behind a script, it may make a cluster of its own.
+    CannotRejoin,
+    /// A recovery is exchanging the data.
+    Fenced,
     /// It may lose its data to a cluster of empty members.
     LosesData,
     /// A run of quorate keeps it stopped.
@@ -64,7 +70,7 @@ pub enum StartFault {
     ServiceBlocked,
     SettingsRejected,
     Untrusted,
-    /// It has no data. The leader of ZooKeeper or Consul sends it a copy; etcd exits.
+    /// It has no data. The leader of ZooKeeper or Consul sends it a copy.
     NoData,
     DataUnknown,
 }
@@ -82,12 +88,13 @@ pub struct StartProblem {
 impl StartFault {
     /// Whether the start can lose data or make a second cluster. The others at worst leave the member down.
     pub fn is_harmful(self) -> bool {
-        use StartFault::{BootstrapsAlone, ForcedMembers, LosesData, Outvotes, ServesAlone};
-        matches!(self, ServesAlone | ForcedMembers | BootstrapsAlone | Outvotes | LosesData)
+        use StartFault::{DataUnknown, Held, NoData, ServiceBlocked, SettingsRejected, Untrusted};
+        !matches!(self, Held | ServiceBlocked | SettingsRejected | Untrusted | NoData | DataUnknown)
     }
 
     pub fn lacks_data(self) -> bool {
-        matches!(self, StartFault::BootstrapsAlone | StartFault::Outvotes | StartFault::NoData)
+        use StartFault::{BootstrapsAlone, CannotRejoin, NoData, Outvotes};
+        matches!(self, BootstrapsAlone | CannotRejoin | Outvotes | NoData)
     }
 
     /// The check that reports the same of a server that runs, and by whose name `restart --skip` passes over it.
@@ -117,8 +124,10 @@ impl<'a> StartScene<'a> {
             [only] => only.reachable && only.label() != name,
             _ => true,
         };
-        let peers = facts.reachable_members().filter(|member| member.label() != name).collect();
+        let (own, peers): (Vec<_>, Vec<_>) =
+            facts.reachable_members().partition(|member| member.label() == name);
         StartScene {
+            own: own.first().copied(),
             backend: facts.backend,
             has_other_voters,
             is_serving,
@@ -131,6 +140,7 @@ impl<'a> StartScene<'a> {
     pub fn worst(backend: BackendKind) -> StartScene<'static> {
         let peers = Vec::new();
         StartScene {
+            own: None,
             backend,
             has_other_voters: true,
             is_serving: false,
@@ -144,7 +154,9 @@ impl<'a> StartScene<'a> {
 pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
     let settings = starter.facts.settings.known();
     let (harmful, harmless): (Vec<_>, Vec<_>) = [
+        starter.facts.recovery.as_deref().map(judge_recovery),
         judge_other_cluster(starter, scene),
+        judge_history(starter),
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
         starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
@@ -171,6 +183,26 @@ fn judge_other_cluster(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<
         _ => return None,
     };
     Some(problem(StartFault::LosesData, why, "Stop the empty members first."))
+}
+
+fn judge_recovery(run: &str) -> StartProblem {
+    let why = format!("the recovery {run} is not finished, and it could serve old data beside the new");
+    problem(StartFault::Fenced, why, "Bring that run to its end first: `quorate recover status`.")
+}
+
+fn judge_history(starter: &Starter<'_>) -> Option<StartProblem> {
+    let later = Some(&starter.facts.later_histories).filter(|later| !later.is_empty())?.join(" and ");
+    let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
+    (starter.data != ExpectedData::Replaced).then(|| {
+        problem(
+            StartFault::LosesData,
+            format!("it has the data from before {later} started empty, and would lose it to them"),
+            format!(
+                "It may have the only copy. To continue with its data, stop the other servers, rename their directories version-2, \
+                 start only this one, and run `quorate recover run`. To continue with theirs: `{replace}`."
+            ),
+        )
+    })
 }
 
 fn judge_member_list(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {
@@ -233,7 +265,7 @@ fn judge_certificates(settings: &StartSettings, scene: &StartScene<'_>) -> Optio
     }
     let peers: Vec<TrustingPeer<'_>> =
         scene.peers.iter().map(|member| TrustingPeer { member, files: None, trust_read_at: None }).collect();
-    let Distrust { kind, peer, issuer, ca_file } = find_distrust(files, &Vec::from_iter(&peers))?;
+    let Distrust { kind, peer, issuer, ca_file } = find_distrust(scene.own, files, &Vec::from_iter(&peers))?;
     let why = match kind {
         DistrustKind::DoesNotTrust => format!("it would refuse {peer}, because {ca_file} lacks {issuer}"),
         DistrustKind::NotTrusted | DistrustKind::NotReadYet => {
@@ -281,6 +313,16 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
             format!(
                 "it has no data in {dir}, and with its settings it would make an empty cluster of its own"
             ),
+            match scene.backend {
+                BackendKind::Consul => format!(
+                    "Remove `bootstrap = true` or `bootstrap_expect = 1` from its settings. {instead}"
+                ),
+                BackendKind::Etcd | BackendKind::Zookeeper => instead,
+            },
+        ),
+        false if scene.backend == BackendKind::Etcd => problem(
+            StartFault::CannotRejoin,
+            format!("it has no data in {dir}, and cannot join again without it"),
             instead,
         ),
         false => problem(StartFault::NoData, format!("it has no data in {dir}"), instead),

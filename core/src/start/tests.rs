@@ -5,8 +5,8 @@ fn sound() -> StartFacts {
     StartFacts {
         data_dir: "/data".into(),
         has_data: Observed::Known(true),
-        has_peers_file: false,
         settings: Observed::Known(StartSettings::default()),
+        ..StartFacts::default()
     }
 }
 
@@ -33,15 +33,21 @@ fn a_start_is_judged_by_data_and_settings_on_every_system() {
     let by_script = StartFacts { settings: Observed::unknown("a script"), ..empty.clone() };
     let rejected =
         with_settings(StartSettings { refusal: Some("no myid".into()), ..Default::default() }, true);
+    let fenced = StartFacts { recovery: Some("r1".into()), ..sound() };
+    let earlier = StartFacts { later_histories: vec!["n2".into()], ..sound() };
     for backend in BackendKind::ALL {
+        let beside_quorum = Some(if backend == BackendKind::Etcd { CannotRejoin } else { NoData });
         for (facts, data, expected) in [
             (&sound(), ExpectedData::Own, [None; 3]),
             (&alone, ExpectedData::Own, [Some(ServesAlone), Some(ServesAlone), None]),
             (&alone, ExpectedData::Replaced, [Some(ServesAlone), Some(ServesAlone), None]),
             (&first(true), ExpectedData::Own, [None; 3]),
             (&first(false), ExpectedData::Own, [Some(BootstrapsAlone), Some(Outvotes), Some(Outvotes)]),
-            (&empty, ExpectedData::Own, [Some(NoData), Some(Outvotes), Some(Outvotes)]),
-            (&by_script, ExpectedData::Own, [Some(NoData), Some(Outvotes), Some(Outvotes)]),
+            (&empty, ExpectedData::Own, [beside_quorum, Some(Outvotes), Some(Outvotes)]),
+            (&by_script, ExpectedData::Own, [beside_quorum, Some(Outvotes), Some(Outvotes)]),
+            (&fenced, ExpectedData::Own, [Some(Fenced); 3]),
+            (&earlier, ExpectedData::Own, [Some(LosesData); 3]),
+            (&earlier, ExpectedData::Replaced, [None; 3]),
             (&empty, ExpectedData::Any, [None; 3]),
             (&forced, ExpectedData::Own, [Some(ForcedMembers), Some(ForcedMembers), None]),
             (&forced, ExpectedData::Replaced, [None; 3]),

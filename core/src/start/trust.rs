@@ -30,10 +30,18 @@ pub struct Distrust<'a> {
     pub ca_file: &'a str,
 }
 
-/// `None` also if the files cannot be read.
-pub fn find_distrust<'a>(files: &'a PeerFiles, peers: &[&TrustingPeer<'a>]) -> Option<Distrust<'a>> {
+/// `None` also if the files cannot be read. `own` is the member, if it runs.
+pub fn find_distrust<'a>(
+    own: Option<&Member>,
+    files: &'a PeerFiles,
+    peers: &[&TrustingPeer<'a>],
+) -> Option<Distrust<'a>> {
     let (chain, own_trust) = (files.chain.known()?, files.authorities.known()?);
     let issuer = chain.last()?.issuer.as_str();
+    let presented =
+        own.and_then(|member| TrustingPeer { member, files: None, trust_read_at: None }.find_chain());
+    let is_unchanged =
+        presented.and_then(<[_]>::first).is_some_and(|leaf| leaf.fingerprint == chain[0].fingerprint);
     peers.iter().find_map(|peer| {
         // Members nearly always have the same CA file, so that of this member stands in for one that cannot be read from here.
         let read = peer.files.and_then(|files| Some((files.ca_file.as_str(), files.authorities.known()?)));
@@ -42,10 +50,14 @@ pub fn find_distrust<'a>(files: &'a PeerFiles, peers: &[&TrustingPeer<'a>]) -> O
             |kind, issuer, ca_file| Some(Distrust { kind, peer: peer.member.label(), issuer, ca_file });
         let signers = find_signers(trust, chain);
         let is_newer = |at: f64| signers.iter().all(|ca| ca.not_before.as_second() as f64 > at + 1.0);
-        if signers.is_empty() {
+        // Where each member has a CA of its own, or signs for itself, the files differ.
+        let is_guess = read.is_none()
+            && (is_unchanged
+                || peer.find_chain().is_some_and(|theirs| theirs[0].issuer == theirs[0].subject));
+        if signers.is_empty() && !is_guess {
             return found(DistrustKind::NotTrusted, issuer, ca_file);
         }
-        if peer.trust_read_at.is_some_and(is_newer) {
+        if !signers.is_empty() && peer.trust_read_at.is_some_and(is_newer) {
             return found(DistrustKind::NotReadYet, issuer, ca_file);
         }
         let theirs = peer.find_chain().filter(|theirs| find_signers(own_trust, theirs).is_empty())?;

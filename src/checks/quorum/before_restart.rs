@@ -133,7 +133,9 @@ pub(in crate::checks) fn judge_restart<'a>(
     }
     let (message, causes) = match member.reachable {
         true => find_causes(facts, member, hazards, policy),
-        false => ("its start would harm the cluster: see {causes}", hazards.against_start(member)),
+        false => {
+            ("its start may harm this member or the cluster: see {causes}", hazards.against_start(member))
+        }
     };
     if !causes.is_empty() {
         let slugs: BTreeSet<String> = causes.iter().map(|cause| cause.check.slug.to_owned()).collect();

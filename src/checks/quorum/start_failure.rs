@@ -102,8 +102,10 @@ fn describe(
 ) -> Problem {
     let start = judge_next_start(name, machine, facts);
     if found.id == "held"
-        && facts.list_open_runs().is_empty()
-        && quorum::assess_quorum(facts).state.is_serving()
+        && facts
+            .list_open_runs()
+            .iter()
+            .all(|run| !run.is_recovery && !run.stopped.iter().any(|held| held == name))
     {
         advise_after_ended_run(&mut found, name, start.as_ref(), facts);
     }
@@ -163,9 +165,13 @@ fn advise_after_ended_run(
     facts: &CommonFacts,
 ) {
     let Some(member) = facts.members.iter().find(|member| member.name == name) else { return };
+    let is_serving = quorum::assess_quorum(facts).state.is_serving();
     let next = match start {
-        Some(problem) if problem.fault.lacks_data() => command_line("quorate member replace", &[name]),
+        Some(problem) if problem.fault.lacks_data() && is_serving => {
+            command_line("quorate member replace", &[name])
+        }
         Some(problem) if problem.fault.is_harmful() => return,
+        _ if !is_serving => "quorate runbook show unfinished-run".to_owned(),
         _ if member.voter => shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")]),
         _ => return,
     };

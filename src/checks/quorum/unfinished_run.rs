@@ -59,9 +59,18 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
 fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> {
     let missing = facts.voters().filter(|voter| !voter.reachable).map(Member::label);
     let others: Vec<String> = missing.filter(|name| !run.stopped.contains(name)).collect();
+    let rescue = match run.stopped.join(" and ") {
+        held if held.is_empty() || assess_quorum(facts).state.is_serving() => String::new(),
+        held => {
+            let option = shell_join(&[format!("--run={}", run.id)]);
+            format!(
+                " If that takes long, the quorum needs {held}, which the run has stopped: `quorate recover rollback {option}`."
+            )
+        }
+    };
     (!run.is_recovery && !others.is_empty()).then(|| {
         format!(
-            "Run {} cannot go on without {}: bring that back first, and check again.",
+            "Run {} cannot go on without {}: bring that back first, and check again.{rescue}",
             run.id,
             others.join(" and ")
         )

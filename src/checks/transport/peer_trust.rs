@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, PeerFiles, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Member, PeerFiles, ZookeeperFacts};
 use crate::finding::{Check, Family, Gap, Hazard, Outcome, Problem, Rule, Severity};
 use crate::policy::Policy;
 use crate::start::{Distrust, DistrustKind, TrustingPeer, find_distrust};
@@ -60,7 +60,7 @@ fn judge_peers(peers: &[TrustingPeer<'_>]) -> Outcome {
     for (own, files) in &local {
         let others: Vec<&TrustingPeer<'_>> =
             peers.iter().filter(|peer| peer.member.id != own.member.id).collect();
-        match (judge_files(files, &others), files.chain.reason().or(files.authorities.reason())) {
+        match (judge_files(own.member, files, &others), files.chain.reason().or(files.authorities.reason())) {
             (Some(problem), _) => {
                 problems.push(problem.on_member(own.member.label()).with_hazards([Hazard::Restart]))
             }
@@ -78,14 +78,14 @@ fn judge_peers(peers: &[TrustingPeer<'_>]) -> Outcome {
     }
 }
 
-fn judge_files<'a>(files: &'a PeerFiles, others: &[&TrustingPeer<'a>]) -> Option<Problem> {
+fn judge_files<'a>(own: &Member, files: &'a PeerFiles, others: &[&TrustingPeer<'a>]) -> Option<Problem> {
     let problem = |message| Problem::new(Severity::Warning, message);
     if let Some(why) = &files.unfit {
         let problem =
             problem("it cannot start with its TLS files for peers: {why}").with_value("why", why.as_str());
         return Some(problem.with_remedy("Do not restart it yet. Put the right files in place."));
     }
-    let Distrust { kind, peer, issuer, ca_file } = find_distrust(files, others)?;
+    let Distrust { kind, peer, issuer, ca_file } = find_distrust(Some(own), files, others)?;
     let found = match kind {
         DistrustKind::NotTrusted => problem(
             "its certificate {file} is from {issuer}, which is not in {ca_file}: {peer} will refuse it after a restart",

@@ -280,6 +280,13 @@ impl World {
                     tell();
                     self.cluster.borrow_mut().promote(at);
                 }
+                (["quorate", "runbook", _], ..)
+                    if let Some(at) =
+                        member.map(find_server).filter(|_| command.ends_with("unfinished-run")) =>
+                {
+                    tell();
+                    self.cluster.borrow_mut().view.servers[at].is_held = false;
+                }
                 (["quorate", "recover", verb], Some(run), _) => {
                     (tell(), self.take_over(run, *verb == "rollback")).1
                 }

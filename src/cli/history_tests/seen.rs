@@ -76,6 +76,7 @@ pub(super) fn build_start(backend: BackendKind, at: usize, server: Server) -> St
             bootstraps_alone: server.bootstraps_alone,
             ..StartSettings::default()
         }),
+        ..StartFacts::default()
     }
 }
 

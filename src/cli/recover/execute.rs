@@ -71,6 +71,10 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     }
     if !plan.purpose.is_recovery() {
         crate::cli::runs::refuse_unfinished_recovery(&run_dirs, &target, Some(&plan.cluster_id), false)?;
+        if target.containers.is_none() {
+            let glance = SharedRuns::at_a_glance(&target);
+            glance.refuse_open_recovery(&glance.list(None)?)?;
+        }
     }
     if way == RunMode::Resume {
         check_inputs(&found, args, &target, &run_dirs)?;
@@ -179,10 +183,14 @@ pub(super) fn abandon_run(args: &AbandonArgs, context: &Context) -> Result<u8, F
     }
     let mut text = format!("Run {run} of {} is abandoned.\n", plan.cluster);
     for name in list_held_members(&plan, journal.lines()) {
-        text.push_str(&format!("{name} stays stopped.\n"));
+        text.push_str(&format!("{name} stays stopped, unless something else has started it.\n"));
         if plan.purpose == Purpose::Restart {
             let restart = format!("restart {}", quote::shell_join(&[format!("--members={name}")]));
             text.push_str(&format!("To start it: `{}`\n", suggest_command(&restart, &target, &[])));
+            text.push_str(&format!(
+                "Without a quorum, `{}` says how.\n",
+                suggest_command("check", &target, &[])
+            ));
         }
     }
     if plan.purpose == Purpose::Members {

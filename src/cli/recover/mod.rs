@@ -14,6 +14,7 @@ mod status;
 mod trial;
 
 use super::runs::{RunMode, open_driver, refuse_unfinished_recovery, warn_about_open_upkeep};
+use crate::cli::runs::takeover::SharedRuns;
 use crate::plan::runs::RunDirs;
 
 use super::settings::hide_argument;
@@ -369,9 +370,15 @@ fn start_recovery(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     // Read once: a password on standard input is not there a second time.
     let target = planning::resolve_target(&args.what.target, context)?;
     let _helpers = HelperGuard::new(&target);
+    SharedRuns::at_a_glance(&target).learn_of_ends(&run_dirs, context);
     // In the middle of a recovery the cluster is neither the old one nor whole: that run has to come to its end first.
     refuse_unfinished_recovery(&run_dirs, &target, None, args.dry_run)?;
     warn_about_open_upkeep(&target, context);
+    // Only a cluster that serves can wait for a colleague.
+    if args.what.replace_data && target.containers.is_none() {
+        let copies = SharedRuns::at_a_glance(&target);
+        copies.refuse_open_upkeep(&copies.list(None)?, |_| true, &run_dirs, context)?;
+    }
     let purpose = if args.yes { PlanPurpose::Unattended } else { PlanPurpose::Interactive };
     let made = planning::make_plan(target, &args.what, purpose, context)?;
     if args.dry_run {

@@ -7,7 +7,7 @@ use crate::cli::{Context, block_on};
 use crate::consent::Consent;
 use crate::failure::{Failure, FailureKind};
 use crate::plan::driver::LiveDriver;
-use crate::plan::executor::{ExecutionError, Executor, Gate, GateError, StepEvent};
+use crate::plan::executor::{Driver, ExecutionError, Executor, Gate, GateError, StepEvent};
 use crate::plan::journal::{Journal, JournalError, JournalFile, JournalRecord};
 use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun};
@@ -147,11 +147,17 @@ impl RunSession<'_> {
             if let Some(dir) = context.state_dir().filter(|_| undoes_cluster) {
                 forget_last_run(&dir, self.target);
             }
-            Ok((self.driver.find_leftovers(self.plan).await, finish.await))
+            let is_undone = is_upkeep && self.way == RunMode::Rollback;
+            let lost = if is_undone { self.driver.find_lost_quorum().await } else { None };
+            Ok((self.driver.find_leftovers(self.plan).await, finish.await, lost))
         })?;
-        let ((left, unseen), end) = ended.map_err(|stop| self.execution_failure(stop, journal, context))?;
+        let ((left, unseen), end, lost) =
+            ended.map_err(|stop| self.execution_failure(stop, journal, context))?;
         journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
-        Ok(end)
+        let Some(why) = lost else { return Ok(end) };
+        let check = crate::suggest::suggest_command("check", self.target, &[]);
+        Err(Failure::failed(format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}"))
+            .hint(format!("find the problem: `{check}`")))
     }
 
     /// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.
@@ -177,7 +183,8 @@ impl RunSession<'_> {
     }
 
     fn upkeep_failure(&self, stop: &ExecutionError, journal: &Journal) -> Failure {
-        let hints = list_ways_on(self.plan, journal.lines(), self.target, self.way != RunMode::Rollback);
+        let may_start = self.way != RunMode::Rollback && !matches!(stop, ExecutionError::HarmfulStart { .. });
+        let hints = list_ways_on(self.plan, journal.lines(), self.target, may_start);
         match stop {
             ExecutionError::NoReturn { .. } => {
                 Failure { kind: FailureKind::Refused, message: stop.to_string(), hints }

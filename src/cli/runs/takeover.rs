@@ -33,7 +33,14 @@ pub(in crate::cli) fn declare_volumes(target: &mut Target) -> Result<(), Failure
     Ok(())
 }
 
-impl SharedRuns<'_> {
+/// A machine that is gone must not hold up a command that only looks whether there is a run.
+const GLANCE_TIMEOUT: Duration = Duration::from_secs(2);
+
+impl<'a> SharedRuns<'a> {
+    pub(in crate::cli) fn at_a_glance(target: &'a Target) -> SharedRuns<'a> {
+        SharedRuns { target, host_timeout: GLANCE_TIMEOUT }
+    }
+
     fn open_hosts(&self) -> Hosts {
         Hosts::new(self.host_timeout)
             .with_volumes(self.target.containers.as_ref().map(|containers| containers.volumes.clone()))
@@ -99,9 +106,56 @@ impl SharedRuns<'_> {
         block_on(copy.record(journal.lines(), consent))?.map_err(|error| Failure::refused(error.to_string()))
     }
 
+    /// Brings the unfinished journals of this machine to the end that a colleague has given them. Returns those runs. What fails is
+    /// left as it is.
+    pub(in crate::cli) fn learn_of_ends(&self, run_dirs: &RunDirs, context: &Context) -> Vec<String> {
+        let unfinished = run_dirs.find_unfinished().unwrap_or_default().intact.into_iter();
+        let own = unfinished.filter(|(run, plan)| {
+            plan.is_of(self.target) && plan.is_shared() && run_dirs.find_busy_process(run, plan, "").is_none()
+        });
+        let learn = |(run, plan): (String, Plan)| {
+            let stored = self.list(Some(&plan)).ok()?.into_iter().find(|stored| stored.entry.run == run)?;
+            let has_ended =
+                journal::is_over(&stored.entry.list_lines()) && is_held_elsewhere(&stored, run_dirs);
+            let adopted = has_ended.then(|| self.adopt(&stored, run_dirs, context).ok())??;
+            write_adopted_run(&adopted, run_dirs, context).ok().map(|_| run)
+        };
+        own.filter_map(learn).collect()
+    }
+
+    /// Refuses beside upkeep of another machine that keeps a member stopped: its command may be at work there, or half done. A run
+    /// that this machine could not end blocks nothing.
+    pub(in crate::cli) fn refuse_open_upkeep(
+        &self,
+        runs: &[StoredRun],
+        is_down: impl Fn(&String) -> bool,
+        run_dirs: &RunDirs,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        let open = runs.iter().filter(|run| {
+            !run.entry.purpose.is_recovery() && !run.is_over() && run.entry.stopped.iter().any(&is_down)
+        });
+        let Some(open) = open
+            .filter(|run| is_held_elsewhere(run, run_dirs))
+            .find(|run| self.adopt(run, run_dirs, context).is_ok())
+        else {
+            return Ok(());
+        };
+        let entry = &open.entry;
+        let (work, run, operator) = (entry.purpose.noun(), &entry.run, &entry.holder.operator);
+        let command = |verb| next_command(verb, self.target, run);
+        Err(Failure::refused(format!(
+            "the {work} {run} of {operator} is not finished, and has stopped {}",
+            entry.stopped.join(", ")
+        ))
+        .hint("wait for its end, or ask that operator")
+        .hint(format!("to take it over and continue it: {}", command("resume")))
+        .hint(format!("or roll it back: {}", command("rollback")))
+        .hint(format!("or end it, and leave everything as it is: {}", command("abandon"))))
+    }
+
     /// Refuses while the copy of a journal says that a recovery is not at its end.
-    pub(in crate::cli) fn refuse_open_recovery(&self) -> Result<(), Failure> {
-        let runs = self.list(None)?;
+    pub(in crate::cli) fn refuse_open_recovery(&self, runs: &[StoredRun]) -> Result<(), Failure> {
         let Some(open) = runs.iter().rfind(|run| run.entry.purpose.is_recovery() && !run.is_over()) else {
             return Ok(());
         };

@@ -11,6 +11,7 @@ use crate::cli::recover::build_etcdctl_call;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
+use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
 use crate::maintain::Upkeep;
 use crate::plan::driver::Timeouts;
@@ -30,9 +31,6 @@ use std::time::Duration;
 
 /// How long the checks before the confirmation wait for a cluster that is not as they need it.
 const REHEARSAL_PATIENCE: Duration = Duration::from_millis(1500);
-
-/// For the look at each member's machine. That of a member that is being replaced may be off.
-const OPEN_RUN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Options of `defrag` and `restart`.
 #[derive(Debug, Args)]
@@ -122,10 +120,19 @@ impl<'a> UpkeepRun<'a> {
         let ObservedCluster { target, facts, .. } = subject;
         let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
         let cluster_id = identify_cluster(&facts.common);
+        let copies = SharedRuns::at_a_glance(target);
+        copies.learn_of_ends(&run_dirs, context);
         refuse_unfinished_recovery(&run_dirs, target, Some(&cluster_id), is_dry_run)?;
         // The hold of a recovery in containers shows by itself. A defragmentation uses no machine.
         if purpose != Purpose::Defrag && target.containers.is_none() {
-            SharedRuns { target, host_timeout: OPEN_RUN_TIMEOUT }.refuse_open_recovery()?;
+            let runs = copies.list(None)?;
+            copies.refuse_open_recovery(&runs)?;
+            // A replacement may be the repair that such a run is waiting for.
+            if purpose == Purpose::Restart {
+                let is_down =
+                    |name: &String| facts.common.reachable_members().all(|member| member.label() != *name);
+                copies.refuse_open_upkeep(&runs, is_down, &run_dirs, context)?;
+            }
         }
         let lock = (!is_dry_run).then(|| run_dirs.lock_cluster(&cluster_id)).transpose()?;
         let works_on_servers =
@@ -138,6 +145,10 @@ impl<'a> UpkeepRun<'a> {
         }
         if open.iter().any(|open| open.plan.purpose != purpose) {
             warn_about_open_upkeep(target, context);
+        }
+        if purpose != Purpose::Defrag && crate::maintain::defrag::has_nospace_alarm(facts) {
+            let defrag = crate::suggest::suggest_command("defrag", target, &[]);
+            context.notify(&format!("warning: the alarm NOSPACE is raised: clients cannot write, also after this run, until `{defrag}`"));
         }
         let run_id = new_run_id(context.now())?;
         let upkeep = Upkeep { target, facts, run_dir: run_dirs.run_dir(&run_id), run_id };
@@ -269,13 +280,25 @@ impl<'a> UpkeepRun<'a> {
             shared: None,
         };
         let (journal, ended) = self.execute(&session, &consent)?;
-        report.add_result(
-            &block_on(subject.backend.observe(&observe_options(context)))?,
-            plan,
-            journal.lines(),
-        );
-        ended.map(drop)
+        let after = block_on(subject.backend.observe(&observe_options(context)))?;
+        report.add_result(&after, plan, journal.lines());
+        ended.and_then(|_| check_still_listed(plan, &after))
     }
+}
+
+/// A server with `--force-new-cluster` behind a script comes back as the only member, and has caught up at once. Consul removes dead
+/// servers by itself.
+fn check_still_listed(plan: &Plan, after: &Facts) -> Result<(), Failure> {
+    let common = &after.common;
+    if common.backend == BackendKind::Consul || common.members.len() != 1 || plan.members.len() == 1 {
+        return Ok(());
+    }
+    let name = common.members[0].label();
+    Err(Failure::failed(format!(
+        "{name} now lists itself as the only member: it has left the cluster, and serves alone"
+    ))
+    .hint("look for --force-new-cluster, or for missing `server.N` lines, in what starts it")
+    .hint("keep the data of the other members: it may be newer. Do not add them again before you have compared it with `quorate inspect`"))
 }
 
 /// What a command says about its plan.

@@ -169,7 +169,7 @@ pub(super) fn cluster_id(report: &Value) -> String {
 }
 
 /// Every regular file below a directory, with its bytes. A server that was killed leaves its sockets.
-pub(super) fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+pub(crate) fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     let mut found = Vec::new();
     let mut dirs = vec![dir.to_owned()];
     while let Some(dir) = dirs.pop() {

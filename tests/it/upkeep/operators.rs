@@ -85,3 +85,56 @@ fn a_holder_that_is_suspended_loses_the_lock_and_stops() {
     cluster.home.file("gate", "");
     assert_eq!(second.ends().0, 0);
 }
+
+#[test]
+fn a_run_that_keeps_a_member_stopped_is_not_worked_against() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    let backup = cluster.home.path("backup.db").display().to_string();
+    cluster.run(&["snapshot", "save", &backup]).exits(0);
+    elsewhere(&cluster, &["restart", "--members=n2", "--run=false", "--yes"]).exits(75);
+    for command in
+        [&["restart", "--members=n2"][..], &["recover", "run", "--snapshot", &backup, "--replace-data"]]
+    {
+        cluster.run(&[command, &["--yes"]].concat()).exits(4).says(&["colleague@", "has stopped n2"]);
+    }
+    cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+
+    // The first machine learns of that end.
+    cluster.lab("kill", &["n3"]);
+    cluster.wait_for_quorum_state("at-risk");
+    let report = elsewhere(&cluster, &["check", "-o", "json"]).stdout;
+    assert!(report.contains("Start it") && !report.contains("is not finished"), "{report}");
+    elsewhere(&cluster, &["restart", "--members=n3", "--yes"]).exits(0);
+}
+
+#[test]
+fn a_run_of_upkeep_starts_nothing_during_a_recovery() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    let first = hold_member(&cluster, "n3");
+    cluster.lab("kill", &["n2"]);
+    cluster.wait_for_quorum_state("lost");
+    kill_at(&cluster, &["recover", "run", "--assume-dead=n2,n3"], "fence-n1: done");
+    cluster.home.file("gate", "");
+    let (code, said) = first.ends();
+    assert!(code == 75 && said.contains("must not start"), "{code}: {said}");
+    elsewhere(&cluster, &["recover", "rollback", "--yes"]).exits(4).says(&["recovery", "is not finished"]);
+    cluster.run(&["recover", "resume", "--yes"]).exits(0);
+    cluster.wait_for_quorum_state("healthy");
+}
+
+#[test]
+fn a_recovery_is_not_rolled_back_after_a_replacement() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.wait_until_warm();
+    crate::recover::helpers::lose_two(&cluster);
+    cluster.run(&["recover", "run", "--yes"]).exits(0);
+    let run = cluster.run(&["recover", "status", "-o", "json"]).json()["runs"][0]["run"].take();
+    cluster.run(&["member", "replace", "n3", "--even-if-alive", "--yes"]).exits(0);
+    cluster
+        .run(&["recover", "rollback", "--yes", "--run", run.as_str().expect("an id")])
+        .exits(4)
+        .says(&["has got a vote"]);
+    cluster.wait_for_quorum_state("healthy");
+}

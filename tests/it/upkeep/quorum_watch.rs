@@ -56,3 +56,14 @@ fn a_loss_during_the_command_is_said_at_once() {
     assert_eq!(cluster.wait_for_quorum_state("at-risk").json()["clusters"][0]["quorum"]["serving"], 2);
     clients.verify_writes();
 }
+
+#[test]
+fn a_rollback_does_not_succeed_without_a_quorum() {
+    let cluster = Cluster::etcd("3.6.16", 3);
+    cluster.lab("kill", &["n3"]);
+    cluster.wait_for_quorum_state("at-risk");
+    cluster.run(&["restart", "--members=n3", "--run=false", "--yes"]).exits(75);
+    cluster.lab("kill", &["n2"]);
+    cluster.wait_for_quorum_state("lost");
+    cluster.run(&["recover", "rollback", "--yes"]).exits(2).says(&["rolled back", "QUORUM LOST"]);
+}

@@ -148,7 +148,15 @@ impl Joining<'_> {
         let natives = upkeep.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
         let mut gossip = natives.filter_map(|native| native.gossip.known()).flatten();
         let was_alone = gossip.any(|server| server.name == self.name && server.bootstrap);
-        if site.consul.setup.as_ref().map_or(was_alone, |setup| setup.bootstraps_alone) {
+        let by_setup = site.consul.setup.as_ref().map(|setup| setup.bootstraps_alone);
+        if site
+            .start
+            .settings
+            .known()
+            .map(|settings| settings.bootstraps_alone)
+            .max(by_setup)
+            .unwrap_or(was_alone)
+        {
             return refuse(
                 format!(
                     "{} is configured with `bootstrap_expect = 1` or `bootstrap = true`: started without data, it makes a \

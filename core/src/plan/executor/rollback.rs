@@ -1,6 +1,6 @@
 //! Going back. Every step is checked before the first is undone, and again at its turn.
 
-use super::{ExecutionError, Executor, StepEvent, Unmet};
+use super::{ExecutionError, Executor, StepEvent, StepWatch, Unmet, run_watched};
 use crate::consent::Consent;
 use crate::plan::journal::{self, Journal, JournalRecord, StepProgress};
 use crate::plan::{Step, Undo};
@@ -23,7 +23,14 @@ impl Executor<'_> {
         for step in &steps {
             self.check_not_cancelled(step)?;
             self.renew_hold(step, consent).await?;
-            self.undo_step(step, consent).await?;
+            let (driver, undo) = (self.driver, Box::pin(self.undo_step(step, consent)));
+            if plan.purpose.is_recovery() {
+                undo.await?;
+            } else {
+                let watch = StepWatch::Upkeep { holds_unchanged_member: false };
+                let ended = run_watched(driver, &watch, undo).await;
+                ended.unwrap_or_else(|why| Err(ExecutionError::UndoFailed { step: step.id.clone(), why }))?;
+            }
         }
         for step in steps {
             self.check_runs_again(step).await?;

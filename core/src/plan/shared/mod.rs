@@ -8,7 +8,7 @@ mod beside_data;
 mod entry;
 mod redact;
 
-pub(crate) use beside_data::{JOURNAL_SUFFIX, find_runs_at};
+pub(crate) use beside_data::{JOURNAL_SUFFIX, RunAtMember, find_runs_at};
 pub(crate) use entry::is_record;
 pub use entry::{Entry, StoredRun};
 pub(crate) use redact::{has_plain_text, redact_plan, visit_fields};

@@ -5,14 +5,12 @@ use crate::facts::{Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::offline::zookeeper::read_zookeeper_files;
 use crate::plan::SeenCopy;
+use crate::plan::later_history::begins_later;
 use crate::plan::position::{find_first_transaction, find_transaction};
 use crate::site::Site;
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
 use std::path::Path;
-
-/// By how much the clocks of two leaders may differ.
-const CLOCK_SKEW_MS: i64 = 60_000;
 
 /// Of members that answer, and of stopped ones whose log continues the newest of these. `scratch` is a private directory for
 /// copies from other hosts.
@@ -63,7 +61,6 @@ pub async fn find_other_histories(
     found
 }
 
-/// In one history, a transaction with a lower zxid is not younger.
 async fn has_begun_after(
     hosts: &Hosts,
     running: (&Site, &SeenCopy),
@@ -73,8 +70,7 @@ async fn has_begun_after(
     let last = find_transaction(host.as_ref(), &stopped.1.at, stopped.1.position?).await.ok()??;
     let host = hosts.open(&running.0.spec).ok()?;
     let first = find_first_transaction(host.as_ref(), &running.1.at).await.ok()??;
-    let skew = if first.zxid.0 >> 32 == last.zxid.0 >> 32 { 0 } else { CLOCK_SKEW_MS };
-    Some(first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew))
+    Some(begins_later(&first, &last))
 }
 
 /// A higher zxid does not show it: servers that were started without data count from the beginning.

@@ -26,6 +26,9 @@ const LOG_HEAD_BYTES: usize = 512 << 10;
 /// A record of this run is smaller, in bytes.
 const MAX_RECORD_BYTES: u64 = 64 << 10;
 
+const MEMBERS_CHANGED: &str =
+    "a member has got a vote since the recovery, and this run cannot tell what that one has acknowledged";
+
 /// Revision of a cluster to which nothing was ever written.
 const EMPTY_REVISION: u64 = 1;
 
@@ -90,6 +93,9 @@ impl Condition for OnlyOurWrites {
                         .fetch_key_version(&self.endpoint, &self.key, Deadline::after(QUERY_TIMEOUT))
                         .await
                     {
+                        Ok(_) if self.has_more_voters(driver).await => {
+                            return Ok(CheckResult::No(MEMBERS_CHANGED.to_owned()));
+                        }
                         Ok(version) => {
                             return self.check_revision_growth(driver, status.revision, version).await;
                         }
@@ -134,6 +140,12 @@ impl Condition for OnlyOurWrites {
 }
 
 impl OnlyOurWrites {
+    /// The log is read again when the server has stopped, and cannot decide then. That must show while the cluster still serves.
+    async fn has_more_voters(&self, driver: &LiveDriver) -> bool {
+        let Some(compared) = self.compared_voters else { return false };
+        matches!(self.count_log_writes(driver).await, Ok(Ok(log)) if log.writes == 0 && log.other_voters > compared)
+    }
+
     /// What answers is no server on the restored data. Where it has another directory, as when the service was changed before
     /// it was started, it may be an empty cluster that has no use, or one that clients have begun to use.
     async fn judge_other_server(
