@@ -170,7 +170,7 @@ pub(super) async fn read_start_settings(
     let is_verified = verifies.into_iter().flatten().any(|value| value == "true");
     let tls = ["cert_file", "ca_file"].map(|key| find(key).filter(|_| is_verified));
     Ok(StartSettings {
-        place: server.found_as(),
+        place: server.name_start(),
         serves_alone: server.command.has_switch("dev"),
         bootstraps_alone: bootstraps_alone(&server.command, &settings),
         refusal: None,

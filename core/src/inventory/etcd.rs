@@ -186,7 +186,7 @@ pub(super) async fn read_start_settings(
         None => Some(data_dir.join("member/wal")),
     };
     let found = StartSettings {
-        place: server.command.etcd_setting("config-file").map_or_else(|| server.found_as(), str::to_owned),
+        place: server.command.etcd_setting("config-file").map_or_else(|| server.name_start(), str::to_owned),
         serves_alone: settings.is_on("force-new-cluster"),
         bootstraps_alone: is_new && !finds_others && names.len() <= 1,
         refusal: None,

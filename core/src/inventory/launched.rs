@@ -57,6 +57,10 @@ impl LaunchedServer {
         }
     }
 
+    pub(super) fn name_start(&self) -> String {
+        self.service.as_ref().map_or_else(|| self.found_as(), super::start::name_service)
+    }
+
     /// A path that the server names, as its host has it.
     pub(super) fn on_host(&self, path: &str) -> Result<PathBuf, String> {
         let path = self.command.resolve(path);

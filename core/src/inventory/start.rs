@@ -105,13 +105,21 @@ async fn find_command(
     };
     let mut servers =
         launched.into_iter().filter_map(|(command, paths)| Some((find_server_command(&command)?, paths)));
-    let name = service.kind().describe();
+    let name = name_service(service);
     match servers.find(|((found, _), _)| *found == backend) {
         None => Err(format!("{name} does not start the server itself")),
         Some(((_, command), _)) if command.argv.iter().any(|word| word.contains(['$', '`'])) => {
-            Err(format!("a shell completes the command of {name}"))
+            Err(format!("a shell completes the arguments in {name}"))
         }
         Some(((_, command), paths)) => Ok((command, paths)),
+    }
+}
+
+/// A start command can be long, and have a secret.
+pub(super) fn name_service(service: &ServiceManager) -> String {
+    match service {
+        ServiceManager::Commands(_) => "its start command".to_owned(),
+        other => other.kind().describe(),
     }
 }
 

@@ -107,7 +107,10 @@ fn describe(
             .iter()
             .all(|run| !run.is_recovery && !run.stopped.iter().any(|held| held == name))
     {
-        advise_after_ended_run(&mut found, name, start.as_ref(), facts);
+        found.fix.extend(
+            advise_after_ended_run(name, machine, start.as_ref(), facts)
+                .map(|next| format!(" If that run has ended: {next}")),
+        );
     }
     let is_harmful = start.as_ref().is_some_and(|problem| fit_to_start(&mut found, problem, machine));
     let is_stranger = |member: &Member| {
@@ -159,23 +162,26 @@ fn describe(
 
 /// A run that was abandoned leaves its hold. So does one that cannot be seen from here.
 fn advise_after_ended_run(
-    found: &mut Diagnosis,
     name: &str,
+    machine: &MemberMachine,
     start: Option<&StartProblem>,
     facts: &CommonFacts,
-) {
-    let Some(member) = facts.members.iter().find(|member| member.name == name) else { return };
-    let is_serving = quorum::assess_quorum(facts).state.is_serving();
-    let next = match start {
-        Some(problem) if problem.fault.lacks_data() && is_serving => {
-            command_line("quorate member replace", &[name])
+) -> Option<String> {
+    // A learner that has never started has no name.
+    let find = |name: &str| facts.members.iter().find(|member| member.name == name);
+    let member = find(name).or_else(|| find(""))?;
+    let needs_data = !member.voter || start.is_some_and(|problem| problem.fault.lacks_data());
+    match quorum::assess_quorum(facts).state.is_serving() {
+        true if needs_data => Some(describe_replacement(name, machine, facts)),
+        _ if needs_data || member.name != name || start.is_some_and(|problem| problem.fault.is_harmful()) => {
+            None
         }
-        Some(problem) if problem.fault.is_harmful() => return,
-        _ if !is_serving => "quorate runbook show unfinished-run".to_owned(),
-        _ if member.voter => shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")]),
-        _ => return,
-    };
-    found.fix += &format!(" If that run has ended: `{next}`.");
+        true => Some(format!(
+            "`{}`.",
+            shell_join(&["quorate".into(), "restart".into(), format!("--members={name}")])
+        )),
+        false => Some("`quorate runbook show unfinished-run`.".to_owned()),
+    }
 }
 
 /// Makes the fix safe to follow. Returns whether it now forbids the start.

@@ -59,13 +59,22 @@ fn judge(facts: &CommonFacts, _: &Policy, now: Timestamp) -> Outcome {
 fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> {
     let missing = facts.voters().filter(|voter| !voter.reachable).map(Member::label);
     let others: Vec<String> = missing.filter(|name| !run.stopped.contains(name)).collect();
-    let rescue = match run.stopped.join(" and ") {
+    let rollback = format!("`quorate recover rollback {}`", shell_join(&[format!("--run={}", run.id)]));
+    let is_held = |name: &String| facts.list_open_runs().iter().any(|other| other.stopped.contains(name));
+    if !run.is_recovery && !run.stopped.is_empty() && others.iter().any(is_held) {
+        return Some(format!(
+            "Run {} and another one each wait for a member that the other has stopped. End it: {rollback}.",
+            run.id
+        ));
+    }
+    let can_vote = |name: &&String| {
+        let disk = facts.machines.get(*name).and_then(|machine| machine.known()?.disk.known());
+        facts.voters().any(|voter| voter.label() == **name) && disk.is_none_or(|disk| disk.has_data)
+    };
+    let rescue = match run.stopped.iter().filter(can_vote).cloned().collect::<Vec<_>>().join(" and ") {
         held if held.is_empty() || assess_quorum(facts).state.is_serving() => String::new(),
         held => {
-            let option = shell_join(&[format!("--run={}", run.id)]);
-            format!(
-                " If that takes long, the quorum needs {held}, which the run has stopped: `quorate recover rollback {option}`."
-            )
+            format!(" If that takes long, the quorum needs {held}, which the run has stopped: {rollback}.")
         }
     };
     (!run.is_recovery && !others.is_empty()).then(|| {

@@ -228,7 +228,7 @@ fn check_simultaneous_expiry(facts: &CommonFacts, policy: &Policy, now: Timestam
     }
     let severity = expiry_severity(days_left(first, now), &WARN, policy)?;
     let message = if days_left(first, now) < 0.0 {
-        "the peer certificates of all {members} members expired on {expires}: members cannot open new connections to each other, so restart none"
+        "the peer certificates of all {members} members expired on {expires}: members cannot open new connections to each other, so restart none before you have read the runbook all-certificates-expired"
     } else {
         "the peer certificates of all {members} members expire on {expires}: the cluster loses quorum on that day"
     };

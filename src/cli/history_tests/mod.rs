@@ -249,8 +249,13 @@ impl World {
         let (backend, view, runs) = (self.cluster.borrow().backend, self.view(), self.list_open_runs());
         let ask = || seen::list_fixes(backend, &view, &runs, self.known.guards_advice);
         let fixes = remember(&self.known.fixes, (view.clone(), format!("{runs:?}")), ask);
-        if !fixes.iter().any(|(member, fix)| self.follow(member.as_deref(), fix)) {
-            self.tell(format!("no fix to follow in {fixes:?}"));
+        if fixes.iter().any(|(member, fix)| self.follow(member.as_deref(), fix)) {
+            return;
+        }
+        self.tell(format!("no fix to follow in {fixes:?}"));
+        // `abandon` has said to add it again.
+        if let Some(at) = view.servers.iter().position(|server| server.listing == Listing::Removed) {
+            self.begin(Work::Replace(at));
         }
     }
 
@@ -342,7 +347,7 @@ fn play(backend: BackendKind, known: &Rc<Known>, seed: u64) -> Result<usize, Str
     let can_start = view.servers.iter().filter(|one| one.listing == Listing::Voter).map(|one| one.has_data);
     let needs_recovery = can_start.map(|has_data| if has_data { 1 } else { -1 }).sum::<i32>() <= 0;
     let harm = world.cluster.borrow().harm.clone();
-    let dead_end = (!is_over() && !needs_recovery).then(|| format!("the fixes lead nowhere from {view:?}"));
+    let dead_end = (!is_over() && !needs_recovery).then(|| "the fixes lead nowhere".to_owned());
     match harm.or(dead_end) {
         Some(why) => Err(format!("seed {seed}: {why}\n{}", world.story.borrow().join("\n"))),
         None => Ok(fixes),

@@ -115,7 +115,7 @@ fn a_run_of_upkeep_starts_nothing_during_a_recovery() {
     let first = hold_member(&cluster, "n3");
     cluster.lab("kill", &["n2"]);
     cluster.wait_for_quorum_state("lost");
-    kill_at(&cluster, &["recover", "run", "--assume-dead=n2,n3"], "fence-n1: done");
+    kill_at(&cluster, &["recover", "run", "--assume-dead=n2,n3"], "restore-n1: done");
     cluster.home.file("gate", "");
     let (code, said) = first.ends();
     assert!(code == 75 && said.contains("must not start"), "{code}: {said}");

@@ -54,7 +54,8 @@ fn a_flag_that_was_left_in_the_service_is_found_before_any_start() {
         format!("{} --data-dir {} --force-new-cluster", cluster.program(), data_dir(&cluster, 1).display());
     let config = config_with_command(&cluster, "forced.toml", "n2", "start", &start);
     for is_running in [true, false] {
-        with(&cluster, &config, &["check", "--before-restart=n2"]).exits(4).says(&["--force-new-cluster"]);
+        let answer = with(&cluster, &config, &["check", "--before-restart=n2"]).exits(4);
+        assert!(answer.stdout.contains("its start command has --force-new-cluster"), "{}", answer.stdout);
         with(&cluster, &config, &["restart", "--members=n2", "--yes"]).exits(4).says(&["n2 must not start"]);
         if is_running {
             cluster.lab("kill", &["n2"]);
