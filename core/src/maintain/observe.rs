@@ -41,9 +41,8 @@ pub async fn compare_histories(
     hosts: &Hosts,
 ) {
     for (name, site) in sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&false)) {
-        let peers = facts.common.reachable_members().map(Member::label);
         site.start.later_histories =
-            list_later_histories(name, peers, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
+            list_later_histories(name, &facts.common, (target, hosts), Deadline::after(HOST_TIMEOUT)).await;
     }
 }
 

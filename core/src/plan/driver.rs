@@ -114,6 +114,8 @@ pub struct LiveDriver {
     /// Whether a member that the run has stopped could bring the quorum back.
     pub(super) needs_member_back: Cell<bool>,
     has_named_busy_command: Cell<bool>,
+    /// The service of the member that served until this process stopped it.
+    pub(super) last_stopped: RefCell<Option<super::ServiceSpec>>,
 }
 
 impl LiveDriver {
@@ -160,6 +162,7 @@ impl LiveDriver {
             has_lost_quorum: Cell::new(false),
             needs_member_back: Cell::new(false),
             has_named_busy_command: Cell::new(false),
+            last_stopped: RefCell::default(),
         })
     }
 

@@ -1,12 +1,12 @@
-//! ZooKeeper servers that start empty elect each other, and give the same zxids a second time. A server with the data from before
-//! joins them: it cuts its log back to theirs, or goes on with another tree.
+//! Members that start empty elect each other, and give the same zxids, terms and indexes a second time. A member with the data from
+//! before joins them: one side overwrites the other, or they go on with different data.
 
-use super::MemberDirs;
 use super::position::{CopyReader, find_first_transaction, find_transaction};
-use crate::facts::BackendKind;
+use super::{MemberDirs, Position};
+use crate::facts::{BackendKind, CommonFacts, Member, Role};
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
-use crate::target::{DeclaredMember, Target};
+use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 
@@ -19,32 +19,50 @@ pub(crate) fn begins_later(first: &TxnHeader, last: &TxnHeader) -> bool {
     first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew)
 }
 
-/// Those of `peers` whose log has begun anew since that of this stopped member ended. A log that cannot be read in time is left out.
+/// The members that answer, and whose log has begun anew since that of this stopped member ended. A log that cannot be read in time
+/// is left out. Raft entries have no time, so there it shows only while the stopped member is ahead of the leader.
 pub(crate) async fn list_later_histories(
     name: &str,
-    peers: impl Iterator<Item = String>,
+    facts: &CommonFacts,
     (target, hosts): (&Target, &Hosts),
     deadline: Deadline,
 ) -> Vec<String> {
-    let open = |member: &DeclaredMember| {
-        let spec = member.host.as_ref().filter(|_| target.backend == BackendKind::Zookeeper)?;
-        let (dir, wal_dir) = (member.data_dir.as_ref()?.join("version-2"), member.wal_dir.as_ref());
-        let at = MemberDirs { host: spec.name(), dir, wal_dir: wal_dir.map(|dir| dir.join("version-2")) };
-        Some((hosts.open(spec).ok()?, at))
+    let backend = target.backend;
+    let open = |name: &str| {
+        let member = target.members.get(name)?;
+        let spec = member.host.as_ref()?;
+        let (data, log) = (member.data_dir.as_ref()?, member.wal_dir.as_ref());
+        let (dir, wal_dir) = match backend {
+            BackendKind::Etcd => (data.join("member/wal"), log.cloned()),
+            BackendKind::Zookeeper => (data.join("version-2"), log.map(|dir| dir.join("version-2"))),
+            BackendKind::Consul => (data.join("raft"), None),
+        };
+        Some((hosts.open(spec).ok()?, MemberDirs { host: spec.name(), dir, wal_dir }))
     };
-    let read_last = async {
-        let (host, at) = open(target.members.get(name)?)?;
-        let end = CopyReader { host: host.as_ref(), backend: target.backend, at: &at }
-            .read_position()
-            .await
-            .ok()??;
-        find_transaction(host.as_ref(), &at, end).await.ok()?
+    let read_end = async |name: &str| {
+        let (host, at) = open(name)?;
+        let end = CopyReader { host: host.as_ref(), backend, at: &at }.read_position().await.ok()??;
+        Some(end).filter(|end| *end > Position::default())
     };
-    let Some(last) = deadline.run(read_last).await.flatten() else { return Vec::new() };
-    let compare = async |peer: String| {
-        let (host, at) = open(target.members.get(&peer).filter(|_| peer != name)?)?;
-        let first = deadline.run(find_first_transaction(host.as_ref(), &at)).await?.ok()??;
-        begins_later(&first, &last).then_some(peer)
+    let others = || facts.reachable_members().filter(|member| member.label() != name);
+    let compare_with_leader = async {
+        let leader = others().find(|member| member.role == Role::Leader)?.label();
+        // In this order: a leader has every entry of its term that another member has got before.
+        let is_ahead = read_end(name).await? > read_end(&leader).await?;
+        is_ahead.then(|| others().map(Member::label).collect())
     };
-    join_all(peers.map(compare)).await.into_iter().flatten().collect()
+    let compare_times = async {
+        let (host, at) = open(name)?;
+        let last = find_transaction(host.as_ref(), &at, read_end(name).await?).await.ok()??;
+        let compare = async |peer: String| {
+            let (host, at) = open(&peer)?;
+            begins_later(&find_first_transaction(host.as_ref(), &at).await.ok()??, &last).then_some(peer)
+        };
+        Some(join_all(others().map(Member::label).map(compare)).await.into_iter().flatten().collect())
+    };
+    let found = match backend {
+        BackendKind::Zookeeper => deadline.run(compare_times).await,
+        BackendKind::Etcd | BackendKind::Consul => deadline.run(compare_with_leader).await,
+    };
+    found.flatten().unwrap_or_default()
 }

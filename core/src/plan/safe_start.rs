@@ -6,7 +6,6 @@ use super::service::read_status;
 use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
 use super::{AnyOperation, StartService, journal};
-use crate::facts::{BackendKind, Member};
 use crate::host::Host;
 use crate::inventory::start::{StartPlace, read_start};
 use crate::service::{RunStatus, ServiceManager};
@@ -66,12 +65,12 @@ impl LiveDriver {
         // The rollback of a recovery puts back what ran together before.
         if data == ExpectedData::Own {
             facts.recovery = self.find_open_recovery(machine, data_dir, deadline).await;
-            if backend == BackendKind::Zookeeper {
-                // The session of this look is in the log of an ensemble that no client has used yet.
+            // A member that this process has stopped was serving with the others a moment ago.
+            if self.last_stopped.borrow().as_ref() != Some(service) && facts.has_data.known() == Some(&true) {
+                // The session of this look is in the log of a ZooKeeper ensemble that no client has used yet.
                 let cluster = self.observe_quorum().await.common;
-                let peers = cluster.reachable_members().map(Member::label);
                 facts.later_histories =
-                    list_later_histories(name, peers, (&self.target, &self.machines), deadline).await;
+                    list_later_histories(name, &cluster, (&self.target, &self.machines), deadline).await;
             }
         }
         let starter = Starter::new(name, &facts, data);

@@ -224,9 +224,8 @@ async fn compare_history(
     if let Some(start) =
         machine.start.as_mut().filter(|_| machine.activity.known() == Some(&ServerActivity::Stopped))
     {
-        let (peers, deadline) =
-            (facts.reachable_members().map(Member::label), deadline.limited_to(deadline.remaining() / 2));
-        start.later_histories = list_later_histories(name, peers, machines, deadline).await;
+        let deadline = deadline.limited_to(deadline.remaining() / 2);
+        start.later_histories = list_later_histories(name, facts, machines, deadline).await;
     }
 }
 

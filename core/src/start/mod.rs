@@ -156,7 +156,7 @@ pub fn judge_start(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<Star
     let (harmful, harmless): (Vec<_>, Vec<_>) = [
         starter.facts.recovery.as_deref().map(judge_recovery),
         judge_other_cluster(starter, scene),
-        judge_history(starter),
+        judge_history(starter, scene.backend),
         settings.and_then(|settings| judge_member_list(settings, scene)),
         judge_peers_file(starter, scene),
         starter.obstacle.map(|(service, obstacle)| judge_service(service, obstacle)),
@@ -190,15 +190,16 @@ fn judge_recovery(run: &str) -> StartProblem {
     problem(StartFault::Fenced, why, "Bring that run to its end first: `quorate recover status`.")
 }
 
-fn judge_history(starter: &Starter<'_>) -> Option<StartProblem> {
+fn judge_history(starter: &Starter<'_>, backend: BackendKind) -> Option<StartProblem> {
+    let part = if backend == BackendKind::Zookeeper { " version-2" } else { "" };
     let later = Some(&starter.facts.later_histories).filter(|later| !later.is_empty())?.join(" and ");
     let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
     (starter.data != ExpectedData::Replaced).then(|| {
         problem(
             StartFault::LosesData,
-            format!("it has the data from before {later} started empty, and would lose it to them"),
+            format!("it has the data from before {later} started empty, and one side would overwrite the other"),
             format!(
-                "It may have the only copy. To continue with its data, stop the other servers, rename their directories version-2, \
+                "It may have the only copy. To continue with its data, stop the other servers, rename their data directories{part}, \
                  start only this one, and run `quorate recover run`. To continue with theirs: `{replace}`."
             ),
         )

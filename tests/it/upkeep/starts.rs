@@ -90,27 +90,30 @@ fn a_member_whose_disk_is_gone_does_not_start_without_a_quorum() {
     clients.verify_writes();
 }
 
-#[test]
-fn zookeeper_is_not_started_beside_servers_that_have_begun_again() {
-    let cluster = Cluster::zookeeper("3.9.5", 3, &[]);
+fn old_data_is_not_started_beside_members_that_have_begun_again(system: &str, version: &str) {
+    let cluster = Cluster::of(system, version, 3, &[]);
+    let part = if system == "etcd" { "member" } else { "version-2" };
     cluster.wait_until_warm();
-    start_clients(&cluster).verify_writes();
+    let clients = start_clients(&cluster);
+    (0..50).for_each(|_| clients.wait_for_writes());
+    clients.verify_writes();
     cluster.run(&["restart", "--members=n1", "--run=false", "--yes"]).exits(75);
     cluster.lab("kill", &["n2", "n3"]);
     for member in [1, 2] {
-        std::fs::remove_dir_all(data_dir(&cluster, member).join("version-2")).expect("emptied");
+        std::fs::remove_dir_all(data_dir(&cluster, member).join(part)).expect("emptied");
     }
     cluster.lab("start", &["n2", "n3"]);
     cluster.wait_for_quorum_state("at-risk");
-    let before = crate::recover::oracle::files(&data_dir(&cluster, 0).join("version-2"));
+    let before = crate::recover::oracle::files(&data_dir(&cluster, 0).join(part));
     cluster.run(&["recover", "rollback", "--yes"]).exits(75).says(&["n1 must not start", "started empty"]);
     cluster.run(&["recover", "abandon", "--yes"]).exits(0);
     cluster.run(&["restart", "--members=n1", "--yes"]).exits(4).says(&["started empty"]);
     cluster.run(&["check", "--before-restart=n1"]).exits(4);
     let said = read_findings(&cluster, cluster.config());
     assert!(said.contains("the only copy") && !said.contains("Start "), "{said}");
-    assert!(crate::recover::oracle::files(&data_dir(&cluster, 0).join("version-2")) == before);
+    assert!(crate::recover::oracle::files(&data_dir(&cluster, 0).join(part)) == before);
 }
+cases!(old_data_is_not_started_beside_members_that_have_begun_again { etcd("etcd", "3.6.16"), zookeeper("zookeeper", "3.9.5") });
 
 #[test]
 fn an_empty_voter_of_etcd_is_not_started() {

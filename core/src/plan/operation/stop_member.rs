@@ -43,6 +43,9 @@ impl Operation for StopMember {
             .filter(|other| Some(other.label()) != own)
             .map(MemberRef::from)
             .collect();
+        driver
+            .last_stopped
+            .replace(self.member.find_serving(&before).ok().map(|_| self.stop.service.clone()));
         let was_running =
             read_status(driver, &self.stop.host, &self.stop.service, false).await? != RunStatus::Stopped;
         let mut stop = self.stop.apply(driver, consent);
