@@ -67,3 +67,25 @@ fn a_rollback_does_not_succeed_without_a_quorum() {
     cluster.wait_for_quorum_state("lost");
     cluster.run(&["recover", "rollback", "--yes"]).exits(2).says(&["rolled back", "QUORUM LOST"]);
 }
+
+/// Only root may move the leadership.
+#[test]
+fn a_restart_goes_on_when_the_leader_may_not_hand_over() {
+    let cluster = Cluster::etcd_with("3.6.16", 3, &["--server-arg=--bcrypt-cost=4"]);
+    cluster.wait_until_warm();
+    let leader = cluster.with_role("leader").remove(0);
+    block_on(async {
+        let mut client = cluster.client().await;
+        client.role_add("keys").await.expect("a role");
+        let all = etcd_client::Permission::read_write("").with_all_keys();
+        client.role_grant_permission("keys", all).await.expect("granted");
+        for (user, role) in [("root", "root"), ("operator", "keys")] {
+            client.user_add(user, "example", None).await.expect("a user");
+            client.user_grant_role(user, role).await.expect("a role");
+        }
+        client.auth_enable().await.expect("enabled");
+    });
+    let password = cluster.home.file("password", "example").display().to_string();
+    let restart = ["restart", "--members", &leader, "--yes", "--user=operator", "--password-file", &password];
+    cluster.run(&restart).exits(0).says(&["did not hand over the leadership"]);
+}

@@ -109,5 +109,7 @@ async fn read_site_files(
         }
     };
     let read = tokio::task::spawn_blocking(move || read_zookeeper_files(&data_dir, log_dir.as_deref()));
-    read.await.map_err(|error| error.to_string())?.map(Box::new).map_err(|error| error.to_string())
+    let files = read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+    // The copy is gone when a message names the directory.
+    Ok(Box::new(ZookeeperFiles { path: site.data_dir.display().to_string(), ..files }))
 }
