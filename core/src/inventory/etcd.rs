@@ -155,7 +155,7 @@ pub(super) async fn describe_server(
             service,
             ..DeclaredMember::default()
         },
-        process_path: None,
+        process_path: server.command.etcd_setting("config-file").map(PathBuf::from),
         name,
         endpoint,
         tls,

@@ -1,7 +1,7 @@
 use crate::facts::{CommonFacts, Member, OpenRun};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
-use crate::quorum::{QuorumState, assess_quorum};
+use crate::quorum::{QuorumState, assess_quorum, have_quorum};
 use crate::quote::shell_join;
 use jiff::Timestamp;
 
@@ -67,12 +67,15 @@ fn advise_to_repair_first(run: &OpenRun, facts: &CommonFacts) -> Option<String> 
             run.id
         ));
     }
-    let can_vote = |name: &&String| {
-        let disk = facts.machines.get(*name).and_then(|machine| machine.known()?.disk.known());
-        facts.voters().any(|voter| voter.label() == **name) && disk.is_none_or(|disk| disk.has_data)
+    let can_vote = |voter: &&Member| {
+        let disk = facts.machines.get(&voter.name).and_then(|machine| machine.known()?.disk.known());
+        !voter.reachable && run.stopped.contains(&voter.label()) && disk.is_none_or(|disk| disk.has_data)
     };
-    let rescue = match run.stopped.iter().filter(can_vote).cloned().collect::<Vec<_>>().join(" and ") {
-        held if held.is_empty() || assess_quorum(facts).state.is_serving() => String::new(),
+    let answering = || facts.voters().filter(|voter| voter.reachable);
+    let helps = !have_quorum(facts, answering())
+        && have_quorum(facts, answering().chain(facts.voters().filter(can_vote)));
+    let rescue = match facts.voters().filter(can_vote).map(Member::label).collect::<Vec<_>>().join(" and ") {
+        _ if !helps => String::new(),
         held => {
             format!(" If that takes long, the quorum needs {held}, which the run has stopped: {rollback}.")
         }
@@ -137,6 +140,8 @@ mod tests {
         let lost = || etcd_cluster(3).stop_member("n2").stop_member("n3").without_leader();
         let fix = read_fix(&with_run(lost(), false));
         assert!(fix.contains("without n3") && !fix.contains("recover resume"), "{fix}");
+        assert!(fix.contains("the quorum needs n2"), "{fix}");
+        assert!(!read_fix(&with_run(lost().stop_member("n1"), false)).contains("rollback"));
 
         let recovery = with_run(lost(), true);
         assert_problems(&CHECK, &recovery, &[Severity::Critical]);

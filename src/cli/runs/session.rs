@@ -156,8 +156,18 @@ impl RunSession<'_> {
         journal.append(JournalRecord::LeftBehind { left, unseen }, context.now()).map_err(journal_failure)?;
         let Some(why) = lost else { return Ok(end) };
         let check = crate::suggest::suggest_command("check", self.target, &[]);
-        Err(Failure::failed(format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}"))
-            .hint(format!("find the problem: `{check}`")))
+        let message = format!("the run is rolled back, but QUORUM LOST, clients cannot write: {why}");
+        let hint = format!("find the problem: `{check}`");
+        let has_started = |step: &crate::plan::Step| {
+            matches!(&step.undo, crate::plan::Undo::By { action, .. } if action.find_start().is_some())
+                && journal.step_progress(&step.id) == crate::plan::journal::StepProgress::Undone
+        };
+        if self.plan.steps.iter().any(has_started) {
+            return Err(Failure::failed(message).hint(hint));
+        }
+        // Scripts of 0.2.0 rely on this: a rollback that only ends a hold needs no quorum.
+        context.notify(&render::escape(&format!("warning: {message}; {hint}")));
+        Ok(end)
     }
 
     /// Writes the report of a run that has ended. Returns the lines that say what it has left on hosts.

@@ -210,7 +210,9 @@ fn the_cluster_comes_back_after_all_have_expired(system: &'static str, version: 
     site.cluster.lab("kill", &MEMBERS);
     site.run_on_all(&site.stage_certificates("expired", &authority, 2020));
     take_disks(&site.cluster, &[2]);
-    site.follow("all-certificates-expired", &[("renew", &renew)]).exits(4).says(&["n3 has no data"]);
+    site.follow("all-certificates-expired", &[("renew", &renew)])
+        .exits(4)
+        .says(&["n3 must not start: it has no data"]);
     let data = data_dir(&site.cluster, 2);
     std::fs::rename(data.with_extension("lost"), &data).expect("the disk is back");
     site.cluster.lab("start", &MEMBERS);

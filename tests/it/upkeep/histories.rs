@@ -55,7 +55,8 @@ impl People {
     /// A command of quorate that says that it has succeeded must leave a cluster that takes writes.
     fn change(&self, line: &str) {
         let is_own = line.starts_with("quorate ");
-        let ran = self.run(&if is_own { format!("{line} --yes --timeout=30s") } else { line.to_owned() });
+        let limit = if line.contains("recover run") { "" } else { " --timeout=30s" };
+        let ran = self.run(&if is_own { format!("{line} --yes{limit}") } else { line.to_owned() });
         println!("exit code {}: {}", ran.code, ran.stderr);
         assert!([0, 2, 4, 75].contains(&ran.code), "{line}: {}", ran.stderr);
         if is_own && ran.code == 0 && !line.contains("recover rollback") {

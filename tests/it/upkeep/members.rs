@@ -246,7 +246,7 @@ fn a_rollback_needs_no_quorum_while_the_list_is_unchanged() {
     with(&cluster, &config, &["member", "replace", "n3", "--yes"])
         .exits(75)
         .says(&["02-remove", "recover rollback"]);
-    cluster.run(&["recover", "rollback", "--yes"]).exits(0);
+    cluster.run(&["recover", "rollback", "--yes"]).exits(0).says(&["QUORUM LOST"]);
     cluster.lab("start", &["n2"]);
     clients.verify();
 }

@@ -60,11 +60,9 @@ fn a_loss_during_the_command_is_said_at_once() {
 #[test]
 fn a_rollback_does_not_succeed_without_a_quorum() {
     let cluster = Cluster::etcd("3.6.16", 3);
-    cluster.lab("kill", &["n3"]);
-    cluster.wait_for_quorum_state("at-risk");
-    cluster.run(&["restart", "--members=n3", "--run=false", "--yes"]).exits(75);
-    cluster.lab("kill", &["n2"]);
-    cluster.wait_for_quorum_state("lost");
+    cluster.lab("kill", &["n1", "n2", "n3"]);
+    cluster.lab("start", &["n1"]);
+    cluster.run(&["restart", "--without-quorum", "--run=false", "--yes"]).exits(75).says(&["stop-n1"]);
     cluster.run(&["recover", "rollback", "--yes"]).exits(2).says(&["rolled back", "QUORUM LOST"]);
 }
 
