@@ -27,7 +27,8 @@ pub(super) const DISCARD_STOP_TIMEOUT: Duration = Duration::from_millis(500);
 /// For servers whose data is kept.
 const KEEP_STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
-const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
+/// After TERM, etcd waits about 10 s for a client that is frozen, and Consul as long for a leader.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ActionOutcome {
