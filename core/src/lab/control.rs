@@ -27,7 +27,7 @@ pub(super) const DISCARD_STOP_TIMEOUT: Duration = Duration::from_millis(500);
 /// For servers whose data is kept.
 const KEEP_STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// After TERM, etcd waits about 10 s for a client that is frozen, and Consul as long for a leader.
+/// After TERM, etcd waits about 10 s for a client that is frozen.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, PartialEq, Eq)]

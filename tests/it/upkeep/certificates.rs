@@ -216,6 +216,14 @@ fn the_cluster_comes_back_after_all_have_expired(system: &'static str, version: 
     let data = data_dir(&site.cluster, 2);
     std::fs::rename(data.with_extension("lost"), &data).expect("the disk is back");
     site.cluster.lab("start", &MEMBERS);
+    // Consul does not act on a TERM that arrives while it starts.
+    if system == "consul" {
+        crate::cluster::wait("all servers answer", || {
+            let report = site.cluster.check(&[]).json();
+            let members = report["clusters"][0]["members"].as_array().cloned().unwrap_or_default();
+            members.iter().filter(|member| member["reachable"] == true).count() == 3
+        });
+    }
 
     site.follow("all-certificates-expired", &[("renew", &renew)]).exits(0);
     site.is_sound();
