@@ -365,6 +365,9 @@ pub struct Finding {
     pub waiver: Option<Waiver>,
 }
 
+/// Begins the summary of a finding that is unknown.
+pub const UNKNOWN_PREFIX: &str = "cannot determine: ";
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -32,7 +32,9 @@ mod versions;
 mod zookeeper_helpers;
 
 use crate::facts::{CommonFacts, Facts, FileFacts, MembershipSource, NO_LEADER_SINCE_START};
-use crate::finding::{Basis, Check, Family, Finding, Gap, Outcome, Problem, Severity, Status, Value, Waiver};
+use crate::finding::{
+    Basis, Check, Family, Finding, Gap, Outcome, Problem, Severity, Status, UNKNOWN_PREFIX, Value, Waiver,
+};
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
@@ -303,7 +305,7 @@ fn finding_from_gap(check: &'static Check, gap: Gap) -> Finding {
         status: Status::Unknown,
         severity: Some(gap.at_worst),
         basis: None,
-        summary: format!("cannot determine: {}", gap.missing),
+        summary: format!("{UNKNOWN_PREFIX}{}", gap.missing),
         member: gap.member,
         evidence: Vec::new(),
         remedy: None,

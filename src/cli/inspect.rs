@@ -5,7 +5,7 @@ mod zookeeper;
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
-use crate::facts::{BackendKind, FileFacts, FilesVerdict};
+use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason};
 use crate::failure::{Failure, FailureKind};
 use crate::inventory::data_dir::find_foreign_dir;
 use crate::offline::{
@@ -233,10 +233,10 @@ pub(super) fn print_files(
 }
 
 fn print_hints(unread_reasons: &[&str], context: &Context) {
-    if unread_reasons.iter().any(|why| why.contains("Permission denied")) {
+    if unread_reasons.iter().any(|why| Reason::FileAccessDenied.is_in(why)) {
         context.notify("hint: run it as root, or as the user that the server runs as");
     }
-    if unread_reasons.iter().any(|why| why.contains("went on writing")) {
+    if unread_reasons.iter().any(|why| Reason::KeptChanging.is_in(why)) {
         context.notify("hint: save a snapshot with `quorate snapshot save`, then inspect it");
     }
 }

@@ -5,7 +5,7 @@ use crate::checks::ClusterVerdict;
 use crate::config::Config;
 use crate::config::values::FailOn;
 use crate::failure::Failure;
-use crate::finding::{Severity, Status};
+use crate::finding::{Severity, Status, UNKNOWN_PREFIX};
 use crate::quorum::QuorumState;
 
 const NO_BACKEND: &str = "unknown";
@@ -26,7 +26,7 @@ impl ClusterReport {
             status: Status::Unknown,
             severity: Some(Severity::Critical),
             basis: None,
-            summary: format!("cannot determine: {why}"),
+            summary: format!("{UNKNOWN_PREFIX}{why}"),
             member: None,
             evidence: Box::default(),
             remedy: Some(remedy.to_owned()),

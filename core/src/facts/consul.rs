@@ -375,7 +375,7 @@ impl ConsulFacts {
 }
 
 /// How the reason begins if `ConsulFacts::keyring` is unknown because it was not safe to ask.
-pub const KEYRING_NOT_ASKED: &str = "not asked, because the query can crash";
+pub const KEYRING_NOT_ASKED: &str = super::Reason::KeyringNotAsked.words();
 
 impl GossipServer {
     /// `status` of a server that takes part in gossip.

@@ -34,7 +34,7 @@ pub struct EtcdFacts {
 }
 
 /// The reason why `EtcdFacts::hashes` is unknown without `--deep`. This is not a gap.
-pub const ASKED_ONLY_BY_DEEP: &str = "asked only by --deep";
+pub const ASKED_ONLY_BY_DEEP: &str = super::Reason::NeedsDeep.words();
 
 /// In a listener's `legacy_tls`: TLS 1.2 with a cipher broken in any version, RC4 (RFC 7465) or 3DES (CVE-2016-2183).
 pub const WEAK_CIPHER: &str = "TLS 1.2 with RC4 or 3DES";

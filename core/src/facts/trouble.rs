@@ -1,5 +1,6 @@
 //! Why an address or a member does not answer.
 
+use super::Reason;
 use serde::{Deserialize, Serialize};
 
 /// Why an address did not give what was asked. Each kind is a diagnosis with its own name.
@@ -123,10 +124,6 @@ pub struct Trouble {
     pub detail: String,
 }
 
-const DEFRAGMENTING: &str = "it answers again when its database is written (etcd_disk_defrag_inflight is 1)";
-
-const PEER_PORT_IS_SILENT: &str = "; its peer port is silent too";
-
 impl Trouble {
     /// Makes one.
     pub fn new(kind: TroubleKind, detail: impl Into<String>) -> Self {
@@ -135,20 +132,20 @@ impl Trouble {
 
     /// An etcd member that does not answer for this reason. It has no kind of its own: saved facts keep their format.
     pub fn defragmenting() -> Trouble {
-        Trouble::new(TroubleKind::NoAnswer, DEFRAGMENTING)
+        Trouble::new(TroubleKind::NoAnswer, Reason::Defragmenting.words())
     }
 
     pub fn is_defragmenting(&self) -> bool {
-        self.kind == TroubleKind::NoAnswer && self.detail == DEFRAGMENTING
+        self.kind == TroubleKind::NoAnswer && self.detail == Reason::Defragmenting.words()
     }
 
     /// Notes that the peer port of an etcd member accepts connections and answers none, like its client port.
     pub fn add_silent_peer_port(&mut self) {
-        self.detail.push_str(PEER_PORT_IS_SILENT);
+        self.detail.push_str(Reason::SilentPeerPort.words());
     }
 
     pub fn includes_peer_port(&self) -> bool {
-        self.kind == TroubleKind::NoAnswer && self.detail.contains(PEER_PORT_IS_SILENT)
+        self.kind == TroubleKind::NoAnswer && Reason::SilentPeerPort.is_in(&self.detail)
     }
 
     /// The diagnosis as users read it and scripts match it.

@@ -2,8 +2,8 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    BackendKind, CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Role, Trouble, TroubleKind,
-    ZookeeperFacts,
+    BackendKind, CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble,
+    TroubleKind, ZookeeperFacts,
 };
 
 /// A read that was given up sooner may only have been slow: this is the default election timeout of etcd.
@@ -58,7 +58,7 @@ fn has_served(member: &Member) -> bool {
 
 /// Autopilot can miss that: it sees only whether the leader hears of the server (agent/structs/errors.go, ErrLeaderNotTracked).
 fn has_lost_leader_in_gossip(member: &Member) -> bool {
-    let is_untracked = |why: &str| why.contains("Raft leader not found in server lookup mapping");
+    let is_untracked = |why: &str| Reason::UntrackedLeader.is_in(why);
     matches!(member.quorum_read.known(), Some(QuorumRead::Failed { why, .. }) if is_untracked(why))
 }
 

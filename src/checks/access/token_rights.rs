@@ -1,4 +1,4 @@
-use crate::facts::{CommonFacts, ConsulFacts};
+use crate::facts::{CommonFacts, ConsulFacts, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if denied.is_empty() && facts.answering_servers().next().is_none() {
         return Outcome::unknown("no member answered", Severity::Warning);
     }
-    if consul.token && denied.values().any(|(why, _)| why.contains("ACL not found")) {
+    if consul.token && denied.values().any(|(why, _)| Reason::UnknownToken.is_in(why)) {
         return Outcome::NotApplicable("the cluster does not know the token: see auth".into());
     }
     let mut tally = Tally::new();

@@ -1,5 +1,5 @@
-use crate::facts::parse_alarm;
 use crate::facts::{CommonFacts, EtcdDatabase, EtcdFacts, EtcdFiles, Member, Quota};
+use crate::facts::{Reason, parse_alarm};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,7 +42,7 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
             match parse_alarm(error) {
                 Some(alarm) => alarms.entry(alarm).or_default().push(member.label()),
                 // leader-agreement reports this.
-                None if error.contains("no leader") => {}
+                None if Reason::NoLeader.is_in(error) => {}
                 None => _ = other.insert(error),
             }
         }

@@ -1,5 +1,5 @@
 use crate::checks::consul_helpers::counter;
-use crate::facts::{CommonFacts, ConsulFacts, Observed};
+use crate::facts::{CommonFacts, ConsulFacts, Observed, Reason};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -32,7 +32,7 @@ pub(super) const CHECK: Check = Check {
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let roots = match &consul.roots {
         Observed::Known(roots) => roots,
-        Observed::Unknown(why) if why.contains("Connect must be enabled") => {
+        Observed::Unknown(why) if Reason::MeshDisabled.is_in(why) => {
             return Outcome::NothingToCheck("the service mesh is not enabled".into());
         }
         Observed::Unknown(why) => {

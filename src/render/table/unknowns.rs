@@ -1,7 +1,8 @@
 //! Checks that are unknown for one cause are one entry.
 
 use super::entries::{Detail, Entry, Standing, unique};
-use crate::finding::Status;
+use crate::facts::Reason;
+use crate::finding::{Status, UNKNOWN_PREFIX};
 use crate::quorum::QuorumState;
 use crate::report::{ClusterReport, FindingReport};
 use crate::value::format_count;
@@ -61,7 +62,7 @@ pub(super) fn merge_unknowns(entries: &mut Vec<Entry<'_>>) {
     let entry = &mut entries[first];
     entry.findings.extend(others.into_iter().flat_map(|other| other.findings));
     // The default of ZooKeeper, which stops other monitors too.
-    let is_refused = |finding: &&FindingReport| finding.summary.contains("is not in 4lw.commands.whitelist");
+    let is_refused = |finding: &&FindingReport| Reason::NotWhitelisted.is_in(&finding.summary);
     let why = if entry.findings.iter().any(is_refused) {
         "4lw.commands.whitelist refuses mntr or conf; see -v"
     } else {
@@ -88,7 +89,7 @@ fn describe_one_check(entry: &Entry<'_>) -> String {
 /// A summary goes from what is missing to why, and to the cure, with colons between the parts.
 fn find_common_end(entry: &Entry<'_>) -> String {
     let first = entry.findings[0].summary.as_str();
-    let first = first.strip_prefix("cannot determine: ").unwrap_or(first);
+    let first = first.strip_prefix(UNKNOWN_PREFIX).unwrap_or(first);
     let starts = std::iter::once(0).chain(first.match_indices(": ").map(|(at, _)| at + 2));
     let is_common = |end: &&str| {
         let is_first_of_check = |pair: &&[&FindingReport]| pair[0].check != pair[1].check;

@@ -3,7 +3,7 @@
 
 use super::{Consul, parse, parse_address};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
-use crate::facts::{Trouble, TroubleKind};
+use crate::facts::{Reason, Trouble, TroubleKind};
 use crate::target::{Auth, Secret};
 use crate::transport::address::Address;
 use crate::transport::diagnose::{is_over_connection_limit, over_connection_limit};
@@ -201,9 +201,10 @@ pub(crate) fn require_success(answer: HttpResponse) -> Result<HttpResponse, Trou
         400 if body.contains(GO_TLS_REQUIRED) => {
             (TroubleKind::PlaintextOnTls, "the port speaks TLS: use https://".to_owned())
         }
-        401 | 403 if body.contains("ACL not found") => {
-            (TroubleKind::Unauthenticated, "the server does not know the token: ACL not found".to_owned())
-        }
+        401 | 403 if body.contains("ACL not found") => (
+            TroubleKind::Unauthenticated,
+            format!("the server does not know the token: {}", Reason::UnknownToken),
+        ),
         401 | 403 => (TroubleKind::PermissionDenied, message),
         status if body.starts_with('<') => {
             let detail = format!("HTTP status {status} with a web page: there is a proxy in between");

@@ -9,7 +9,7 @@ use super::response::{ServerResponse, ServingState};
 use super::{Zookeeper, client_port, listeners, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
-use crate::facts::{EndpointOrigin, Observed, QuorumRead, Trouble, TroubleKind, ZookeeperMetrics};
+use crate::facts::{EndpointOrigin, Observed, QuorumRead, Reason, Trouble, TroubleKind, ZookeeperMetrics};
 use crate::listener::anonymous::probe_tls;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -196,8 +196,9 @@ fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Observed<String
 
 fn explain_not_listed(name: &str) -> String {
     format!(
-        "{name} is not in 4lw.commands.whitelist, and no page of the server answers instead: set \
-         4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page"
+        "{name} {}, and no page of the server answers instead: set \
+         4lw.commands.whitelist=srvr,mntr,conf,ruok (and stat, if a monitor sends it), or enable its AdminServer or Prometheus page",
+        Reason::NotWhitelisted
     )
 }
 

@@ -263,6 +263,9 @@ pub const UNPACKED_NOTE: &str = "unpacked";
 /// The name of the database among the unread parts.
 pub const DATABASE: &str = "the database";
 
+/// The name of the log among the unread parts.
+pub const WRITE_AHEAD_LOG: &str = "the write-ahead log";
+
 /// Data that could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct UnreadPart {

@@ -117,20 +117,14 @@ fn read_meta(source: &dyn Source, offset: u64, id: u64, remarks: &mut Damages) -
 
 /// Looks for meta 1 at every page size.
 fn find_second_meta(source: &dyn Source, remarks: &mut Damages) -> Result<MetaPage, Damage> {
-    let sizes = (10..=16).map(|bits| 1u64 << bits);
-    let mut last = Damage::new(Location::Page(1), "no meta page found");
-    for offset in sizes {
+    for offset in (10..=16).map(|bits| 1u64 << bits) {
         let mut remark = Damages::default();
-        match read_meta(source, offset, 1, &mut remark) {
-            Ok(meta) => {
-                remarks.merge(remark);
-                return Ok(meta);
-            }
-            Err(damage) if !damage.what.starts_with("no bbolt meta") => last = damage,
-            Err(_) => {}
+        if let Ok(meta) = read_meta(source, offset, 1, &mut remark) {
+            remarks.merge(remark);
+            return Ok(meta);
         }
     }
-    Err(last)
+    Err(Damage::new(Location::Page(1), "no meta page found"))
 }
 
 /// Both metas are written in turns: they are one transaction apart and of one page size.

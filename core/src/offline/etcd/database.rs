@@ -6,7 +6,7 @@ use super::layout::open_regular_file;
 use super::startable::find_startable_versions;
 use crate::facts::{
     DATABASE, EtcdAlarm, EtcdAuth, EtcdDatabase, EtcdFiles, EtcdFilesKind, EtcdPrefix, FileDamage, FileNote,
-    Landmarks, ListedMember, NoteSeverity, ResourceStorage, StoredDigest, StoredPages,
+    Landmarks, ListedMember, NoteSeverity, Reason, ResourceStorage, StoredDigest, StoredPages,
 };
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
@@ -30,7 +30,7 @@ const BUCKETS: [&str; 9] =
 /// Kubernetes resources that are counted by name; further ones are counted together.
 const MAX_RESOURCES: usize = 1000;
 
-const KEPT_CHANGING: &str = "a server went on writing to it during each of 5 attempts";
+const KEPT_CHANGING: Reason = Reason::KeptChanging;
 
 /// The digest of a snapshot, and the SHA-256 of the whole file in hex.
 pub type ComputedDigest = (SnapshotDigest, String);

@@ -6,6 +6,7 @@ use super::entry::{self, EntryDetail, describe_entry};
 use super::layout::{self, EtcdLayout, LogFile, as_segments};
 use crate::facts::{
     EntryMark, EtcdFiles, EtcdLog, EtcdLogTail, IndexSpan, LogPosition, LoggedMembershipChange, TermRun,
+    WRITE_AHEAD_LOG,
 };
 use crate::format::etcd::wal::{
     self, ConfChange, EntryOperation, LogReplay, LogScan, ReplayedEntry, WalEnding,
@@ -53,7 +54,7 @@ pub(super) fn record_log(
     let ScannedLog { files, scan } = match scanned {
         Ok(scanned) => scanned,
         Err(error) => {
-            facts.add_unread("the write-ahead log", error.to_string());
+            facts.add_unread(WRITE_AHEAD_LOG, error.to_string());
             return None;
         }
     };

@@ -8,7 +8,7 @@
 mod loss;
 mod voters;
 
-use crate::facts::{EntryMark, EtcdFiles, FilesVerdict, IndexSpan, LogEntry, LogPosition};
+use crate::facts::{EntryMark, EtcdFiles, FilesVerdict, IndexSpan, LogEntry, LogPosition, WRITE_AHEAD_LOG};
 use crate::quorum::majority_size;
 use loss::AvailableDisks;
 use schemars::JsonSchema;
@@ -282,7 +282,7 @@ fn reason_not_counted(copy: &EtcdFiles, removed: &MemberIds) -> Option<&'static 
         Some("it has no log")
     } else if copy.verdict() == FilesVerdict::Damaged {
         Some("it is damaged")
-    } else if copy.gaps.iter().any(|gap| gap.what.contains("log")) {
+    } else if copy.gaps.iter().any(|gap| gap.what == WRITE_AHEAD_LOG) {
         Some("its log could not be read")
     } else if has_only_first_members(copy) {
         Some("it never had a leader, and may have replaced a disk that was lost")

@@ -154,3 +154,18 @@ impl TrialReport {
 pub fn needs_backup_login(plan: &Plan) -> bool {
     plan.statements.iter().any(|statement| statement.says == NEEDS_BACKUP_LOGIN)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sentences_that_journals_store_keep_their_words() {
+        assert_eq!(NEEDS_BACKUP_LOGIN, "the backup has another login than the cluster");
+        assert_eq!(crate::plan::REPLACES_DATA, "the backup replaces newer data (--replace-data)");
+        assert_eq!(
+            crate::plan::journal::STARTED_AGAIN,
+            "the quorum was lost, so the member was started again"
+        );
+    }
+}

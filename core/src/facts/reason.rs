@@ -1,0 +1,93 @@
+//! The reasons on which a check or a renderer decides.
+//!
+//! Saved facts and reports hold a reason as text, and their formats are released. So each reason has fixed words: the code
+//! that observes it writes them with `Display`, and the code that decides asks `is_in`. The sentence around them is free.
+
+use std::fmt;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reason {
+    /// An etcd member does not answer while it is defragmented.
+    Defragmenting,
+    /// The peer port accepts connections and answers none, like the client port.
+    SilentPeerPort,
+    NoLeaderSinceStart,
+    NeedsDeep,
+    /// The query for Consul's gossip keys can crash this version.
+    KeyringNotAsked,
+    /// Consul does not know the token.
+    UnknownToken,
+    /// Consul's own answer.
+    MeshDisabled,
+    /// Consul's own answer.
+    UntrackedLeader,
+    /// In the errors of etcd's own status.
+    NoLeader,
+    /// ZooKeeper refuses a four-letter command.
+    NotWhitelisted,
+    /// A file has changed during every attempt to read it.
+    KeptChanging,
+    /// The C library's words for `EACCES`.
+    FileAccessDenied,
+}
+
+impl Reason {
+    pub const fn words(self) -> &'static str {
+        match self {
+            Reason::Defragmenting => {
+                "it answers again when its database is written (etcd_disk_defrag_inflight is 1)"
+            }
+            Reason::SilentPeerPort => "; its peer port is silent too",
+            Reason::NoLeaderSinceStart => "no leader since its start",
+            Reason::NeedsDeep => "asked only by --deep",
+            Reason::KeyringNotAsked => "not asked, because the query can crash",
+            Reason::UnknownToken => "ACL not found",
+            Reason::MeshDisabled => "Connect must be enabled",
+            Reason::UntrackedLeader => "Raft leader not found in server lookup mapping",
+            Reason::NoLeader => "no leader",
+            Reason::NotWhitelisted => "is not in 4lw.commands.whitelist",
+            Reason::KeptChanging => "a server went on writing to it during each of 5 attempts",
+            Reason::FileAccessDenied => "Permission denied",
+        }
+    }
+
+    pub fn is_in(self, text: &str) -> bool {
+        text.contains(self.words())
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.words())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reasons_are_found_in_what_releases_have_saved() {
+        for (reason, saved) in [
+            (
+                Reason::Defragmenting,
+                "it answers again when its database is written (etcd_disk_defrag_inflight is 1)",
+            ),
+            (Reason::SilentPeerPort, "connected, but received no answer; its peer port is silent too"),
+            (Reason::NoLeaderSinceStart, "no leader since its start"),
+            (Reason::NeedsDeep, "asked only by --deep"),
+            (Reason::KeyringNotAsked, "not asked, because the query can crash"),
+            (Reason::UnknownToken, "the server does not know the token: ACL not found"),
+            (Reason::NoLeader, "etcdserver: no leader"),
+            (Reason::NotWhitelisted, "mntr is not in 4lw.commands.whitelist, and no page"),
+        ] {
+            assert!(reason.is_in(saved), "{reason:?}");
+        }
+    }
+
+    #[test]
+    fn a_denied_file_is_known_by_the_words_of_this_system() {
+        const EACCES: i32 = 13;
+        assert!(Reason::FileAccessDenied.is_in(&std::io::Error::from_raw_os_error(EACCES).to_string()));
+    }
+}
