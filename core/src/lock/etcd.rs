@@ -10,7 +10,7 @@ use super::repeat::repeat_until_answered;
 use super::{
     LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
 };
-use crate::backend::etcd::{Etcd, await_response, list_lock_keys};
+use crate::backend::etcd::{Etcd, EtcdError, await_response, list_lock_keys};
 use crate::backend::{LOCK_EPOCH_KEY, OpenError};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
@@ -87,7 +87,7 @@ impl EtcdLocks {
         )
         .await
         {
-            Err(trouble) if !trouble.detail.contains("lease not found") => Err(trouble.into()),
+            Err(trouble) if !EtcdError::LeaseNotFound.is_cause_of(&trouble) => Err(trouble.into()),
             _ => Ok(()),
         };
         self.request(deadline, revoke).await

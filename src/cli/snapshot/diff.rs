@@ -1,6 +1,7 @@
 //! `quorate snapshot diff`: a file against another, or against a running cluster.
 
 use super::compared::{ComparedContent, ComparedDatabase, ComparedFile};
+use crate::backend::etcd::EtcdError;
 use crate::backend::snapshots::{StoreHash, StoreHashes};
 use crate::backend::{self, ObserveOptions};
 use crate::cli::backup_source::{
@@ -322,9 +323,9 @@ async fn compare_member(
 
 fn explain_missing_hash(trouble: &Trouble, file: &ComparedDatabase, member: &SnapshotCandidate) -> String {
     let revision = file.database.revision;
-    if trouble.detail.contains("has been compacted") {
+    if EtcdError::Compacted.is_cause_of(trouble) {
         format!("it has compacted revision {revision} away: it no longer has what the file has")
-    } else if trouble.detail.contains("future revision") {
+    } else if EtcdError::FutureRevision.is_cause_of(trouble) {
         format!("it is only at revision {}: the file is newer, or of another cluster", member.revision)
     } else if member.role == Role::Learner {
         format!("a learner serves no hash ({trouble})")

@@ -1,7 +1,7 @@
 //! Every change of one member, by a watch on all keys.
 
-use super::Etcd;
 use super::connect::{await_response, classify_client_error, is_login_expired};
+use super::{Etcd, EtcdError};
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use etcd_client::{Client, Error, EventType, GetOptions, WatchOptions, WatchStream};
@@ -99,7 +99,7 @@ impl WatchedMember {
         let options = GetOptions::new().with_count_only().with_serializable().with_revision(revision);
         let read = async |client: &Client| client.kv_client().get(PROBED_KEY, Some(options.clone())).await;
         match self.call(deadline, read).await {
-            Err(trouble) if trouble.detail.contains("required revision has been compacted") => {}
+            Err(trouble) if EtcdError::Compacted.is_cause_of(&trouble) => {}
             answer => return answer.map(|_| None),
         }
         let options = WatchOptions::new().with_start_revision(revision);

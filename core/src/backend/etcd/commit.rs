@@ -1,7 +1,7 @@
 //! Timed writes to a key under a lease.
 
 use super::connect::{self, await_response};
-use super::{Etcd, auth, parse, parse_address};
+use super::{Etcd, EtcdError, auth, parse, parse_address};
 use crate::backend::commit_probe::{CommitProbe, SCRATCH_TTL, ScratchKey};
 use crate::consent::Consent;
 use crate::facts::{Observed, Trouble, TroubleKind};
@@ -50,7 +50,7 @@ impl Etcd {
             return without_login().await;
         }
         match connect::connect_with_login(&address, &self.connection.credentials, deadline).await {
-            Err(trouble) if trouble.detail.contains("authentication is not enabled") => without_login().await,
+            Err(trouble) if EtcdError::AuthNotEnabled.is_cause_of(&trouble) => without_login().await,
             Err(trouble) if is_withheld(&trouble) => {
                 let client = without_login().await?;
                 match auth::probe_auth(&client, deadline).await {

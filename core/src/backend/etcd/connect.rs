@@ -1,5 +1,6 @@
 //! A gRPC client for one member. The balanced client is never used, because it hides which member answers.
 
+use super::EtcdError;
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Auth;
@@ -50,7 +51,7 @@ pub(super) async fn connect_with_login(
     }
     let first = log_in(address, credentials, credentials.login_for(address), deadline).await;
     match (first, credentials.second_login_for(address)) {
-        (Err(refusal), second @ Some(_)) if refusal.detail.contains("authentication failed") => {
+        (Err(refusal), second @ Some(_)) if EtcdError::AuthFailed.is_cause_of(&refusal) => {
             log_in(address, credentials, second, deadline).await
         }
         (first, _) => first,

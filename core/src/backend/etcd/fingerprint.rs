@@ -1,7 +1,7 @@
 //! What a restored server depends on and a watch does not carry: members, versions, users, and whether a login is required.
 
 use super::connect::{await_response, is_login_error};
-use super::{Etcd, auth, parse, parse_address};
+use super::{Etcd, EtcdError, auth, parse, parse_address};
 use crate::facts::{Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;
@@ -90,7 +90,7 @@ impl Etcd {
         // The last resort: the server logs each login that fails.
         match await_response(deadline, client.auth_client().authenticate(String::new(), String::new())).await
         {
-            Err(trouble) if trouble.detail.contains("authentication is not enabled") => Ok(false),
+            Err(trouble) if EtcdError::AuthNotEnabled.is_cause_of(&trouble) => Ok(false),
             Err(trouble) if !is_login_error(&trouble.detail) => Err(trouble),
             _ => Ok(true),
         }

@@ -3,7 +3,7 @@
 
 use super::parse::format_id;
 use super::response::MemberStatus;
-use super::{connect, query};
+use super::{EtcdError, connect, query};
 use crate::facts::{FROM_SHARED_ENDPOINT, HashComparison, MemberHash, Observed, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::credentials::is_withheld;
@@ -121,8 +121,7 @@ async fn fetch_revisions(subjects: &BTreeMap<String, HashedMember>, deadline: De
 
 /// Whether the revision was compacted away, or not reached yet, between picking it and hashing it.
 fn is_revision_unavailable(trouble: &Trouble) -> bool {
-    trouble.detail.contains("required revision has been compacted")
-        || trouble.detail.contains("required revision is a future revision")
+    EtcdError::Compacted.is_cause_of(trouble) || EtcdError::FutureRevision.is_cause_of(trouble)
 }
 
 fn to_comparison(answers: HashAnswers, asked: u64, revision: u64) -> HashComparison {

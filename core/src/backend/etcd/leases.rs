@@ -1,7 +1,7 @@
 //! Leases that hold locks.
 
 use super::connect::await_response;
-use super::{Etcd, LOCK_EPOCH_KEY};
+use super::{Etcd, EtcdError, LOCK_EPOCH_KEY};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
@@ -77,7 +77,7 @@ impl Etcd {
             let is_older = fetch_creation(&client, &lock.key, deadline).await?.is_some_and(|at| at < limit);
             if is_older && !revoked.contains(&lock.lease) {
                 match await_response(deadline, client.lease_client().revoke(lock.lease)).await {
-                    Err(trouble) if !trouble.detail.contains("lease not found") => return Err(trouble),
+                    Err(trouble) if !EtcdError::LeaseNotFound.is_cause_of(&trouble) => return Err(trouble),
                     answer => writes += u64::from(answer.is_ok()),
                 }
                 revoked.push(lock.lease);

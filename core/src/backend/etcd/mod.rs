@@ -5,6 +5,7 @@ pub mod changes;
 mod commit;
 mod connect;
 mod discover;
+mod errors;
 pub mod fingerprint;
 mod hash;
 mod heard_peers;
@@ -29,6 +30,7 @@ pub mod upkeep;
 mod window;
 
 pub use connect::{await_response, is_login_expired};
+pub use errors::EtcdError;
 pub use leases::list_lock_keys;
 
 use super::commit_probe::CommitProbe;

@@ -2,7 +2,7 @@
 
 use super::connect::{self, await_response};
 use super::response::{MemberDetails, MemberStatus};
-use super::{Etcd, auth, http_pages, parse};
+use super::{Etcd, EtcdError, auth, http_pages, parse};
 use crate::backend::ObserveOptions;
 use crate::backend::membership::ListedMembers;
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
@@ -28,7 +28,7 @@ const LOGIN_NEEDED: &str = "authentication is on: log in with --user and --passw
 const NO_LOGIN_AT_LEARNER: &str = "authentication is on, and a learner takes no login";
 
 fn is_learner_refusal(trouble: &Trouble) -> bool {
-    trouble.detail.contains("not supported for learner")
+    EtcdError::NotForLearner.is_cause_of(trouble)
 }
 
 /// One address with its client: all queries share one connection.

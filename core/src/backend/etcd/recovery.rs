@@ -1,7 +1,7 @@
 //! Calls of a recovery to single members, with and without a quorum. Ids are lower-case hex without leading zeros.
 
 use super::connect::await_response;
-use super::{Etcd, connect, parse, parse_address, snapshots};
+use super::{Etcd, EtcdError, connect, parse, parse_address, snapshots};
 use crate::backend::snapshots::SnapshotStream;
 use crate::consent::Consent;
 use crate::facts::{EtcdStatus, Trouble, TroubleKind};
@@ -162,7 +162,7 @@ impl Etcd {
         let options = CompactionOptions::new().with_physical();
         let revision = i64::try_from(revision).unwrap_or(0);
         match await_response(deadline, client.kv_client().compact(revision, Some(options))).await {
-            Err(trouble) if trouble.detail.contains("has been compacted") => Ok(()),
+            Err(trouble) if EtcdError::Compacted.is_cause_of(&trouble) => Ok(()),
             other => other.map(drop),
         }
     }

@@ -8,7 +8,7 @@ use super::server::{
     REQUEST_TIMEOUT, ServerSettings, TRIAL_KEY, TrialProgram, confirm_exit, limit_for, undecided,
 };
 use super::{Trial, TrialFiles, TrialReport};
-use crate::backend::etcd::Etcd;
+use crate::backend::etcd::{Etcd, EtcdError};
 use crate::facts::{EtcdDatabase, Quota, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::files::FileSource;
@@ -206,9 +206,8 @@ fn read_file_accounts(path: &Path) -> Result<Accounts, Box<dyn Error>> {
 /// By etcd's own words: a login that times out is `Unauthenticated` too.
 fn is_final(trouble: &Trouble) -> bool {
     trouble.kind == TroubleKind::PermissionDenied
-        || ["authentication failed", "database space exceeded"]
-            .iter()
-            .any(|words| trouble.detail.contains(words))
+        || EtcdError::AuthFailed.is_cause_of(trouble)
+        || EtcdError::NoSpace.is_cause_of(trouble)
 }
 
 /// A failure may be that of this machine.

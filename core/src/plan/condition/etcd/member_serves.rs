@@ -1,8 +1,6 @@
+use crate::backend::etcd::EtcdError;
 use crate::backend::etcd::recovery::is_unreachable;
 use crate::plan::prelude::*;
-
-/// What a learner answers to a login: rpctypes.ErrGRPCNotSupportedForLearner.
-const LEARNER_LOGIN_ERROR: &str = "rpc not supported for learner";
 
 /// The member answers, belongs to the cluster, and sees a leader.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -41,7 +39,7 @@ impl Condition for MemberServes {
             Err(trouble) if is_unreachable(&trouble) => CheckResult::No(error_text(trouble)),
             // With users enabled, no client can log in at a learner. Only one that was just added is one, and its directory says of
             // which cluster it is; whether it follows, the leader judges when it is to be promoted.
-            Err(trouble) if trouble.detail.contains(LEARNER_LOGIN_ERROR) => CheckResult::Yes,
+            Err(trouble) if EtcdError::NotForLearner.is_cause_of(&trouble) => CheckResult::Yes,
             Err(trouble) => CheckResult::Unknown(error_text(trouble)),
         })
     }

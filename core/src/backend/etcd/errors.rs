@@ -1,0 +1,30 @@
+//! The errors of etcd on which quorate decides. gRPC's codes do not tell them apart, so they are known by their words
+//! (api/v3rpc/rpctypes/error.go).
+
+use crate::facts::Trouble;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EtcdError {
+    Compacted,
+    FutureRevision,
+    NoSpace,
+    LeaseNotFound,
+    AuthNotEnabled,
+    /// A wrong user or password.
+    AuthFailed,
+    NotForLearner,
+}
+
+impl EtcdError {
+    pub fn is_cause_of(self, trouble: &Trouble) -> bool {
+        trouble.detail.contains(match self {
+            EtcdError::Compacted => "required revision has been compacted",
+            EtcdError::FutureRevision => "required revision is a future revision",
+            EtcdError::NoSpace => "database space exceeded",
+            EtcdError::LeaseNotFound => "lease not found",
+            EtcdError::AuthNotEnabled => "authentication is not enabled",
+            EtcdError::AuthFailed => "authentication failed",
+            EtcdError::NotForLearner => "not supported for learner",
+        })
+    }
+}
