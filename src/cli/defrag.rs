@@ -8,8 +8,8 @@ use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::maintain::defrag::{Defrag, DefragGuard, DefragOptions};
 use crate::maintain::observe::read_full_database;
-use crate::plan::Purpose;
 use crate::plan::driver::Timeouts;
+use crate::plan::{AnyCondition, EtcdCondition, Purpose};
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
@@ -107,16 +107,16 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
     run.show_and_run(plan, &args.how, &words)
 }
 
-fn advise(condition: &str) -> String {
+fn advise(condition: &AnyCondition) -> Option<String> {
     match condition {
-        _ if condition.contains("are free") => format!(
+        AnyCondition::FreeSpace(_) => Some(format!(
             "make room on that disk; if you know that there is enough, add --skip {}",
             DefragGuard::DiskSpace.name()
-        ),
-        _ if condition.contains("snapshot") => format!(
+        )),
+        AnyCondition::Etcd(EtcdCondition::NoOpenSnapshot(_)) => Some(format!(
             "try again when the snapshot has ended; if you know that none runs, add --skip {}",
             DefragGuard::RunningSnapshot.name()
-        ),
-        _ => "find the problem: `quorate check`".to_owned(),
+        )),
+        _ => None,
     }
 }

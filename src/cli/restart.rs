@@ -7,14 +7,13 @@ use super::{Context, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::facts::Member;
 use crate::failure::Failure;
-use crate::guards::{self, UPGRADE_GATE};
+use crate::guards::{self, RestartObstacle, UPGRADE_GATE};
 use crate::host::Hosts;
 use crate::maintain::observe::{compare_histories, find_sites, read_member_files};
 use crate::maintain::restart::{RestartOptions, choose_members, plan_restart};
 use crate::maintain::restart_containers;
 use crate::plan::Plan;
 use crate::plan::Purpose;
-use crate::plan::executor::CheckResult;
 use crate::site::Site;
 use crate::site::gather::FileReading;
 use crate::suggest::suggest_command;
@@ -127,7 +126,7 @@ pub(super) fn run(args: &RestartArgs, context: &Context) -> Result<u8, Failure> 
         question: format!("This restarts {count} of {name}, one at a time."),
         summary: format!("Restarted {count} of {name}."),
         nothing_to_do: "Nothing to do.",
-        advise: &|_| "find the problem: `quorate check`".to_owned(),
+        advise: &|_| None,
     };
     run.show_and_run(plan, &args.how, &words)
 }
@@ -166,16 +165,16 @@ fn check_gate(
     run: &UpkeepRun<'_>,
     options: &RestartOptions,
 ) -> Result<(), Failure> {
-    let (CheckResult::No(why) | CheckResult::Unknown(why)) = run.judge_restart(member, &options.skipped)?
-    else {
-        return Ok(());
+    let (why, is_skippable) = match run.find_restart_obstacle(member, &options.skipped)? {
+        None => return Ok(()),
+        Some(RestartObstacle::Skippable(why)) => (why, options.command.is_some()),
+        Some(RestartObstacle::Binding(why)) => (why, false),
     };
     let option = quote::shell_join(&[format!("--before-restart={member}")]);
     let failure = Failure::refused(format!("{member} may not restart: {why}")).hint(format!(
         "see what to do: `{}`",
         suggest_command(&format!("check {option}"), &subject.target, &[])
     ));
-    let is_skippable = options.command.is_some() && !why.contains("check before-restart");
     Err(if is_skippable {
         failure.hint("if --run corrects this, name the check with --skip")
     } else {

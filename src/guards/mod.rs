@@ -6,4 +6,6 @@ mod quorum_tests;
 mod restart;
 
 pub use member_changes::{ForbiddingFinding, find_forbidding_finding, find_stop_obstacle};
-pub use restart::{UPGRADE_GATE, find_upgrade_obstacle, judge_restart};
+pub use restart::{
+    RestartObstacle, UPGRADE_GATE, find_restart_obstacle, find_upgrade_obstacle, judge_restart,
+};

@@ -17,6 +17,14 @@ fn describe(finding: &Finding) -> String {
     format!("the check {} forbids it: {member}{}", finding.check.slug, finding.summary.trim_end_matches('.'))
 }
 
+/// Why a member may not restart.
+#[derive(Debug, PartialEq, Eq)]
+pub enum RestartObstacle {
+    /// The finding of a check that `--skip` can name.
+    Skippable(String),
+    Binding(String),
+}
+
 /// As `check --before-restart`. The quorum is judged whatever is skipped.
 pub fn judge_restart(
     facts: &Facts,
@@ -25,19 +33,30 @@ pub fn judge_restart(
     waivers: &[Waiver],
     skipped: &[String],
 ) -> CheckResult {
+    match find_restart_obstacle(facts, member, policy, waivers, skipped) {
+        Some(RestartObstacle::Skippable(why) | RestartObstacle::Binding(why)) => CheckResult::No(why),
+        None => CheckResult::Yes,
+    }
+}
+
+pub fn find_restart_obstacle(
+    facts: &Facts,
+    member: &str,
+    policy: &Policy,
+    waivers: &[Waiver],
+    skipped: &[String],
+) -> Option<RestartObstacle> {
     let Some(findings) = checks::check_restart(facts, member, policy, waivers) else {
-        return CheckResult::No(format!("there is no member {member}"));
+        return Some(RestartObstacle::Binding(format!("there is no member {member}")));
     };
     let (own, causes): (Vec<&Finding>, Vec<&Finding>) =
         findings.iter().partition(|finding| finding.check.slug == "before-restart");
     let has_causes = |finding: &Finding| finding.evidence.iter().any(|(name, _)| *name == "causes");
     let cause = causes.iter().find(|cause| !skipped.iter().any(|slug| slug == cause.check.slug));
-    let why =
-        own.into_iter().filter(|finding| forbids(finding)).find_map(|finding| match has_causes(finding) {
-            true => cause.map(|cause| describe(cause)),
-            false => Some(describe(finding)),
-        });
-    why.map_or(CheckResult::Yes, CheckResult::No)
+    own.into_iter().filter(|finding| forbids(finding)).find_map(|finding| match has_causes(finding) {
+        true => cause.map(|cause| RestartObstacle::Skippable(describe(cause))),
+        false => Some(RestartObstacle::Binding(describe(finding))),
+    })
 }
 
 /// Why the data of a member is not ready for the next version, and the remedy.

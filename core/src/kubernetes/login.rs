@@ -6,6 +6,7 @@ use super::kubeconfig::{ChosenContext, ClusterEntry, Setting, UserEntry, join_pa
 use crate::address::{Address, redact_credentials};
 use crate::dialer::start_runtime;
 use crate::facts::{Trouble, TroubleKind};
+use crate::failure::Failure;
 use crate::format::base64::{decode_folded_base64, encode_base64};
 use crate::input::{InputPurpose, read_input};
 use crate::target::{MemoryFiles, TlsFiles};
@@ -65,19 +66,30 @@ impl Surroundings<'_> {
 impl ApiServer {
     /// Runs the login program, if there is one, but does not connect. The error says what is wrong.
     pub fn open(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, String> {
+        ApiServer::open_or_advise(access, around).map_err(|failure| failure.message)
+    }
+
+    /// The same, with what to do about an error.
+    pub fn open_or_advise(access: &ApiAccess, around: Surroundings<'_>) -> Result<ApiServer, Failure> {
         let files = access.kubeconfig.clone().map_or_else(|| around.find_kubeconfigs(), |file| vec![file]);
         if !files.is_empty() {
-            let context = read_context(&files, access.context.as_deref(), around.sudo_uid)?;
-            return log_in(&context, around).map_err(|why| format!("{}: {why}", join_paths(&files)));
+            let context =
+                read_context(&files, access.context.as_deref(), around.sudo_uid).map_err(Failure::usage)?;
+            return log_in(&context, around)
+                .map_err(|why| Failure::usage(format!("{}: {why}", join_paths(&files))));
         }
         let own = around.var("KUBERNETES_SERVICE_HOST").zip(around.var("KUBERNETES_SERVICE_PORT"));
+        let missing = |why: &str| Failure::usage(why).hint("name a kubeconfig with --kubeconfig FILE");
         match (own, &access.context) {
-            (_, Some(context)) => Err(format!("there is no kubeconfig with the context `{context}`")),
-            (None, None) => Err("there is no kubeconfig, and this is not a pod".to_owned()),
+            (_, Some(context)) => {
+                Err(missing(&format!("there is no kubeconfig with the context `{context}`")))
+            }
+            (None, None) => Err(missing("there is no kubeconfig, and this is not a pod")),
             (Some((host, port)), None) => {
                 // A proxy in the variables of a pod is for its way out of the cluster.
                 let around = Surroundings { env: &BTreeMap::new(), ..around };
-                Ok(ApiServer { is_own_cluster: true, ..log_in(&describe_own_pod(host, port)?, around)? })
+                let server = describe_own_pod(host, port).and_then(|pod| log_in(&pod, around));
+                Ok(ApiServer { is_own_cluster: true, ..server.map_err(Failure::usage)? })
             }
         }
     }

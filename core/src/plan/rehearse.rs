@@ -14,6 +14,18 @@ pub struct StepRehearsal {
     pub verdict: RehearsalResult,
 }
 
+impl StepRehearsal {
+    /// The precondition that does not hold, or cannot be checked.
+    pub fn find_obstacle<'a>(&self, plan: &'a Plan) -> Option<&'a AnyCondition> {
+        let (RehearsalResult::Blocked { what, .. } | RehearsalResult::Unseen { what, .. }) = &self.verdict
+        else {
+            return None;
+        };
+        let step = plan.steps.iter().find(|step| step.id == self.step)?;
+        step.pre.iter().find(|condition| condition.condition().describe() == *what)
+    }
+}
+
 /// How a step stands before anything is done.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]

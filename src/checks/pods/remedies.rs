@@ -1,6 +1,7 @@
 //! Remedies of other checks that do not hold for members in containers.
 
 use super::empty_members;
+use crate::checks::quorum::quorum_lost::offers_recovery;
 use crate::facts::CommonFacts;
 use crate::finding::{Finding, Severity, Status};
 
@@ -34,7 +35,7 @@ pub(in crate::checks) fn fit_remedies(findings: &mut [Finding], facts: &CommonFa
         let slug = finding.check.slug;
         finding.remedy = finding.remedy.map(|remedy| match remedy {
             _ if is_outvoted && BRING_BACK.contains(&slug) => USE_OLD_VOLUMES,
-            _ if slug == "quorum-lost" && remedy.contains("`quorate recover run`") => RECOVER_CONTAINERS,
+            _ if slug == "quorum-lost" && offers_recovery(remedy) => RECOVER_CONTAINERS,
             _ => remedy,
         });
     }

@@ -8,7 +8,7 @@ mod hidden_voters_tests;
 mod leader_agreement;
 mod learner_stuck;
 mod linearizable_read;
-mod quorum_lost;
+pub(super) mod quorum_lost;
 mod quorum_margin;
 mod redundancy_zones;
 mod single_voter;

@@ -78,6 +78,13 @@ const START_LOST_VOTERS: LossRemedy = loss_remedy!(
      many are lost for good: `quorate recover run` shows the plan and asks first."
 );
 
+/// Whether this remedy of the check offers a recovery.
+pub(in crate::checks) fn offers_recovery(remedy: &str) -> bool {
+    let losses = [START_LOST_MEMBERS, START_LOST_VOTERS, consul::START_LOST_SERVERS];
+    [START_ADDED_VOTER, VOTER_CANNOT_JOIN].contains(&remedy)
+        || losses.iter().any(|loss| [loss.start, loss.log_in_first].contains(&remedy))
+}
+
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     let quorum = quorum::assess_quorum(facts);
     if quorum.state != QuorumState::Lost {

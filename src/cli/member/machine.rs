@@ -160,7 +160,7 @@ pub(super) fn change_with_machine(
         })?;
     }
     report.machine = Some(progress);
-    let rehearsed = run.rehearse(&plan, |_| "find the problem: `quorate check`".to_owned());
+    let rehearsed = run.rehearse(&plan, |_| None);
     let work = MachineWork { subject, order: &order, run: &run, plan: &plan, limits };
     let ended = rehearsed
         .and_then(|()| (!how.dry_run).then(|| work.confirm_and_run(&mut report, context)).transpose());

@@ -5,6 +5,7 @@ use crate::cli::settings::load_config;
 use crate::config::Config;
 use crate::facts::Facts;
 use crate::failure::Failure;
+use crate::guards::RestartObstacle;
 use crate::membership::MembershipChange;
 use crate::plan::executor::CheckResult;
 use crate::plan::supervisor::Supervisor;
@@ -24,6 +25,18 @@ impl Checks {
     pub(super) fn new(target: &Target, context: &Context) -> Result<Checks, Failure> {
         Ok(Checks { target: target.clone(), config: load_config(context)?, context: context.clone() })
     }
+
+    pub(super) fn find_restart_obstacle(
+        &self,
+        mut facts: Facts,
+        member: &str,
+        skipped: &[String],
+    ) -> Result<Option<RestartObstacle>, String> {
+        let survey = Survey::start([self.target.backend], self.context.host_name(), None, None, self.now());
+        survey.map_err(|error| error.to_string())?.complete(&self.target, &mut facts);
+        let policy = self.config.find_policy(&self.target.name);
+        Ok(guards::find_restart_obstacle(&facts, member, policy, &self.config.waivers, skipped))
+    }
 }
 
 impl Supervisor for Checks {
@@ -39,18 +52,12 @@ impl Supervisor for Checks {
         self.context.notify(&escape(line));
     }
 
-    fn judge_restart(&self, mut facts: Facts, member: &str, skipped: &[String]) -> CheckResult {
-        match Survey::start([self.target.backend], self.context.host_name(), None, None, self.now()) {
-            Ok(mut survey) => survey.complete(&self.target, &mut facts),
-            Err(error) => return CheckResult::Unknown(error.to_string()),
+    fn judge_restart(&self, facts: Facts, member: &str, skipped: &[String]) -> CheckResult {
+        match self.find_restart_obstacle(facts, member, skipped) {
+            Ok(None) => CheckResult::Yes,
+            Ok(Some(RestartObstacle::Skippable(why) | RestartObstacle::Binding(why))) => CheckResult::No(why),
+            Err(why) => CheckResult::Unknown(why),
         }
-        guards::judge_restart(
-            &facts,
-            member,
-            self.config.find_policy(&self.target.name),
-            &self.config.waivers,
-            skipped,
-        )
     }
 
     fn find_forbidding_finding(&self, facts: &Facts, changes: &[MembershipChange]) -> Option<String> {

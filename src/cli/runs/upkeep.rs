@@ -13,15 +13,14 @@ use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
 use crate::facts::{BackendKind, Facts};
 use crate::failure::Failure;
+use crate::guards::RestartObstacle;
 use crate::maintain::Upkeep;
 use crate::plan::driver::Timeouts;
-use crate::plan::executor::CheckResult;
 use crate::plan::journal::{Journal, JournalFile};
 use crate::plan::refusal::Refusal;
 use crate::plan::rehearse::{RehearsalResult, rehearse};
 use crate::plan::runs::RunDirs;
-use crate::plan::supervisor::Supervisor;
-use crate::plan::{Plan, Purpose, identify_cluster, new_run_id};
+use crate::plan::{AnyCondition, Plan, Purpose, identify_cluster, new_run_id};
 use crate::recover::planning::check_credentials;
 use crate::render;
 use crate::report::upkeep::UpkeepReport;
@@ -160,13 +159,14 @@ impl<'a> UpkeepRun<'a> {
     }
 
     /// What the gate of a restart says now.
-    pub(in crate::cli) fn judge_restart(
+    pub(in crate::cli) fn find_restart_obstacle(
         &self,
         member: &str,
         skipped: &[String],
-    ) -> Result<CheckResult, Failure> {
+    ) -> Result<Option<RestartObstacle>, Failure> {
         let checks = Checks::new(&self.subject.target, self.context)?;
-        Ok(checks.judge_restart(self.subject.facts.clone(), member, skipped))
+        let found = checks.find_restart_obstacle(self.subject.facts.clone(), member, skipped);
+        Ok(found.unwrap_or_else(|why| Some(RestartObstacle::Binding(why))))
     }
 
     /// With the commands of etcdctl as they work for the operator.
@@ -183,21 +183,22 @@ impl<'a> UpkeepRun<'a> {
     pub(in crate::cli) fn rehearse(
         &self,
         plan: &Plan,
-        advise: impl Fn(&str) -> String,
+        advise: impl Fn(&AnyCondition) -> Option<String>,
     ) -> Result<(), Failure> {
         let limits = Timeouts { ready: REHEARSAL_PATIENCE, ..self.limits };
         let driver = open_driver(plan, &self.subject.target, limits, self.context)?;
         for step in block_on(rehearse(plan, &driver))? {
-            let (message, what) = match step.verdict {
+            let message = match &step.verdict {
                 RehearsalResult::AlreadyTrue | RehearsalResult::Ready { .. } => continue,
                 RehearsalResult::Blocked { what, why } => {
-                    (format!("step {} requires that {what}, but {why}", step.step), what)
+                    format!("step {} requires that {what}, but {why}", step.step)
                 }
                 RehearsalResult::Unseen { what, why } => {
-                    (format!("step {}: cannot check whether {what}: {why}", step.step), what)
+                    format!("step {}: cannot check whether {what}: {why}", step.step)
                 }
             };
-            let mut hint = advise(&what);
+            let hint = step.find_obstacle(plan).and_then(&advise);
+            let mut hint = hint.unwrap_or_else(|| "find the problem: `quorate check`".to_owned());
             self.context.complete_advice(&mut hint, &self.subject.target);
             return Err(Failure::refused(message).hint(hint));
         }
@@ -308,5 +309,5 @@ pub(in crate::cli) struct UpkeepWords<'a> {
     pub(in crate::cli) summary: String,
     pub(in crate::cli) nothing_to_do: &'a str,
     /// The hint for a condition that does not hold, by its description.
-    pub(in crate::cli) advise: &'a dyn Fn(&str) -> String,
+    pub(in crate::cli) advise: &'a dyn Fn(&AnyCondition) -> Option<String>,
 }

@@ -24,10 +24,7 @@ pub(in crate::cli) fn open_api_server(access: &ApiAccess, context: &Context) -> 
         sudo_uid: context.sudo_uid(),
         has_terminal: context.stdin_terminal,
     };
-    ApiServer::open(access, around).map_err(|why| match why.starts_with("there is no kubeconfig") {
-        true => Failure::usage(why).hint("name a kubeconfig with --kubeconfig FILE"),
-        false => Failure::usage(why),
-    })
+    ApiServer::open_or_advise(access, around)
 }
 
 /// Finds clusters for one command. A login program runs once for all of them.

@@ -2,7 +2,7 @@
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
-use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed};
+use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
 use crate::recover::lost_members::ADVISE_TO_REPLACE;
@@ -109,13 +109,10 @@ impl GivenBackup {
     /// How far it goes, as a phrase.
     pub(super) fn position(&self) -> String {
         match &self.files {
-            FileFacts::Zookeeper(files) => match (&files.start, files.snapshots.first()) {
-                (Some(start), _) => format!("zxid {}", start.last_zxid),
-                (None, Some(snapshot)) => {
-                    let end = snapshot.ended_at.as_ref().or(snapshot.zxid.as_ref());
-                    format!("zxid {}", end.map_or("unknown", String::as_str))
-                }
-                (None, None) => "an unknown zxid".to_owned(),
+            FileFacts::Zookeeper(files) => match find_last_zxid(files) {
+                Some(zxid) => format!("zxid {zxid}"),
+                None if files.snapshots.is_empty() => "an unknown zxid".to_owned(),
+                None => "zxid unknown".to_owned(),
             },
             FileFacts::Consul(files) => match &files.snapshot {
                 Some(ConsulSnapshot { index: Some(index), .. }) => format!("index {index}"),
@@ -129,9 +126,10 @@ impl GivenBackup {
     pub(super) fn find_end(&self) -> Option<u64> {
         match &self.files {
             FileFacts::Consul(files) => files.snapshot.as_ref()?.index,
-            FileFacts::Zookeeper(_) | FileFacts::Etcd(_) => {
-                u64::from_str_radix(self.position().strip_prefix("zxid 0x")?, 16).ok()
+            FileFacts::Zookeeper(files) => {
+                u64::from_str_radix(find_last_zxid(files)?.strip_prefix("0x")?, 16).ok()
             }
+            FileFacts::Etcd(_) => None,
         }
     }
 
@@ -204,4 +202,12 @@ impl NewData<'_> {
             NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.backup),
         }
     }
+}
+
+fn find_last_zxid(files: &ZookeeperFiles) -> Option<&str> {
+    if let Some(start) = &files.start {
+        return Some(&start.last_zxid);
+    }
+    let snapshot = files.snapshots.first()?;
+    snapshot.ended_at.as_deref().or(snapshot.zxid.as_deref())
 }
