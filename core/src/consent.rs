@@ -1,5 +1,6 @@
 //! Consent is a value: code that changes members, services or directories takes a `&Consent`, and one place makes it.
 
+use crate::failure::Failure;
 use std::io;
 
 /// The user agreed to one change. It cannot be made without having asked.
@@ -27,6 +28,16 @@ pub enum ConsentError {
     /// The terminal cannot be read.
     #[error("cannot read the confirmation: {0}")]
     Unreadable(#[from] io::Error),
+}
+
+impl From<ConsentError> for Failure {
+    fn from(denied: ConsentError) -> Self {
+        let failure = Failure::refused(denied.to_string());
+        match denied {
+            ConsentError::NoTerminal => failure.hint("check with --dry-run first, then pass --yes"),
+            ConsentError::NotConfirmed | ConsentError::Unreadable(_) => failure,
+        }
+    }
 }
 
 impl Consent {

@@ -40,7 +40,6 @@ pub mod platform;
 pub mod snapshot;
 pub mod lab;
 pub mod probe;
-pub mod hints;
 pub mod repository;
 pub mod plan;
 pub mod site;

@@ -21,6 +21,7 @@ pub(crate) use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
 
 use crate::facts::{BackendKind, Facts, Member, Role};
+use crate::failure::Failure;
 use crate::target::Target;
 use crate::transport::tls::TlsFileError;
 use async_trait::async_trait;
@@ -125,4 +126,13 @@ pub enum OpenError {
         /// The error, and what to write instead.
         reason: String,
     },
+}
+
+impl From<OpenError> for Failure {
+    fn from(error: OpenError) -> Self {
+        match error {
+            OpenError::Tls(error) => error.into(),
+            other => Failure::usage(other.to_string()),
+        }
+    }
 }

@@ -27,6 +27,8 @@ pub use sandbox::{Sandbox, run_sandbox_stage};
 pub use up::{StartProgress, TlsRequest, UpRequest, start_lab};
 
 use crate::facts::BackendKind;
+use crate::failure::{Failure, FailureKind};
+use crate::quote;
 use crate::stored::NewerFormat;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -106,6 +108,82 @@ pub enum LabError {
         #[source]
         source: io::Error,
     },
+}
+
+impl From<LabError> for Failure {
+    fn from(error: LabError) -> Self {
+        let kind = match &error {
+            LabError::Exists { .. }
+            | LabError::NotEmpty(_)
+            | LabError::NotALab(_)
+            | LabError::Newer { .. }
+            | LabError::NotRoot { .. }
+            | LabError::NotIsolated(_)
+            | LabError::Busy(_) => FailureKind::Refused,
+            LabError::Name(_)
+            | LabError::NoSuchLab { .. }
+            | LabError::WhichLab { .. }
+            | LabError::NoSuchMember { .. }
+            | LabError::Groups { .. }
+            | LabError::PortRange(_)
+            | LabError::Signal(_) => FailureKind::Usage,
+            LabError::Server(_)
+            | LabError::Homeless
+            | LabError::NoFreePorts { .. }
+            | LabError::Network { .. }
+            | LabError::NotReady { .. }
+            | LabError::Unstoppable { .. }
+            | LabError::Interrupted
+            | LabError::Certificates(_)
+            | LabError::Io { .. } => FailureKind::Failed,
+        };
+        let hint = lab_hint(&error);
+        let failure = Failure { kind, message: error.to_string(), hints: Vec::new() };
+        hint.into_iter().fold(failure, Failure::hint)
+    }
+}
+
+fn lab_hint(error: &LabError) -> Option<String> {
+    let known = |what: &str, known: &[String]| {
+        Some(if known.is_empty() {
+            "make one with `quorate lab up etcd`".to_owned()
+        } else {
+            format!("known {what}: {}", known.join(", "))
+        })
+    };
+    match error {
+        LabError::Server(error) => Some(error.hint()),
+        LabError::Exists { name, .. } => {
+            let down = quote::command_line("quorate lab down", &[name]);
+            Some(format!("take it down with `{down}`, or give another --name"))
+        }
+        LabError::Homeless => Some("set HOME, or XDG_STATE_HOME to an absolute path".into()),
+        LabError::NotEmpty(_) => Some("give --dir an empty directory, or one that does not exist; `quorate lab down --dir` removes a kept lab".into()),
+        LabError::Newer { .. } => Some("use the newer quorate for this lab, also to take it down".into()),
+        LabError::NotALab(_) => Some("remove it yourself if it is of no use".into()),
+        LabError::NoSuchLab { known: labs, .. } | LabError::WhichLab { known: labs } => known("labs", labs),
+        LabError::NoSuchMember { known: members, .. } => known("members", members),
+        LabError::Groups { .. } => Some("write groups such as 'n1,n2|n3', in quotes".into()),
+        LabError::Signal(_) => Some("write a number such as 9, or a name such as TERM".into()),
+        LabError::NotRoot { .. } => Some("run as root, or leave out --isolated".into()),
+        LabError::NotIsolated(_) => {
+            Some("make one with `quorate lab up etcd --isolated` (needs root)".into())
+        }
+        LabError::Busy(_) => Some("try again when it is done, or see `quorate lab status`".into()),
+        LabError::NotReady { .. } => {
+            Some("see the log above; --timeout gives a slow machine more time".into())
+        }
+        LabError::NoFreePorts { .. } => {
+            Some("remove labs (`quorate lab status`, `quorate lab down`), or give more ports in QUORATE_LAB_PORTS".into())
+        }
+        LabError::Name(_)
+        | LabError::PortRange(_)
+        | LabError::Network { .. }
+        | LabError::Unstoppable { .. }
+        | LabError::Interrupted
+        | LabError::Certificates(_)
+        | LabError::Io { .. } => None,
+    }
 }
 
 fn io_error<'a>(what: &'a str, path: &'a Path) -> impl FnOnce(io::Error) -> LabError + 'a {

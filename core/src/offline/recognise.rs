@@ -1,6 +1,7 @@
 //! Recognises the files at a path by their content.
 
 use crate::facts::{BackendKind, ConsulLogStore};
+use crate::failure::{Failure, FailureKind};
 use crate::files::FileSource;
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::consul::{WAL_META_FILE, is_segment_name};
@@ -38,6 +39,33 @@ pub enum Unrecognised {
         /// What to give instead, if that is known.
         instead: Option<String>,
     },
+}
+
+impl From<Unrecognised> for Failure {
+    fn from(error: Unrecognised) -> Self {
+        match &error {
+            Unrecognised::Absent(_) => Failure::usage(error.to_string()),
+            Unrecognised::Unreadable { error: cause, .. } => {
+                let failure =
+                    Failure { kind: FailureKind::Undecided, message: error.to_string(), hints: Vec::new() };
+                match cause.kind() {
+                    io::ErrorKind::PermissionDenied => {
+                        failure.hint("run it as root, or as the user that the server runs as")
+                    }
+                    _ => failure,
+                }
+            }
+            Unrecognised::Other { instead, .. } => {
+                let failure = Failure::usage(error.to_string());
+                match instead {
+                    Some(instead) => failure.hint(format!("give {instead}")),
+                    None => failure.hint(
+                        "give a data directory, a directory of etcd's log files, a snapshot, or a database file",
+                    ),
+                }
+            }
+        }
+    }
 }
 
 /// The system that wrote the files at a path, by their names and first bytes; `None` for etcd, or if it is unknown.

@@ -5,6 +5,7 @@
 //! not the growth of the file.
 
 use super::samples::{Bucket, Latency, Samples};
+use crate::failure::Failure;
 use crate::policy::{Limit, Threshold};
 use crate::transport::Deadline;
 use crate::value::format_rfc3339;
@@ -146,6 +147,19 @@ pub enum DiskError {
         samples: u64,
         source: io::Error,
     },
+}
+
+impl From<DiskError> for Failure {
+    fn from(error: DiskError) -> Self {
+        match &error {
+            DiskError::Directory { .. } => {
+                Failure::usage(error.to_string()).hint("give a writable directory on the disk to measure")
+            }
+            DiskError::NoSpace { .. } => Failure::failed(error.to_string())
+                .hint("free some disk space, or use a smaller --size (1MiB gives 455 samples)"),
+            DiskError::Call { .. } => Failure::failed(error.to_string()),
+        }
+    }
 }
 
 /// Writes and syncs until the plan is done, `stop` says so or the time is up. At least one sample is taken. `progress`

@@ -1,6 +1,7 @@
 //! Why nothing was saved.
 
 use crate::facts::{FileDamage, Trouble};
+use crate::failure::{Failure, FailureKind};
 use crate::host::HostError;
 use crate::stored::NewerFormat;
 use std::io;
@@ -69,6 +70,34 @@ pub enum SaveError {
         path: PathBuf,
         error: io::Error,
     },
+}
+
+impl From<SaveError> for Failure {
+    fn from(error: SaveError) -> Self {
+        let failure = Failure::failed(error.to_string());
+        match error {
+            SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
+                .hint("give another name, or pass --force to rename the existing file"),
+            SaveError::NewerManifest(..) => {
+                Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
+            }
+            SaveError::Link(_) => Failure { kind: FailureKind::Refused, ..failure }
+                .hint("give the path that the link points to"),
+            SaveError::Strange(_) => Failure { kind: FailureKind::Usage, ..failure },
+            SaveError::NoSpace { .. } => failure.hint("free some space, or give a directory on another disk"),
+            SaveError::Cut { .. }
+            | SaveError::Digest(_)
+            | SaveError::Incomplete(_)
+            | SaveError::TooLong { .. }
+            | SaveError::TooSlow { .. } => {
+                failure.hint("nothing was saved; try again, or another member with --from")
+            }
+            SaveError::Damaged(_) => failure
+                .hint("nothing was saved; save from another member with --from, and check this one's disk")
+                .hint("to keep what it has as evidence, stop it and copy DATA-DIR/member"),
+            SaveError::Trouble(_) | SaveError::Host(_) | SaveError::File { .. } => failure,
+        }
+    }
 }
 
 pub(super) fn file_error(what: &'static str, path: &Path, error: io::Error) -> SaveError {

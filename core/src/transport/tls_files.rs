@@ -2,6 +2,7 @@
 
 use super::certificate_file::{Contents, DecodeError, Decoder};
 use super::tls::crypto_provider;
+use crate::failure::Failure;
 use crate::format::java::key_store::StoreError;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::list_settings;
@@ -44,6 +45,34 @@ pub enum TlsFileError {
     HalfAPair { given: &'static str, missing: &'static str },
     #[error("the client key {} does not belong to the certificate {}", key.display(), cert.display())]
     Mismatch { key: PathBuf, cert: PathBuf },
+}
+
+impl From<TlsFileError> for Failure {
+    fn from(error: TlsFileError) -> Self {
+        let hint = match &error {
+            TlsFileError::Unreadable { .. } => {
+                "check the path (in the config file it is relative to that file) and its permissions"
+            }
+            TlsFileError::WrongContent { .. } => {
+                "give a file in PEM, DER or base64 form, or a PKCS#12 or JKS store"
+            }
+            TlsFileError::Password { what: CA_FILE, .. } => {
+                "give its password with --truststore-password-file FILE (or tls.truststore_password_file)"
+            }
+            TlsFileError::Password { .. } => {
+                "give its password with --keystore-password-file FILE (or tls.keystore_password_file)"
+            }
+            TlsFileError::Encrypted { .. } => {
+                "give its passphrase with --keystore-password-file FILE. If that does not open it, decrypt it with \
+                 `openssl pkey -in KEY -out PLAINKEY` and give PLAINKEY"
+            }
+            TlsFileError::HalfAPair { .. } => {
+                "give both --cert and --key (or tls.cert and tls.key), or one file with both as --cert"
+            }
+            TlsFileError::Mismatch { .. } => "give the key that the certificate was made with",
+        };
+        Failure::usage(error.to_string()).hint(hint)
+    }
 }
 
 pub(crate) fn read_tls_file(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {

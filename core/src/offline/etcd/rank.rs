@@ -9,6 +9,7 @@ mod loss;
 mod voters;
 
 use crate::facts::{EntryMark, EtcdFiles, FilesVerdict, IndexSpan, LogEntry, LogPosition, WRITE_AHEAD_LOG};
+use crate::failure::Failure;
 use crate::quorum::majority_size;
 use loss::AvailableDisks;
 use schemars::JsonSchema;
@@ -132,6 +133,19 @@ pub enum RankError {
          identity"
     )]
     Contradiction { first: String, second: String, index: u64 },
+}
+
+impl From<RankError> for Failure {
+    fn from(error: RankError) -> Self {
+        match &error {
+            RankError::Nothing | RankError::DifferentClusters(_) => {
+                Failure::usage(error.to_string()).hint("give copies of one cluster only")
+            }
+            RankError::Contradiction { .. } => Failure::failed(error.to_string()).hint(
+                "two clusters were made with one token and the same members; find out which one clients used",
+            ),
+        }
+    }
 }
 
 fn format_clusters(copies: &[(String, String)]) -> String {

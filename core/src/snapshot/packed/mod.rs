@@ -8,6 +8,7 @@ pub(super) mod walk;
 
 use super::ClearTextDir;
 use crate::facts::{EtcdFiles, FileFacts, ZookeeperCompression};
+use crate::failure::{Failure, FailureKind};
 use crate::format::signature::{Packing, Signature};
 use crate::format::zookeeper::FileName;
 use crate::offline::{
@@ -39,6 +40,23 @@ pub enum OpenError {
     Refused { path: PathBuf, why: String },
     #[error("cannot unpack {path} in {dir}: {error}", path = .path.display(), dir = .dir.display())]
     Scratch { path: PathBuf, dir: PathBuf, error: io::Error },
+}
+
+impl From<OpenError> for Failure {
+    fn from(error: OpenError) -> Self {
+        let message = error.to_string();
+        match error {
+            OpenError::Unrecognised(error) => error.into(),
+            OpenError::Damaged { .. } => Failure::failed(message).hint("use another copy of it"),
+            OpenError::Refused { .. } => {
+                Failure::usage(message).hint("if you trust it, unpack it yourself, and give the backup in it")
+            }
+            OpenError::Scratch { .. } => Failure { kind: FailureKind::Undecided, message, hints: Vec::new() }
+                .hint(
+                    "set TMPDIR to a directory that you can write and that has room for the unpacked backup",
+                ),
+        }
+    }
 }
 
 /// A path that a user gave as a backup, ready for the readers of `offline`.
