@@ -82,3 +82,11 @@ impl Policy {
         self.overrides.get(threshold.key).map_or_else(|| threshold.source.to_owned(), |o| o.origin.clone())
     }
 }
+
+/// The limit of `probe disk` and of the check `wal-fsync`. It is measured as in "Using Fio to Tell Whether Your Storage
+/// is Fast Enough for Etcd", to which <https://etcd.io/docs/v3.6/op-guide/hardware/#disks> points.
+pub const FSYNC_P99_WARN: Threshold = Threshold {
+    key: "fsync_p99_warn",
+    default: Limit::Millis(10.0),
+    source: "etcd FAQ: the 99th percentile of wal_fsync_duration_seconds should be under 10 ms",
+};

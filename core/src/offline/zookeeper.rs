@@ -4,27 +4,27 @@
 mod fuzzy;
 mod logs;
 mod layout;
-mod member_lines;
 mod list_transactions;
 mod replay;
 mod snapshots;
 mod start_conditions;
 mod start_files;
-mod start_settings;
 
 use super::recognise::{Unrecognised, unexpected_content, unreadable_path};
 use crate::facts::{FilesVerdict, StoredDamage, ZookeeperFiles, ZookeeperFilesKind, ZookeeperStartFiles};
 use crate::format::source::{Damage, Damages};
 use crate::format::zookeeper::{FileName, Zxid};
+pub use crate::start::zookeeper::StartRefusal;
+pub use crate::start::zookeeper::settings::{
+    find_old_election, find_several_addresses, find_start_refusals, is_observer,
+};
 pub(crate) use fuzzy::find_replay_risks;
 use layout::ZookeeperLayout;
 pub use list_transactions::{
     LogEnding, ZookeeperLogLine, ZookeeperOperation, describe_record, is_on_prefix, play_back_logs,
 };
-pub use start_conditions::StartRefusal;
 use start_files::ServerConfig;
 pub(crate) use start_files::{read_config_text, read_start_files};
-pub use start_settings::{find_old_election, find_several_addresses, find_start_refusals, is_observer};
 use std::path::Path;
 
 /// Reads what lies at `path`: a `dataDir`, its `version-2`, one snapshot or one log, or the directories that a `zoo.cfg`

@@ -6,7 +6,7 @@
 
 use super::samples::{Bucket, Latency, Samples};
 use crate::failure::Failure;
-use crate::policy::{Limit, Threshold};
+pub use crate::policy::FSYNC_P99_WARN;
 use crate::transport::Deadline;
 use crate::value::format_rfc3339;
 use rustix::fs::{FallocateFlags, fallocate, statfs};
@@ -18,14 +18,6 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tempfile::NamedTempFile;
-
-/// The limit of this measurement and of the check `wal-fsync`. It is measured as in "Using Fio to Tell Whether Your Storage
-/// is Fast Enough for Etcd", to which <https://etcd.io/docs/v3.6/op-guide/hardware/#disks> points.
-pub const FSYNC_P99_WARN: Threshold = Threshold {
-    key: "fsync_p99_warn",
-    default: Limit::Millis(10.0),
-    source: "etcd FAQ: the 99th percentile of wal_fsync_duration_seconds should be under 10 ms",
-};
 
 /// What to write.
 #[derive(Debug, Clone)]

@@ -4,6 +4,7 @@
 #[cfg(test)]
 mod tests;
 mod trust;
+pub mod zookeeper;
 
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 

@@ -2,10 +2,10 @@ use crate::checks::versions::release::Release;
 use crate::checks::zookeeper_helpers::{each_server, shared_unknown_reason};
 use crate::facts::{CommonFacts, ZookeeperFacts, ZookeeperMember, ZookeeperStartFiles};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Rule, Severity, Tally};
-use crate::offline::zookeeper::{
+use crate::policy::Policy;
+use crate::start::zookeeper::settings::{
     find_old_election, find_several_addresses, find_start_refusals, is_observer,
 };
-use crate::policy::Policy;
 use std::collections::BTreeMap;
 
 pub(super) const CHECK: Check = Check {

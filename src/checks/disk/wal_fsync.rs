@@ -4,8 +4,7 @@ mod zookeeper;
 use super::percentile::{self, LatencyLimits};
 use crate::facts::{CommonFacts, EtcdFacts};
 use crate::finding::{Check, Family, Outcome, Rule};
-use crate::policy::{Limit, Policy, Threshold};
-use crate::probe::disk::FSYNC_P99_WARN;
+use crate::policy::{FSYNC_P99_WARN, Limit, Policy, Threshold};
 
 pub(super) use consul::SLOW_LOG_DISK;
 

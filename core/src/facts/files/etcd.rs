@@ -266,6 +266,9 @@ pub const DATABASE: &str = "the database";
 /// The name of the log among the unread parts.
 pub const WRITE_AHEAD_LOG: &str = "the write-ahead log";
 
+/// The location of damage that is not in a single file.
+pub const PARTS_TOGETHER: &str = "comparison of the parts";
+
 /// Data that could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct UnreadPart {
@@ -298,6 +301,16 @@ impl EtcdFiles {
     /// Whether there is a database that was read completely.
     pub fn has_readable_database(&self) -> bool {
         self.database.is_some() && !self.gaps.iter().any(|gap| gap.what == DATABASE)
+    }
+
+    /// The newer snapshots, if they are the only damage and the log contains every entry that is missing in the database:
+    /// a server starts without these snapshots.
+    pub fn restartable_without_snapshots(&self) -> Option<&SnapshotAhead> {
+        let ahead = self.snapshot_ahead.as_ref()?;
+        let only = self.damage.len() == 1
+            && self.damage_more == 0
+            && self.damage.iter().all(|one| one.place == PARTS_TOGETHER);
+        (only && ahead.base.is_some() && ahead.missing.is_none()).then_some(ahead)
     }
 
     /// A member's name, else its id.

@@ -1,7 +1,8 @@
 //! Contradictions between the parts of a data directory, as sentences: a note, or damage if no server could have caused it.
 
-use super::snapshot_ahead::PARTS_TOGETHER;
-use crate::facts::{DATABASE, EtcdFiles, FileNote, MembershipDrift, MembershipDriftKind, NoteSeverity};
+use crate::facts::{
+    DATABASE, EtcdFiles, FileNote, MembershipDrift, MembershipDriftKind, NoteSeverity, PARTS_TOGETHER,
+};
 use crate::format::etcd::wal::LogScan;
 use crate::format::etcd::{Discrepancy, SnapFile, SystemRecords, find_discrepancies};
 use crate::value::format_count;

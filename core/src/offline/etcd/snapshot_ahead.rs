@@ -2,7 +2,7 @@
 //! The server refuses to start ("failed to find database snapshot file"), but the log can still contain every entry that
 //! is missing in the database.
 
-use crate::facts::{EtcdFiles, EtcdFilesKind, IndexSpan, SnapshotAhead};
+use crate::facts::{EtcdFiles, EtcdFilesKind, IndexSpan, PARTS_TOGETHER, SnapshotAhead};
 use crate::format::etcd::SystemRecords;
 use crate::format::etcd::wal::{LogScan, SnapshotRecord};
 
@@ -59,22 +59,7 @@ pub(super) fn find_newer_snapshots(
     facts.snapshot_ahead = Some(SnapshotAhead { applied, snapshot, files, base, missing });
 }
 
-/// The location of damage that is not in a single file.
-pub(super) const PARTS_TOGETHER: &str = "comparison of the parts";
-
 fn stored_minor(records: &SystemRecords) -> Option<u32> {
     let versions = [&records.cluster_version, &records.meta.storage_version];
     versions.into_iter().flatten().filter_map(|version| version.split('.').nth(1)?.parse().ok()).max()
-}
-
-impl EtcdFiles {
-    /// The newer snapshots, if they are the only damage and the log contains every entry that is missing in the database:
-    /// a server starts without these snapshots.
-    pub fn restartable_without_snapshots(&self) -> Option<&SnapshotAhead> {
-        let ahead = self.snapshot_ahead.as_ref()?;
-        let only = self.damage.len() == 1
-            && self.damage_more == 0
-            && self.damage.iter().all(|one| one.place == PARTS_TOGETHER);
-        (only && ahead.base.is_some() && ahead.missing.is_none()).then_some(ahead)
-    }
 }

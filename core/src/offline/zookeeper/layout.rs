@@ -1,11 +1,12 @@
 //! Finds the files of a server, and reads the small ones.
 
 use super::parse_file_name;
-use super::start_conditions::{EpochFiles, NumberFile, StartRefusal};
+use super::start_conditions::EpochFiles;
 use crate::facts::ZookeeperFilesKind;
 use crate::format::signature::Signature;
 use crate::format::zookeeper::{FileName, Zxid};
 use crate::offline::recognise::{Unrecognised, read_signature, unexpected_content, unreadable_path};
+use crate::start::zookeeper::{NumberFile, StartRefusal};
 use crate::trust;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;

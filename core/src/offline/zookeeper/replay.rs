@@ -3,13 +3,12 @@
 use super::layout::ZookeeperLayout;
 use super::logs::{self, ReadLog};
 use super::snapshots::LoadedSnapshot;
-use super::start_conditions::StartRefusal;
-use super::start_settings;
 use super::{FileReader, file_name, format_zxid};
 use crate::facts::{ZookeeperLogFile, ZookeeperLogGap, ZookeeperReplay};
 use crate::format::landmarks::LandmarkSampler;
 use crate::format::zookeeper::{LogRecord, TxnKind, TxnOperation, Zxid, can_follow, sample_transaction};
 use crate::offline::recognise::{Unrecognised, unreadable_path};
+use crate::start::zookeeper::{StartRefusal, settings as start_settings};
 use std::io;
 use std::path::{Path, PathBuf};
 

@@ -2,53 +2,7 @@
 //! and checkSnapDir, QuorumPeer.loadDataBase.
 
 use crate::facts::ZookeeperEpochFiles;
-
-/// A reason why a server does not start.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StartRefusal {
-    /// The file or the directory.
-    pub at: String,
-    pub what: String,
-}
-
-impl StartRefusal {
-    pub(super) fn new(at: impl Into<String>, what: impl Into<String>) -> StartRefusal {
-        StartRefusal { at: at.into(), what: what.into() }
-    }
-}
-
-/// Content of a file that must contain a number.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) enum NumberFile {
-    #[default]
-    Missing,
-    Number(i64),
-    /// The first line.
-    Invalid(String),
-}
-
-impl NumberFile {
-    /// Reads the first line as Java's `Long.parseLong` does: spaces around the number are not allowed.
-    pub(super) fn parse(text: &str) -> NumberFile {
-        let line = text.split(['\n', '\r']).next().unwrap_or_default();
-        line.parse().map_or_else(|_| NumberFile::Invalid(line.to_owned()), NumberFile::Number)
-    }
-
-    fn number(&self) -> Option<i64> {
-        match self {
-            NumberFile::Number(number) => Some(*number),
-            NumberFile::Missing | NumberFile::Invalid(_) => None,
-        }
-    }
-
-    pub(super) fn check(&self, name: &str) -> Option<StartRefusal> {
-        match self {
-            NumberFile::Missing | NumberFile::Number(_) => None,
-            NumberFile::Invalid(line) if line.is_empty() => Some(StartRefusal::new(name, "it is empty")),
-            NumberFile::Invalid(line) => Some(StartRefusal::new(name, format!("{line:?} is not a number"))),
-        }
-    }
-}
+use crate::start::zookeeper::{NumberFile, StartRefusal};
 
 /// The epochs of a member of an ensemble. A standalone server does not read them.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -63,7 +63,7 @@ pub(crate) fn read_config_text(path: &Path) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::offline::zookeeper::member_lines::find_line_fault;
+    use crate::start::zookeeper::member_lines::find_line_fault;
 
     #[test]
     fn a_space_after_the_last_port_is_a_fault() {

@@ -4,7 +4,7 @@
 use std::net::IpAddr;
 
 /// Why a server does not start with this line in its member list; `None` if it accepts it.
-pub(super) fn find_line_fault(key: &str, line: &str) -> Option<String> {
+pub fn find_line_fault(key: &str, line: &str) -> Option<String> {
     if key.strip_prefix("server.")?.parse::<i64>().is_err() {
         return Some(format!("{key}: the id is not a number"));
     }

@@ -2,7 +2,7 @@
 //! parseDynamicConfig and checkValidity, QuorumPeer.start.
 
 use super::member_lines::{ClientAddress, find_line_fault, has_several_addresses};
-use super::start_conditions::{NumberFile, StartRefusal};
+use super::{NumberFile, StartRefusal};
 use crate::facts::ZookeeperStartFiles;
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ pub fn find_several_addresses(files: &ZookeeperStartFiles) -> Option<String> {
 }
 
 /// Reasons why only some servers start: it depends on the version, or on an option of the JVM that these files do not show.
-pub(super) fn find_version_refusals(files: &ZookeeperStartFiles) -> Vec<String> {
+pub fn find_version_refusals(files: &ZookeeperStartFiles) -> Vec<String> {
     let election = find_old_election(files)
         .map(|value| format!("zoo.cfg: electionAlg={value}: servers from 3.6 on do not start"));
     let addresses = find_several_addresses(files).map(|server| {
@@ -80,12 +80,12 @@ pub(super) fn find_version_refusals(files: &ZookeeperStartFiles) -> Vec<String> 
 }
 
 /// Whether a server starts as a member of an ensemble: otherwise it needs no `myid` and reads no epochs.
-pub(super) fn is_ensemble(files: &ZookeeperStartFiles) -> bool {
+pub fn is_ensemble(files: &ZookeeperStartFiles) -> bool {
     StartSettings { files }.is_ensemble()
 }
 
 /// Whether a server starts with its logs alone, without a snapshot.
-pub(super) fn trusts_logs_alone(files: &ZookeeperStartFiles) -> bool {
+pub fn trusts_logs_alone(files: &ZookeeperStartFiles) -> bool {
     StartSettings { files }.is_set_to("snapshot.trust.empty", "true")
 }
 
@@ -276,7 +276,12 @@ pub fn is_observer(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::zookeeper::settings::parse_settings;
+
+    fn parse_settings(text: &str) -> BTreeMap<String, String> {
+        let pairs =
+            text.lines().filter(|line| !line.is_empty()).map(|line| line.split_once('=').expect("KEY=VALUE"));
+        pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+    }
 
     const LIMITS: &str = "dataDir=/d\ninitLimit=5\nsyncLimit=2\n";
     const THREE: &str = "server.1=a:1:2;3\nserver.2=b:1:2\nserver.3=c:1:2\n";
