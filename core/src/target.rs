@@ -5,6 +5,7 @@ use crate::deadline::Deadline;
 use crate::dialer::Dialer;
 use crate::facts::{BackendKind, ListedMember, MemberMachine, Workload};
 use crate::host::{CommandOutput, HostSpec};
+use crate::offline::origin::Declaration;
 use crate::service::{LogTail, ServiceManager};
 use async_trait::async_trait;
 use std::collections::BTreeMap;
@@ -136,6 +137,18 @@ impl Target {
 
     pub fn describe_workload(&self) -> Option<Workload> {
         Some(self.containers.as_ref()?.platform.describe())
+    }
+}
+
+impl<'a> From<&'a Target> for Declaration<'a> {
+    fn from(target: &'a Target) -> Self {
+        let members = target.members.values().filter_map(|member| member.endpoint.as_ref());
+        Declaration {
+            backend: target.backend,
+            name: &target.name,
+            endpoints: target.endpoints.iter().chain(members).collect(),
+            place: target.describe_workload().map(|workload| workload.place),
+        }
     }
 }
 

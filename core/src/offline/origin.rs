@@ -6,7 +6,6 @@
 use super::manifest::SnapshotManifest;
 use crate::address::Address;
 use crate::facts::{BackendKind, EndpointOrigin, Facts, FileFacts};
-use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -52,6 +51,15 @@ pub enum OriginMatch {
     Unknown(String),
 }
 
+/// What the user has declared about a cluster.
+pub struct Declaration<'a> {
+    pub backend: BackendKind,
+    pub name: &'a str,
+    pub endpoints: Vec<&'a String>,
+    /// Where its containers run, if it has any.
+    pub place: Option<String>,
+}
+
 impl ClusterOrigin {
     /// Also for a cluster without a quorum or without any answer: its members are then those of the last run or of the
     /// config file. `machine` is the host name of the machine that observed it.
@@ -79,16 +87,14 @@ impl ClusterOrigin {
     }
 
     /// Without asking the cluster: only the endpoints that are declared.
-    pub fn from_target(target: &Target, machine: &str) -> ClusterOrigin {
-        let members = target.members.values().filter_map(|member| member.endpoint.as_ref());
+    pub fn from_target<'a>(target: impl Into<Declaration<'a>>, machine: &str) -> ClusterOrigin {
+        let Declaration { backend, name, endpoints, place } = target.into();
         let traits = ClusterTraits {
-            endpoints: collect_endpoints(target.endpoints.iter().chain(members)),
-            machine: Some(
-                target.describe_workload().map_or_else(|| machine.to_owned(), |workload| workload.place),
-            ),
+            endpoints: collect_endpoints(endpoints.into_iter()),
+            machine: Some(place.unwrap_or_else(|| machine.to_owned())),
             ..ClusterTraits::default()
         };
-        ClusterOrigin { backend: target.backend, name: target.name.clone(), id: None, traits }
+        ClusterOrigin { backend, name: name.to_owned(), id: None, traits }
     }
 
     /// A manifest without `origin` has only one endpoint, and the ids of the members that answered.
