@@ -5,18 +5,22 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
-pub use quorate_core::{
-    address, backend, consent, dialer, facts, failure, files, format, host, input, interrupt, inventory,
-    kubernetes, lab, listener, lock, maintain, membership, offline, plan, platform, policy, private, probe,
-    quorum, quote, recover, repository, service, site, snapshot, start, stored, suggest, target, text,
-    transport, trust, value,
+pub use quorate_backups::{repository, snapshot};
+pub use quorate_checks::{baseline, causes, checks, finding, runbook};
+pub use quorate_files::{files, format, input, offline, private, trust};
+pub use quorate_model::{
+    address, consent, facts, failure, membership, policy, quorum, quote, start, stored, text, value,
 };
+pub use quorate_plans::{maintain, plan, recover, site};
+pub use quorate_reach::{
+    dialer, host, interrupt, kubernetes, port_probe, service, suggest, target, transport,
+};
+pub use quorate_systems::{backend, containers, discovery, lab, lock, probe};
 
-pub mod runbook;
-pub mod finding;
-pub mod causes;
-pub mod baseline;
-pub mod checks;
+// The names under which these modules were released.
+#[doc(hidden)]
+pub use {containers as platform, discovery as inventory, port_probe as listener};
+
 pub mod nearest;
 pub mod config;
 pub mod guards;

@@ -4,14 +4,14 @@ use crate::backend::{ObserveOptions, open_backend};
 use crate::baseline::parse_baseline;
 use crate::causes::{self, BuiltInError, Effect};
 use crate::config::Config;
+use crate::discovery::data_dir::observe_data_dirs;
+use crate::discovery::environment::LocalEnvironments;
 use crate::drill::due;
 use crate::drill::evidence::{DrillRecord, EvidenceStore};
 use crate::drill::report::DrillVerdict;
 use crate::facts::{
     BackendKind, Baseline, DrillFacts, Facts, LastDrill, MemberMachine, Observed, OpenRun, ServerActivity,
 };
-use crate::inventory::data_dir::observe_data_dirs;
-use crate::inventory::environment::LocalEnvironments;
 use crate::offline::ClusterOrigin;
 use crate::plan::journal;
 use crate::plan::list_held_members;

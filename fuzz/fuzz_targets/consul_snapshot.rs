@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::consul::{parse_meta, parse_settings, read_archive, read_snapshot_files};
+use quorate_files::format::consul::{parse_meta, parse_settings, read_archive, read_snapshot_files};
 
 fuzz_target!(|bytes: &[u8]| {
     let bytes = bytes.to_vec();

@@ -2,11 +2,11 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::bbolt::build_database_file;
-use quorate::format::consul::{
+use quorate_files::format::bbolt::build_database_file;
+use quorate_files::format::consul::{
     LogStore, SegmentFiles, Wal, append_key_write, read_log_servers, read_log_store,
 };
-use quorate::format::source::Source;
+use quorate_files::format::source::Source;
 use std::io;
 
 /// The content of every segment.

@@ -3,8 +3,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::bbolt::{Cursor, Database};
-use quorate::format::etcd::{compute_hash_kv, summarize_database};
+use quorate_files::format::bbolt::{Cursor, Database};
+use quorate_files::format::etcd::{compute_hash_kv, summarize_database};
 
 fuzz_target!(|bytes: &[u8]| {
     let mut file = bytes.to_vec();

@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::etcd::wal::{EntryKind, EntryOperation, LogReplay, LogSegment, scan_segments};
+use quorate_files::format::etcd::wal::{EntryKind, EntryOperation, LogReplay, LogSegment, scan_segments};
 
 fuzz_target!(|bytes: &[u8]| {
     let _ = EntryOperation::decode(EntryKind::Normal, bytes);

@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::etcd::read_snap_file;
+use quorate_files::format::etcd::read_snap_file;
 
 fuzz_target!(|bytes: &[u8]| {
     let _ = read_snap_file(&bytes.to_vec());

@@ -2,7 +2,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::format::zookeeper::LogReader;
+use quorate_files::format::zookeeper::LogReader;
 
 fuzz_target!(|bytes: &[u8]| {
     let file = bytes.to_vec();

@@ -2,8 +2,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use quorate::facts::ZookeeperCompression;
-use quorate::format::zookeeper::{FuzzySnapshot, Zxid, summarize_snapshot};
+use quorate_files::format::zookeeper::{FuzzySnapshot, Zxid, summarize_snapshot};
+use quorate_model::facts::ZookeeperCompression;
 
 fuzz_target!(|bytes: &[u8]| {
     for compression in [ZookeeperCompression::Plain, ZookeeperCompression::Gz, ZookeeperCompression::Snappy] {

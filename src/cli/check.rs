@@ -241,7 +241,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         if args.before_restart.is_none()
             && checks::needs_disk_writers(&facts, config.find_policy(&target.name), &selection, args.deep)
         {
-            crate::inventory::data_dir::observe_disk_writers(&mut facts);
+            crate::discovery::data_dir::observe_disk_writers(&mut facts);
         }
         run.judge(places[index], facts, &config, Some(target))
     })

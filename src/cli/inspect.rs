@@ -5,9 +5,9 @@ mod zookeeper;
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::{Context, OutputFormat};
+use crate::discovery::data_dir::find_foreign_dir;
 use crate::facts::{BackendKind, FileFacts, FilesVerdict, Reason};
 use crate::failure::{Failure, FailureKind};
-use crate::inventory::data_dir::find_foreign_dir;
 use crate::offline::{
     self, EntryDetail, FilesReport, LogLine, Playback, PossibleLoss, ReadOptions, SurvivorsReport,
     describe_entry, rank_copies, writes_prefix,

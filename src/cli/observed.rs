@@ -3,11 +3,11 @@
 use super::settings::{Settings, load_settings};
 use super::{Context, TargetArgs, block_on};
 use crate::backend::{self, Backend, ObserveOptions};
+use crate::discovery::{self, InstalledServer};
 use crate::facts::{EndpointOrigin, Facts, Member};
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
-use crate::inventory::{self, InstalledServer};
 use crate::nearest::closest_match;
 use crate::policy::Policy;
 use crate::recover::planning::QUERY_TIMEOUT;
@@ -143,7 +143,7 @@ pub(super) fn add_local_members(target: &mut Target) -> Result<(), Failure> {
     {
         return Ok(());
     }
-    let search = inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
+    let search = discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
     // A machine that cannot be searched has no more to say than the config file.
     let found = block_on(search)?.unwrap_or_default();
     let backend = target.backend;

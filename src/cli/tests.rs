@@ -190,7 +190,7 @@ fn find_fault(command: &str) -> Option<String> {
 fn commands_in_texts_can_be_typed() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut sources = vec![root.join("README.md")];
-    for dir in ["src", "core/src", "runbooks"] {
+    for dir in ["src", "crates", "runbooks"] {
         list_sources(&root.join(dir), &mut sources);
     }
     let mut faults = Vec::new();

@@ -2,9 +2,9 @@
 
 use super::ConfigSource;
 use super::raw::RawCluster;
+use crate::containers::PlatformUrl;
 use crate::failure::Failure;
 use crate::kubernetes::ApiAccess;
-use crate::platform::PlatformUrl;
 use toml::Spanned;
 
 #[derive(Debug)]

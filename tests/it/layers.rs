@@ -32,14 +32,23 @@ const IMPURE: [&str; 9] = [
     "Timestamp::now",
 ];
 
-/// Folders of the two crates; the first is below the second.
-const CRATES: [&str; 2] = ["core/src", "src"];
+/// Each crate uses only those before it.
+const CRATES: [&str; 8] = [
+    "crates/model/src",
+    "crates/checks/src",
+    "crates/files/src",
+    "crates/reach/src",
+    "crates/systems/src",
+    "crates/backups/src",
+    "crates/plans/src",
+    "src",
+];
 
 fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Modules of both crates in the order in which they are declared, each with its folder.
+/// Modules of all crates in the order in which they are declared, each with its folder.
 fn modules() -> Vec<(&'static str, String)> {
     let declared = CRATES.map(|folder| {
         let text = fs::read_to_string(repository().join(folder).join("lib.rs")).expect("lib.rs is there");
@@ -108,7 +117,10 @@ fn pure_modules_touch_nothing_outside() {
     for (folder, module) in modules().iter().filter(|(_, module)| PURE.contains(&module.as_str())) {
         for file in files(folder, module) {
             for (number, line) in code(&file) {
-                if let Some(word) = IMPURE.iter().find(|word| line.contains(*word)) {
+                // An address is a value, not a connection.
+                if let Some(word) =
+                    IMPURE.iter().find(|word| line.replace("std::net::IpAddr", "").contains(*word))
+                {
                     wrong.push(format!(
                         "{}:{number}: {module} is pure and may not name {word}",
                         file.display()
@@ -125,7 +137,9 @@ fn the_map_names_every_module() {
     let map = Path::new(env!("CARGO_MANIFEST_DIR")).join("ARCHITECTURE.md");
     let map = fs::read_to_string(map).expect("ARCHITECTURE.md is there");
     let is_named = |(folder, module): &(&str, String)| {
-        map.contains(&format!("\n{folder}/{module}.rs ")) || map.contains(&format!("\n{folder}/{module}/ "))
+        let section = map.split(&format!("\n{folder}/\n")).nth(1).and_then(|rest| rest.split("\n\n").next());
+        let names = [format!("  {module}.rs "), format!("  {module}/ ")];
+        section.unwrap_or_default().lines().any(|line| names.iter().any(|name| line.starts_with(name)))
     };
     let missing: Vec<_> = modules().into_iter().filter(|module| !is_named(module)).collect();
     assert!(missing.is_empty(), "ARCHITECTURE.md lacks {missing:?}");

@@ -5,7 +5,7 @@ use crate::deadline::Deadline;
 use crate::dialer::Dialer;
 use crate::facts::{BackendKind, ListedMember, MemberMachine, Workload};
 use crate::host::{CommandOutput, HostSpec};
-use crate::offline::origin::Declaration;
+use crate::offline::Declaration;
 use crate::service::{LogTail, ServiceManager};
 use async_trait::async_trait;
 use std::collections::BTreeMap;

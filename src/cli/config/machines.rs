@@ -2,10 +2,10 @@
 
 use crate::backend::{Backend, ObserveOptions};
 use crate::cli::{Context, block_on};
+use crate::discovery::{self, InstalledServer, Inventory};
 use crate::facts::{BackendKind, Facts, Member};
 use crate::failure::Failure;
 use crate::host::{Host, HostSpec, open_host};
-use crate::inventory::{self, InstalledServer, Inventory};
 use crate::service::{RunStatus, Service, ServiceManager};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -74,7 +74,7 @@ async fn confirm_commands(at: &HostSpec, declared: &DeclaredMember) -> Option<Se
 async fn inspect_machine(at: &HostSpec) -> Result<Inventory, String> {
     let host: Box<dyn Host> = open_host(at).map_err(|error| error.to_string())?;
     let deadline = Deadline::after(MACHINE_TIMEOUT);
-    inventory::find_servers(host.as_ref(), at, true, deadline).await.map_err(|error| error.to_string())
+    discovery::find_servers(host.as_ref(), at, true, deadline).await.map_err(|error| error.to_string())
 }
 
 /// The server with this name, else the only one of its system that is not another member.

@@ -4,7 +4,7 @@ use crate::cli::{Context, OutputFormat, block_on};
 use crate::config::values::duration;
 use crate::facts::{Certificate, Observed};
 use crate::failure::Failure;
-use crate::listener::survey::{ClientCertificatePolicy, TlsSurvey, survey_tls};
+use crate::port_probe::survey::{ClientCertificatePolicy, TlsSurvey, survey_tls};
 use crate::render::{Page, escape};
 use crate::report::format_rfc3339;
 use crate::target::TlsFiles;

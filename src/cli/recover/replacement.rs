@@ -1,9 +1,9 @@
 //! `--replace OLD=NAME,URL`: a new machine takes the place of a lost one.
 
+use crate::discovery;
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HostSpec, open_host};
-use crate::inventory;
 use crate::recover::situation;
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -83,7 +83,7 @@ impl Replacement {
             )
         };
         let host = open_host(at).map_err(|error| refused(error.to_string()))?;
-        let search = inventory::find_servers(host.as_ref(), at, true, Deadline::after(MACHINE_TIMEOUT));
+        let search = discovery::find_servers(host.as_ref(), at, true, Deadline::after(MACHINE_TIMEOUT));
         let found = search.await.map_err(|error| refused(error.to_string()))?;
         let servers = found.servers.into_iter().filter(|server| server.backend.name() == "etcd");
         let servers: Vec<_> = servers.collect();

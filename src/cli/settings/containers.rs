@@ -3,12 +3,12 @@
 use super::{TargetArgs, credentials};
 use crate::cli::{Context, block_on};
 use crate::config::ClusterConfig;
+use crate::containers::docker::DockerSearch;
+use crate::containers::pods::PodSearch;
+use crate::containers::{FoundCluster, FoundClusters, PlatformUrl, docker, pods};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::kubernetes::{ApiAccess, ApiServer, Surroundings};
-use crate::platform::docker::DockerSearch;
-use crate::platform::pods::PodSearch;
-use crate::platform::{FoundCluster, FoundClusters, PlatformUrl, docker, pods};
 use crate::suggest::connection_options;
 use crate::target::{Auth, Target, TlsFiles};
 use crate::transport::Deadline;

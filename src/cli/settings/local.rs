@@ -3,11 +3,11 @@
 use super::containers::ContainerSearch;
 use super::{TargetArgs, credentials, no_target_hint};
 use crate::cli::{Context, block_on};
+use crate::discovery::{self, InstalledServer};
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
 use crate::host::path_map::PathMap;
-use crate::inventory::{self, InstalledServer};
 use crate::suggest::{ad_hoc_name, suggest_command};
 use crate::target::{Target, TlsFiles};
 use crate::transport::Deadline;
@@ -23,7 +23,7 @@ pub(super) fn find_local_target(
     containers: &mut ContainerSearch<'_>,
 ) -> Result<Target, Failure> {
     let search =
-        inventory::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
+        discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
     let found = block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?;
     // A server in a container is found as a process too, if root runs it, but then without its peers and its log.
     if found

@@ -1,4 +1,4 @@
-//! Generated histories on real servers. `core/src/recover/history_tests.rs` has the same events on a model, and far more of them.
+//! Generated histories on real servers. `crates/plans/src/recover/history_tests.rs` has the same events on a model, and far more of them.
 
 use super::oracle::data_dir;
 use super::world::World;

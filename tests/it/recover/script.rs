@@ -47,7 +47,7 @@ fn plans_are_shown_as_accepted() {
     for script in all {
         let text = script.text.replace(&read("src/render/script/lib.sh"), "# (lib.sh)\n");
         let text = text.replace(&read("src/render/script/etcd.sh"), "# (etcd.sh)\n");
-        let text = text.replace(&read("core/src/service/hold.sh"), "# (hold.sh)\n");
+        let text = text.replace(&read("crates/reach/src/service/hold.sh"), "# (hold.sh)\n");
         assert!(
             text.contains("(lib.sh)") && text.contains("(etcd.sh)") && text.contains("(hold.sh)"),
             "the library is in it, as it is"

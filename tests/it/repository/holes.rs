@@ -1,4 +1,4 @@
-//! A repository that has lost something, or is shared, as each command sees it. `core/src/repository/tests` has the decisions.
+//! A repository that has lost something, or is shared, as each command sees it. `crates/backups/src/repository/tests` has the decisions.
 
 use super::shippers::put_keys;
 use super::{Vault, finish};

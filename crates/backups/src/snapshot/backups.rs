@@ -204,7 +204,7 @@ mod tests {
             let then = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_000 - hours * 3600);
             file.set_modified(then).expect("a time");
         };
-        let saved = include_bytes!("../../../tests/data/consul/saved.snap");
+        let saved = include_bytes!("../../../../tests/data/consul/saved.snap");
         aged("old.snap", saved, 30);
         aged("new.snap", saved, 2);
         aged("empty.snap", b"", 1);

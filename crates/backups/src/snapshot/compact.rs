@@ -41,7 +41,7 @@ impl Write for SparingWriter<'_> {
 }
 
 /// Returns the file that is then at `path`, and its length. It has no digest.
-pub(crate) fn compact_in_place(path: &Path, revision: i64) -> Result<(File, u64), Failure> {
+pub fn compact_in_place(path: &Path, revision: i64) -> Result<(File, u64), Failure> {
     let mut copy = path.as_os_str().to_owned();
     copy.push(".compacted");
     let compacted = write_compacted_file(path, Path::new(&copy), revision)?;
@@ -50,7 +50,7 @@ pub(crate) fn compact_in_place(path: &Path, revision: i64) -> Result<(File, u64)
 }
 
 /// With a digest, as a server sends it.
-pub(crate) fn write_compacted_snapshot(from: &Path, to: &Path, revision: i64) -> Result<(), Failure> {
+pub fn write_compacted_snapshot(from: &Path, to: &Path, revision: i64) -> Result<(), Failure> {
     let (file, length) = write_compacted_file(from, to, revision)?;
     let mut hasher = Sha256::new();
     let mut buffer = vec![0; BUFFER_BYTES];

@@ -16,15 +16,15 @@ mod repair_fuzzy;
 mod retention;
 pub mod save;
 mod scan;
-pub(crate) mod server_disk;
+pub mod server_disk;
 mod server_files;
-pub(crate) mod store;
+pub mod store;
 mod stream;
 mod temporary;
 mod trim_log;
 
 pub use clear_text::ClearTextDir;
-pub(crate) use compact::{compact_in_place, write_compacted_snapshot};
+pub use compact::{compact_in_place, write_compacted_snapshot};
 pub use compare::{
     ConsulKeys, DifferentKey, EtcdKeys, KeyDifferenceKind, KeyDifferences, KeySource, PrefixDifferences,
     compare_keys, count_keys,
@@ -46,6 +46,6 @@ pub(crate) use server_files::describe_files;
 pub use server_files::{ServerFiles, ZookeeperNodes, copy_server_files, receive_server_snapshot};
 pub use store::{OtherFiles, SnapshotStore, StoredSnapshot, read_store};
 pub use stream::WRITE_BYTES;
-pub(crate) use stream::check_free_space;
+pub use stream::check_free_space;
 pub(crate) use temporary::sync_directory;
 pub use temporary::{Placement, TemporaryFile, remove_abandoned_files};

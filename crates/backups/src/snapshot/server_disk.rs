@@ -114,15 +114,15 @@ exit 1
 "#;
 
 /// The `zoo.cfg` of the server that runs in a container. A script usually writes it at each start.
-pub(crate) struct RunningConfig {
+pub struct RunningConfig {
     /// The directory of the server.
-    pub(crate) cwd: PathBuf,
-    pub(crate) path: PathBuf,
-    pub(crate) text: String,
+    pub cwd: PathBuf,
+    pub path: PathBuf,
+    pub text: String,
 }
 
 impl RunningConfig {
-    pub(crate) async fn read(
+    pub async fn read(
         platform: &dyn Platform,
         container: &str,
         deadline: Deadline,

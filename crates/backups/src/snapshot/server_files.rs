@@ -376,7 +376,7 @@ mod tests {
     use std::time::Duration;
 
     /// Begun and ended at 0x8e.
-    const SNAPSHOT: &[u8] = include_bytes!("../../../tests/data/zookeeper/snapshot.8e");
+    const SNAPSHOT: &[u8] = include_bytes!("../../../../tests/data/zookeeper/snapshot.8e");
 
     #[tokio::test]
     async fn files_without_a_log_are_no_backup_unless_its_place_is_known() {

@@ -108,7 +108,7 @@ fn read_stored_snapshot(dir: &Path, name: &str, now: Timestamp) -> io::Result<Op
 
 impl StoredSnapshot {
     /// `None` for a file that has neither a manifest nor the name of a snapshot.
-    pub(crate) fn new(
+    pub fn new(
         name: &str,
         size_bytes: u64,
         manifest: io::Result<Option<SnapshotManifest>>,
@@ -150,7 +150,7 @@ pub(super) fn count_bytes(dir: &Path) -> io::Result<u64> {
     Ok(bytes)
 }
 
-pub(crate) fn taken_at(manifest: &SnapshotManifest) -> Option<Timestamp> {
+pub fn taken_at(manifest: &SnapshotManifest) -> Option<Timestamp> {
     manifest.taken_at.parse().ok()
 }
 

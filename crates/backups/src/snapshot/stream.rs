@@ -32,7 +32,7 @@ const MIN_STREAM_TIMEOUT: Duration = Duration::from_secs(600);
 /// Bytes of the digest at the end.
 const DIGEST_BYTES: usize = 32;
 
-pub(crate) fn check_free_space(dir: &Path, needed: u64) -> Result<(), SaveError> {
+pub fn check_free_space(dir: &Path, needed: u64) -> Result<(), SaveError> {
     let about = rustix::fs::statvfs(dir).map_err(|error| file_error("access", dir, error.into()))?;
     // a file system that counts no blocks says nothing
     if about.f_blocks > 0 && about.f_bavail.saturating_mul(about.f_frsize) < needed {

@@ -51,7 +51,7 @@ fn move_records(path: &Path, offset: u64, mut to: File) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    const LOG: &[u8] = include_bytes!("../../../tests/data/zookeeper/log.1");
+    const LOG: &[u8] = include_bytes!("../../../../tests/data/zookeeper/log.1");
 
     fn read_zxids(path: &Path) -> Vec<u64> {
         let source = FileSource::open(path).expect("a file");

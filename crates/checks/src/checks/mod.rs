@@ -23,8 +23,8 @@ mod remedies_without_quorum;
 mod replication;
 mod resources;
 mod selection;
-#[cfg(test)]
-pub(crate) mod testing;
+#[doc(hidden)]
+pub mod testing;
 #[cfg(test)]
 mod tests;
 mod transport;

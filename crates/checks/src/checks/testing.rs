@@ -4,8 +4,8 @@
 mod consul;
 mod zookeeper;
 
-pub(crate) use consul::{consul_cluster, metric_sample};
-pub(crate) use zookeeper::{damaged_snapshot_files, zookeeper_ensemble};
+pub use consul::{consul_cluster, metric_sample};
+pub use zookeeper::{damaged_snapshot_files, zookeeper_ensemble};
 
 use crate::facts::*;
 use crate::finding::{Check, Hazard, Outcome, Severity};
@@ -13,7 +13,7 @@ use crate::policy::Policy;
 use std::collections::BTreeMap;
 
 /// A healthy etcd 3.6 cluster of `n` members `n1`…, ids `1`…; `n1` leads. TLS everywhere.
-pub(crate) fn etcd_cluster(n: usize) -> TestFacts {
+pub fn etcd_cluster(n: usize) -> TestFacts {
     let ids: Vec<String> = (1..=n).map(|i| i.to_string()).collect();
     let members = ids.iter().map(|id| etcd_common_member(id)).collect::<Vec<_>>();
     let view = ids
@@ -122,7 +122,7 @@ fn healthy_latency() -> SyncLatency {
 }
 
 /// A listener that requires a client certificate. Its own certificate is valid for a year.
-pub(crate) fn listener(id: &str, kind: ListenerKind, port: u16) -> Listener {
+pub fn listener(id: &str, kind: ListenerKind, port: u16) -> Listener {
     Listener {
         kind,
         address: format!("10.0.0.{id}:{port}"),
@@ -136,7 +136,7 @@ pub(crate) fn listener(id: &str, kind: ListenerKind, port: u16) -> Listener {
 }
 
 /// A valid leaf certificate for `name`: one year, around the sample's time.
-pub(crate) fn certificate(name: &str) -> Certificate {
+pub fn certificate(name: &str) -> Certificate {
     Certificate {
         subject: format!("CN={name}"),
         issuer: "CN=sample CA".into(),
@@ -263,17 +263,17 @@ fn zero_counters() -> EtcdCounters {
 
 /// Facts that a test can change.
 #[derive(Clone)]
-pub(crate) struct TestFacts(pub(crate) Facts);
+pub struct TestFacts(pub Facts);
 
 impl TestFacts {
     /// Stops the named member: its port refuses connections.
-    pub(crate) fn stop_member(self, name: &str) -> Self {
+    pub fn stop_member(self, name: &str) -> Self {
         self.make_unreachable(name, TroubleKind::ConnectionRefused)
     }
 
     /// Makes the named member unreachable for this reason. If it was the leader, or no majority is left, the
     /// others have no leader.
-    pub(crate) fn make_unreachable(mut self, name: &str, kind: TroubleKind) -> Self {
+    pub fn make_unreachable(mut self, name: &str, kind: TroubleKind) -> Self {
         let gone = Trouble::new(kind, "in a test");
         let member = self.member_mut(name);
         let id = member.id.clone();
@@ -316,7 +316,7 @@ impl TestFacts {
     }
 
     /// No reachable member has a leader, and no quorum read succeeds.
-    pub(crate) fn without_leader(mut self) -> Self {
+    pub fn without_leader(mut self) -> Self {
         for member in self.0.common.members.iter_mut().filter(|m| m.reachable) {
             member.leader = Observed::Known(None);
             member.role = Role::Leaderless;
@@ -330,22 +330,22 @@ impl TestFacts {
     }
 
     /// The named member's common facts.
-    pub(crate) fn member_mut(&mut self, name: &str) -> &mut Member {
+    pub fn member_mut(&mut self, name: &str) -> &mut Member {
         self.0.common.members.iter_mut().find(|m| m.name == name).expect("a member of that name")
     }
 
     /// The named member's etcd facts.
-    pub(crate) fn etcd_member_mut(&mut self, name: &str) -> &mut EtcdMember {
+    pub fn etcd_member_mut(&mut self, name: &str) -> &mut EtcdMember {
         self.etcd_facts_mut().members.iter_mut().find(|m| m.name == name).expect("a member of that name")
     }
 
     /// All etcd facts.
-    pub(crate) fn etcd_facts_mut(&mut self) -> &mut EtcdFacts {
+    pub fn etcd_facts_mut(&mut self) -> &mut EtcdFacts {
         self.0.native.etcd_mut().expect("facts of etcd")
     }
 
     /// The named member's Status, to change.
-    pub(crate) fn status_mut(&mut self, name: &str) -> &mut EtcdStatus {
+    pub fn status_mut(&mut self, name: &str) -> &mut EtcdStatus {
         match &mut self.etcd_member_mut(name).status {
             Observed::Known(status) => status,
             Observed::Unknown(why) => unreachable!("status of a member that is down: {why}"),
@@ -353,7 +353,7 @@ impl TestFacts {
     }
 
     /// The named member's metrics, to change.
-    pub(crate) fn metrics_mut(&mut self, name: &str) -> &mut EtcdMetrics {
+    pub fn metrics_mut(&mut self, name: &str) -> &mut EtcdMetrics {
         match &mut self.etcd_member_mut(name).metrics {
             Observed::Known(metrics) => metrics,
             Observed::Unknown(why) => unreachable!("metrics of a member that is down: {why}"),
@@ -361,7 +361,7 @@ impl TestFacts {
     }
 
     /// The named member's start arguments, to change.
-    pub(crate) fn vars_mut(&mut self, name: &str) -> &mut EtcdVars {
+    pub fn vars_mut(&mut self, name: &str) -> &mut EtcdVars {
         match &mut self.etcd_member_mut(name).vars {
             Observed::Known(vars) => vars,
             Observed::Unknown(why) => unreachable!("vars of a member that is down: {why}"),
@@ -369,12 +369,12 @@ impl TestFacts {
     }
 
     /// Runs a check with default thresholds.
-    pub(crate) fn run_check(&self, check: &Check) -> Outcome {
+    pub fn run_check(&self, check: &Check) -> Outcome {
         check.run(&self.0, &Policy::default())
     }
 
     /// The hazards of all problems that a check finds.
-    pub(crate) fn hazards_of(&self, check: &Check) -> Vec<Hazard> {
+    pub fn hazards_of(&self, check: &Check) -> Vec<Hazard> {
         let Outcome::Judged { problems, .. } = self.run_check(check) else { return Vec::new() };
         problems.into_iter().flat_map(|problem| problem.hazards).collect()
     }
@@ -383,7 +383,7 @@ impl TestFacts {
 /// One row of a table test: expects problems with these severities, in this order, no gaps, no unfilled
 /// placeholder, and a hazard wherever the remedy forbids a change of members.
 #[track_caller]
-pub(crate) fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity]) {
+pub fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Severity]) {
     let (problems, gaps) = match sample.run_check(check) {
         Outcome::Judged { problems, gaps } => (problems, gaps),
         Outcome::Clear(_) | Outcome::NothingToCheck(_) | Outcome::NotApplicable(_) => (vec![], vec![]),
@@ -400,14 +400,14 @@ pub(crate) fn assert_problems(check: &Check, sample: &TestFacts, expected: &[Sev
 }
 
 /// The value with this name in the evidence of the first problem.
-pub(crate) fn find_evidence(check: &Check, sample: &TestFacts, name: &str) -> Option<crate::value::Value> {
+pub fn find_evidence(check: &Check, sample: &TestFacts, name: &str) -> Option<crate::value::Value> {
     let Outcome::Judged { problems, .. } = sample.run_check(check) else { return None };
     problems.first()?.values.iter().find(|(key, _)| *key == name).map(|(_, value)| value.clone())
 }
 
 /// One row that must be undecided: expects no problems, and a gap of this severity.
 #[track_caller]
-pub(crate) fn assert_unknown(check: &Check, sample: &TestFacts, at_worst: Severity) {
+pub fn assert_unknown(check: &Check, sample: &TestFacts, at_worst: Severity) {
     match sample.run_check(check) {
         Outcome::Judged { problems, gaps } if problems.is_empty() => {
             assert!(gaps.iter().any(|g| g.at_worst == at_worst), "{}: {gaps:#?}", check.slug);

@@ -149,22 +149,22 @@ pub fn lower_limits<'a>(
     }
 }
 
-#[cfg(test)]
-pub(crate) mod testing {
+#[doc(hidden)]
+pub mod testing {
     use super::*;
 
     /// A store of etcd.
     #[derive(Debug, Clone, Default)]
-    pub(crate) struct ModelStore {
-        pub(crate) position: u64,
+    pub struct ModelStore {
+        pub position: u64,
         /// As ZooKeeper has it for each node.
-        pub(crate) time: Option<u64>,
+        pub time: Option<u64>,
         created: BTreeMap<String, u64>,
         sampler: LandmarkSampler,
     }
 
     impl ModelStore {
-        pub(crate) fn put(&mut self, key: &str, value: &str) {
+        pub fn put(&mut self, key: &str, value: &str) {
             self.position += 1;
             let created = *self.created.entry(key.to_owned()).or_insert(self.position);
             let Some(hash) = KeyHash::new(key.as_bytes()) else { return };
@@ -175,18 +175,18 @@ pub(crate) mod testing {
             self.sampler.put(hash, mark);
         }
 
-        pub(crate) fn delete(&mut self, key: &str) {
+        pub fn delete(&mut self, key: &str) {
             self.position += 1;
             self.created.remove(key);
             self.sampler.delete(KeyHash::new(key.as_bytes()).expect("a key of a client"));
         }
 
-        pub(crate) fn with_keys(mut self, prefix: &str, count: usize, value: &str) -> ModelStore {
+        pub fn with_keys(mut self, prefix: &str, count: usize, value: &str) -> ModelStore {
             (0..count).for_each(|number| self.put(&format!("{prefix}{number}"), value));
             self
         }
 
-        pub(crate) fn to_landmarks(&self) -> Landmarks {
+        pub fn to_landmarks(&self) -> Landmarks {
             self.sampler.clone().into_landmarks(self.position)
         }
     }

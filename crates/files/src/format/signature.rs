@@ -151,9 +151,9 @@ mod tests {
     use super::*;
     use flate2::{Compression, read::GzEncoder};
 
-    const ETCD: &[u8] = include_bytes!("../../../tests/data/etcd/saved.db");
-    const CONSUL: &[u8] = include_bytes!("../../../tests/data/consul/saved.snap");
-    const ZOOKEEPER: &[u8] = include_bytes!("../../../tests/data/zookeeper/snapshot.8e");
+    const ETCD: &[u8] = include_bytes!("../../../../tests/data/etcd/saved.db");
+    const CONSUL: &[u8] = include_bytes!("../../../../tests/data/consul/saved.snap");
+    const ZOOKEEPER: &[u8] = include_bytes!("../../../../tests/data/zookeeper/snapshot.8e");
 
     fn detect_gzipped(bytes: &[u8]) -> Signature {
         let mut head = Vec::new();
@@ -176,8 +176,8 @@ mod tests {
 
     #[test]
     fn the_head_and_the_whole_archive_name_the_same_product() {
-        let vault: &[u8] = include_bytes!("../../../tests/data/consul/vault.snap");
-        let nomad: &[u8] = include_bytes!("../../../tests/data/consul/nomad.snap");
+        let vault: &[u8] = include_bytes!("../../../../tests/data/consul/vault.snap");
+        let nomad: &[u8] = include_bytes!("../../../../tests/data/consul/nomad.snap");
         for (file, product) in
             [(CONSUL, RaftProduct::Consul), (vault, RaftProduct::Vault), (nomad, RaftProduct::Nomad)]
         {

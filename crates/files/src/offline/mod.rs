@@ -27,7 +27,7 @@ pub use manifest::{
     StoredFile, find_newer_manifest, format_file_timestamp, hash_listing, manifest_path, read_manifest,
     read_taken_at,
 };
-pub use origin::{ClusterOrigin, ClusterTraits, OriginMatch};
+pub use origin::{ClusterOrigin, ClusterTraits, Declaration, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, read_signature, recognise_etcd_path};
 pub use report::{
     ConsulFilesReport, FilesReport, InspectReport, LogLine, SurvivorsReport, ZookeeperFilesReport,

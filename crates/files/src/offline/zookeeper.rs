@@ -18,13 +18,13 @@ pub use crate::start::zookeeper::StartRefusal;
 pub use crate::start::zookeeper::settings::{
     find_old_election, find_several_addresses, find_start_refusals, is_observer,
 };
-pub(crate) use fuzzy::find_replay_risks;
+pub use fuzzy::find_replay_risks;
 use layout::ZookeeperLayout;
 pub use list_transactions::{
     LogEnding, ZookeeperLogLine, ZookeeperOperation, describe_record, is_on_prefix, play_back_logs,
 };
 use start_files::ServerConfig;
-pub(crate) use start_files::{read_config_text, read_start_files};
+pub use start_files::{read_config_text, read_start_files};
 use std::path::Path;
 
 /// Reads what lies at `path`: a `dataDir`, its `version-2`, one snapshot or one log, or the directories that a `zoo.cfg`

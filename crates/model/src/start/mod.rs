@@ -330,3 +330,10 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
         false => problem(StartFault::NoData, format!("it has no data in {dir}"), instead),
     }
 }
+
+impl StartProblem {
+    /// As a phrase, for the error of a step.
+    pub fn describe_harm(&self, name: &str) -> String {
+        format!("{name} must not start: {}. {}", self.why, self.instead.trim_end_matches('.'))
+    }
+}

@@ -6,10 +6,10 @@ use super::service::read_status;
 use super::shared::{RunAtMember, find_runs_at, open_store};
 use super::supervisor::Delay;
 use super::{AnyOperation, StartService, journal};
+use crate::discovery::start::{StartPlace, read_start};
 use crate::host::Host;
-use crate::inventory::start::{StartPlace, read_start};
 use crate::service::{RunStatus, ServiceManager};
-use crate::start::{ExpectedData, StartFault, StartProblem, StartScene, Starter, judge_start};
+use crate::start::{ExpectedData, StartFault, StartScene, Starter, judge_start};
 use crate::transport::Deadline;
 use std::path::Path;
 
@@ -22,13 +22,6 @@ impl AnyOperation {
             AnyOperation::PromoteJoiner(promote) => Some(&promote.started),
             _ => None,
         }
-    }
-}
-
-impl StartProblem {
-    /// As a phrase, for the error of a step.
-    pub fn describe_harm(&self, name: &str) -> String {
-        format!("{name} must not start: {}. {}", self.why, self.instead.trim_end_matches('.'))
     }
 }
 

@@ -19,11 +19,11 @@ pub use server::find_data_dirs;
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::{MemberDisk, Site};
+use crate::discovery::start::{StartPlace, read_start};
 use crate::facts::{BackendKind, Observed};
 use crate::host::container::ProgramFiles;
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostError, HostSpec, Hosts, Process, trusted};
-use crate::inventory::start::{StartPlace, read_start};
 use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
 use crate::plan::operation::fetch_files;

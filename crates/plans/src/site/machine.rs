@@ -12,14 +12,14 @@ pub use doubt::Doubt;
 pub use here::add_members_here;
 pub use runs::find_runs_of_new_members;
 
+use crate::discovery::find_servers_of;
+use crate::discovery::start::{StartPlace, read_start};
 use crate::facts::{
     BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartFacts,
     StartObstacle, TroubleKind,
 };
 use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
-use crate::inventory::find_servers_of;
-use crate::inventory::start::{StartPlace, read_start};
 use crate::plan::ProcessSpec;
 use crate::plan::later_history::list_later_histories;
 use crate::quorum::fails_read_alone;

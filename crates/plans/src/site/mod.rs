@@ -11,13 +11,13 @@ pub(crate) mod steps;
 pub mod takeover;
 
 use crate::backend::zookeeper::parse::parse_member_list;
+use crate::discovery::ConsulSetup;
 use crate::facts::ZookeeperConfig;
 use crate::facts::{BackendKind, ConsulLogStore, KeyWrites, Landmarks, Observed};
 use crate::format::java::jaas::LoginModule;
 use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::Probe;
-use crate::inventory::ConsulSetup;
 use crate::offline::EtcdFiles;
 use crate::plan::{Ownership, ServiceSpec};
 use crate::service::ServiceManager;

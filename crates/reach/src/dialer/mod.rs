@@ -62,7 +62,7 @@ impl Route for SocketAddr {
 }
 
 /// Routes outlive the runtimes of a command, so they share one of their own.
-pub(crate) fn start_runtime() -> io::Result<Handle> {
+pub fn start_runtime() -> io::Result<Handle> {
     static RUNTIME: OnceLock<Handle> = OnceLock::new();
     if let Some(handle) = RUNTIME.get() {
         return Ok(handle.clone());
@@ -74,9 +74,7 @@ pub(crate) fn start_runtime() -> io::Result<Handle> {
 }
 
 /// Runs work on that runtime, with the connections and processes that it opens. The work ends when its caller stops waiting.
-pub(crate) async fn run_shared<T: Send + 'static>(
-    work: impl Future<Output = T> + Send + 'static,
-) -> io::Result<T> {
+pub async fn run_shared<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> io::Result<T> {
     let mut task = tokio::task::JoinSet::new();
     task.spawn_on(work, &start_runtime()?);
     Ok(task.join_next().await.ok_or(io::ErrorKind::Interrupted)??)

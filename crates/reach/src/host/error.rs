@@ -68,11 +68,11 @@ impl HostOperation {
         HostOperation { host: host.to_owned(), doing, what: what.to_string() }
     }
 
-    pub(crate) fn on_path(host: &str, doing: &'static str, path: &Path) -> HostOperation {
+    pub fn on_path(host: &str, doing: &'static str, path: &Path) -> HostOperation {
         HostOperation::new(host, doing, path.display())
     }
 
-    pub(crate) fn refused_error(self, reason: impl fmt::Display) -> HostError {
+    pub fn refused_error(self, reason: impl fmt::Display) -> HostError {
         HostError::Refused { operation: self, reason: reason.to_string() }
     }
 

@@ -7,7 +7,7 @@ mod proc;
 mod tree;
 
 pub(super) use proc::send_signal;
-pub(crate) use proc::{list_stats, read_process};
+pub use proc::{list_stats, read_process};
 
 use super::child::{self, ChildInput};
 use super::error::PathError;

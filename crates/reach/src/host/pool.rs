@@ -34,7 +34,7 @@ impl Hosts {
     }
 
     /// Connects to nothing.
-    pub(crate) fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
+    pub fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
         let destination = match (spec, &self.volumes) {
             (HostSpec::Local, _) => return Ok(Rc::new(LocalHost)),
             (HostSpec::Ssh(destination), _) => destination,

@@ -93,6 +93,14 @@ impl ApiServer {
             }
         }
     }
+
+    /// For the tests of other crates.
+    #[doc(hidden)]
+    pub fn without_login(url: &str) -> Result<ApiServer, String> {
+        let cluster = ClusterEntry { server: Setting(Some(url.to_owned())), ..ClusterEntry::default() };
+        let context = ChosenContext { cluster, user: UserEntry::default(), namespace: "jobs".to_owned() };
+        log_in(&context, Surroundings { env: &BTreeMap::new(), sudo_uid: None, has_terminal: false })
+    }
 }
 
 fn describe_own_pod(host: &str, port: &str) -> Result<ChosenContext, String> {

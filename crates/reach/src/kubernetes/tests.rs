@@ -16,12 +16,6 @@ fn open(user: &str, server: &str) -> Result<ApiServer, String> {
     ApiServer::open(&ApiAccess { kubeconfig: Some(path), context: None }, around)
 }
 
-impl ApiServer {
-    pub(crate) fn without_login(url: &str) -> ApiServer {
-        open("{}", url).expect("a client")
-    }
-}
-
 #[test]
 fn the_current_context_decides() {
     for server in ["https://k:6443/", "k:6443"] {

@@ -4,5 +4,5 @@
 pub mod anonymous;
 pub mod certificate;
 pub mod legacy;
-pub(crate) mod peer_files;
+pub mod peer_files;
 pub mod survey;

@@ -10,14 +10,14 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// For a server that takes only PEM. `key` is left out where another check looks at the pair.
-pub(crate) fn read_pem_files(cert: PathBuf, key: Option<PathBuf>, ca: PathBuf) -> PeerFiles {
+pub fn read_pem_files(cert: PathBuf, key: Option<PathBuf>, ca: PathBuf) -> PeerFiles {
     read_peer_files(
         &TlsFiles { cert: Some(cert), key, ca: Some(ca), ..TlsFiles::default() },
         &read_named_file,
     )
 }
 
-pub(crate) fn read_named_file(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
+pub fn read_named_file(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
     trust::read_limited(path, trust::SETTINGS_LIMIT).map_err(|source| TlsFileError::Unreadable {
         what,
         path: path.into(),
@@ -25,7 +25,7 @@ pub(crate) fn read_named_file(what: &'static str, path: &Path) -> Result<Vec<u8>
     })
 }
 
-pub(crate) fn read_peer_files(files: &TlsFiles, read: &ReadFile<'_>) -> PeerFiles {
+pub fn read_peer_files(files: &TlsFiles, read: &ReadFile<'_>) -> PeerFiles {
     let reader = TlsReader { files, read };
     let name =
         |path: &Option<PathBuf>| path.as_ref().map(|path| path.display().to_string()).unwrap_or_default();

@@ -210,7 +210,7 @@ impl Manager for CommandLines {
 }
 
 /// A shell that still runs one of these lines, as a phrase. Locally and over ssh, its arguments end in the same way.
-pub(crate) async fn find_detached_process(
+pub async fn find_detached_process(
     host: &dyn Host,
     lines: &[&str],
     deadline: Deadline,
@@ -221,7 +221,7 @@ pub(crate) async fn find_detached_process(
 }
 
 /// The same for a line that is not known, by a variable that it was given.
-pub(crate) async fn find_detached_process_with(
+pub async fn find_detached_process_with(
     host: &dyn Host,
     (name, value): (&str, &str),
     deadline: Deadline,
@@ -250,6 +250,6 @@ async fn describe_own_process(
 }
 
 /// Runs a line of the user. The end of its output is on standard error.
-pub(crate) fn detached_argv(line: &str) -> Vec<std::ffi::OsString> {
+pub fn detached_argv(line: &str) -> Vec<std::ffi::OsString> {
     to_argv(&["sh", "-c", DETACHED_SCRIPT, "quorate", line])
 }

@@ -37,7 +37,7 @@ pub async fn read_log_file(host: &dyn Host, path: &Path, deadline: Deadline) -> 
 }
 
 /// The output of a script that changes nothing. The error is its message.
-pub(crate) async fn run_script(
+pub async fn run_script(
     host: &dyn Host,
     script: &str,
     arguments: &[&str],

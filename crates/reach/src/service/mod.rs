@@ -10,9 +10,9 @@ mod static_pod;
 mod systemd;
 
 pub use commands::CommandLines;
-pub(crate) use commands::{detached_argv, find_detached_process, find_detached_process_with};
+pub use commands::{detached_argv, find_detached_process, find_detached_process_with};
 pub use container::MemberContainer;
-pub(crate) use history::run_script;
+pub use history::run_script;
 pub use history::{LogTail, ServiceHistory, read_log_file};
 pub use manager::{Declared, Launch, Manager, ServiceVerb};
 pub use static_pod::{Manifest, moved_manifest_path};

@@ -17,7 +17,7 @@ const WITHHELD: &str = "no credentials are sent to this address, because only a 
 pub struct Credentials {
     login: Option<Auth>,
     /// Sent after a server has refused the first: during a recovery, the old and the new data can have different ones.
-    pub(crate) second_login: Option<Auth>,
+    pub second_login: Option<Auth>,
     pub(super) proxy_login: Option<Secret>,
     with_certificate: TlsMaterial,
     without_certificate: TlsMaterial,

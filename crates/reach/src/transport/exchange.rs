@@ -17,7 +17,7 @@ use tokio_rustls::client::TlsStream;
 const MAX_REPLY_BYTES: usize = 4096;
 
 /// The plaintext answer of a Go server's TLS port to a plaintext request (net/http `Server.serve`).
-pub(crate) const GO_TLS_REQUIRED: &str = "HTTP request to an HTTPS server";
+pub const GO_TLS_REQUIRED: &str = "HTTP request to an HTTPS server";
 
 /// The answer to an HTTP/1.1 request.
 #[derive(Debug)]

@@ -2,7 +2,7 @@
 //! backend's requests, and nothing retries.
 
 /// Pure modules need addresses too.
-pub use crate::address;
+pub use quorate_model::address;
 pub mod credentials;
 
 pub mod diagnose;

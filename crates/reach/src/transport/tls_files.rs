@@ -75,7 +75,7 @@ impl From<TlsFileError> for Failure {
     }
 }
 
-pub(crate) fn read_tls_file(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
+pub fn read_tls_file(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFileError> {
     let purpose = match what {
         KEY_STORE_PASSWORD | TRUST_STORE_PASSWORD => InputPurpose::StorePassword,
         _ => InputPurpose::Certificates(what),
@@ -103,11 +103,11 @@ pub fn read_plain_pem(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsFil
 }
 
 /// Gets what errors call a file, and its name.
-pub(crate) type ReadFile<'a> = dyn Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError> + 'a;
+pub type ReadFile<'a> = dyn Fn(&'static str, &Path) -> Result<Vec<u8>, TlsFileError> + 'a;
 
-pub(crate) struct TlsReader<'a> {
-    pub(crate) files: &'a TlsFiles,
-    pub(crate) read: &'a ReadFile<'a>,
+pub struct TlsReader<'a> {
+    pub files: &'a TlsFiles,
+    pub read: &'a ReadFile<'a>,
 }
 
 impl TlsReader<'_> {
@@ -125,7 +125,7 @@ impl TlsReader<'_> {
         require_certificates(CA_FILE, path, contents)
     }
 
-    pub(crate) fn read_authorities(&self) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
+    pub fn read_authorities(&self) -> Result<Vec<CertificateDer<'static>>, TlsFileError> {
         self.files.ca.as_ref().map_or(Ok(Vec::new()), |ca| self.read_ca_file(ca))
     }
 
@@ -146,7 +146,7 @@ impl TlsReader<'_> {
         }
     }
 
-    pub(crate) fn read_identity(&self) -> Result<Option<CertifiedKey>, TlsFileError> {
+    pub fn read_identity(&self) -> Result<Option<CertifiedKey>, TlsFileError> {
         let Some(cert) = &self.files.cert else {
             let half = TlsFileError::HalfAPair { given: "key", missing: "cert" };
             return self.files.key.as_ref().map_or(Ok(None), |_| Err(half));
@@ -178,7 +178,7 @@ impl TlsReader<'_> {
     }
 
     /// The certificate of the key in `cert`.
-    pub(crate) fn read_leaf(&self) -> Option<CertificateDer<'static>> {
+    pub fn read_leaf(&self) -> Option<CertificateDer<'static>> {
         self.read_chain().ok()?.into_iter().next()
     }
 

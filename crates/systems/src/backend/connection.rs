@@ -5,7 +5,7 @@ use super::membership::ListedMembers;
 use super::memory::{Kept, RunMemory};
 use super::{ObserveOptions, OpenError};
 use crate::facts::*;
-use crate::listener::certificate;
+use crate::port_probe::certificate;
 use crate::target::{KnownPeers, Target};
 use crate::transport::address::Address;
 use crate::transport::diagnose::{ExpectedService, diagnose_port};

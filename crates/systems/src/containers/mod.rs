@@ -4,9 +4,9 @@ pub mod docker;
 pub mod pods;
 
 use crate::dialer::{Dialer, Network};
+use crate::discovery::contained::{ContainedServer, ServerLogin};
 use crate::facts::BackendKind;
 use crate::host::volumes::{ContainerRuntime, VolumeHosts};
-use crate::inventory::contained::{ContainedServer, ServerLogin};
 use crate::target::{Containers, DeclaredMember, LockScope, Platform, Target};
 use std::sync::Arc;
 

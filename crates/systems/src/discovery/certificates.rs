@@ -2,7 +2,7 @@
 
 use crate::facts::Certificate;
 use crate::host::{Host, trusted};
-use crate::listener::certificate::parse_certificate;
+use crate::port_probe::certificate::parse_certificate;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use rustls::pki_types::CertificateDer;

@@ -6,7 +6,7 @@ use crate::facts::{
 };
 use crate::host::local::{list_stats, read_process};
 use crate::host::{Process, ProcessStat};
-use crate::listener::peer_files::read_pem_files;
+use crate::port_probe::peer_files::read_pem_files;
 use crate::trust::{self, redact_arguments, redact_variables};
 use std::collections::BTreeMap;
 use std::io;

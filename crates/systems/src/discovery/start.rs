@@ -7,7 +7,7 @@ use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings};
 use crate::host::launch::{LaunchCommand, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{FileKind, Host, HostError};
-use crate::listener::peer_files::read_peer_files;
+use crate::port_probe::peer_files::read_peer_files;
 use crate::service::{Launch, ServiceManager};
 use crate::target::TlsFiles;
 use crate::transport::Deadline;

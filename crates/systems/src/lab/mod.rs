@@ -17,7 +17,7 @@ mod process;
 mod sandbox;
 pub mod servers;
 pub mod state;
-pub(crate) mod trial;
+pub mod trial;
 mod up;
 pub mod zookeeper;
 

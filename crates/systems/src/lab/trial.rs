@@ -17,7 +17,7 @@ use std::process::{Child, Stdio};
 use std::time::Duration;
 
 /// A restored catalog of Consul reserves the names of its own nodes.
-pub(crate) const MEMBER_NAME: &str = "quorate-trial";
+pub const MEMBER_NAME: &str = "quorate-trial";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
@@ -29,34 +29,34 @@ const LACK_OF_RESOURCES: [&str; 4] =
 const FATAL_WORDS: [&str; 4] = ["panic", "fatal", "exception", "error"];
 const MAX_REASON_CHARS: usize = 300;
 
-pub(crate) struct TrialRequest<'a> {
-    pub(crate) backend: BackendKind,
-    pub(crate) program: &'a Path,
-    pub(crate) version: &'a str,
-    pub(crate) arguments: &'a [String],
+pub struct TrialRequest<'a> {
+    pub backend: BackendKind,
+    pub program: &'a Path,
+    pub version: &'a str,
+    pub arguments: &'a [String],
     /// The common name of the client's certificate.
-    pub(crate) client_name: &'a str,
+    pub client_name: &'a str,
     /// Further DNS names of the server's certificate.
-    pub(crate) server_names: &'a [&'a str],
+    pub server_names: &'a [&'a str],
     /// Private and empty.
-    pub(crate) dir: &'a Path,
-    pub(crate) search: &'a ServerSearch<'a>,
+    pub dir: &'a Path,
+    pub search: &'a ServerSearch<'a>,
     /// This program.
-    pub(crate) quorate: &'a Path,
-    pub(crate) now: Timestamp,
+    pub quorate: &'a Path,
+    pub now: Timestamp,
 }
 
-pub(crate) struct TrialServer {
+pub struct TrialServer {
     location: MemberLocation,
     spec: MemberSpec,
     /// With the token of the server, if it has one.
-    pub(crate) target: Target,
+    pub target: Target,
     child: Option<Child>,
 }
 
 /// Why a request to the server has not succeeded.
 #[derive(Debug)]
-pub(crate) enum TrialEnd {
+pub enum TrialEnd {
     /// The server has answered, and would answer the same again.
     Refused(Trouble),
     /// It has ended by itself, with this line in its log.
@@ -81,7 +81,7 @@ impl From<std::io::Error> for TrialEnd {
 
 impl TrialServer {
     /// Writes its settings and certificates. It is not started.
-    pub(crate) fn prepare(request: &TrialRequest<'_>) -> Result<TrialServer, TrialEnd> {
+    pub fn prepare(request: &TrialRequest<'_>) -> Result<TrialServer, TrialEnd> {
         let sandbox = Sandbox::find_working(request.quorate)
             .map_err(|why| TrialEnd::Undecided(format!("no sandbox can be created: {why}")))?;
         let server = find_server(request.backend);
@@ -131,16 +131,16 @@ impl TrialServer {
         Ok(TrialServer { location, spec, target, child: None })
     }
 
-    pub(crate) fn data_dir(&self) -> &Path {
+    pub fn data_dir(&self) -> &Path {
         &self.location.data_dir
     }
 
-    pub(crate) fn endpoint(&self) -> String {
+    pub fn endpoint(&self) -> String {
         self.target.endpoints.concat()
     }
 
     /// The value of one of the server's flags, such as `--name=`.
-    pub(crate) fn find_argument(&self, flag: &str) -> Option<&str> {
+    pub fn find_argument(&self, flag: &str) -> Option<&str> {
         self.spec.arguments.iter().find_map(|argument| argument.strip_prefix(flag))
     }
 
@@ -148,7 +148,7 @@ impl TrialServer {
         self.location.member_dir().join("server.log")
     }
 
-    pub(crate) fn start(&mut self) -> Result<(), TrialEnd> {
+    pub fn start(&mut self) -> Result<(), TrialEnd> {
         self.stop();
         let log = std::fs::File::create(self.log_path())?;
         let mut command = trust::command(&self.spec.program);
@@ -170,7 +170,7 @@ impl TrialServer {
     }
 
     /// Repeats the request until it succeeds, or fails with a trouble that `is_final`.
-    pub(crate) async fn repeat<T>(
+    pub async fn repeat<T>(
         &mut self,
         deadline: Deadline,
         is_final: fn(&Trouble) -> bool,

@@ -19,7 +19,7 @@ impl LockName {
     }
 
     /// For systems in which a path begins, or does not begin, with a slash.
-    pub(super) fn without_slash(&self) -> &str {
+    pub(crate) fn without_slash(&self) -> &str {
         self.0.trim_start_matches('/')
     }
 }

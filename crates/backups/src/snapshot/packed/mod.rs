@@ -125,7 +125,7 @@ impl OpenedBackup {
     }
 
     /// For a backup that was brought into `dir`. `given` is what the user calls it.
-    pub(crate) fn keep_with(mut self, dir: ClearTextDir, given: &str) -> OpenedBackup {
+    pub fn keep_with(mut self, dir: ClearTextDir, given: &str) -> OpenedBackup {
         let unpacked =
             self.unpacked.get_or_insert(Unpacked { note: String::new(), bytes: 0, dirs: Vec::new() });
         unpacked.dirs.push(dir);
@@ -142,7 +142,7 @@ impl OpenedBackup {
         self.unpacked.as_ref().map_or("", |unpacked| &unpacked.note)
     }
 
-    pub(crate) fn rename(self, given: &str) -> OpenedBackup {
+    pub fn rename(self, given: &str) -> OpenedBackup {
         OpenedBackup { given: given.into(), ..self }
     }
 

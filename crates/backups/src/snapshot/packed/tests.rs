@@ -6,8 +6,8 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use tar::EntryType;
 
-const ETCD: &[u8] = include_bytes!("../../../../tests/data/etcd/saved.db");
-const ZOOKEEPER: &[u8] = include_bytes!("../../../../tests/data/zookeeper/snapshot.8e");
+const ETCD: &[u8] = include_bytes!("../../../../../tests/data/etcd/saved.db");
+const ZOOKEEPER: &[u8] = include_bytes!("../../../../../tests/data/zookeeper/snapshot.8e");
 
 /// The name and the size are not checked, as they would be by `tar::Builder`.
 fn tar_entry(name: &str, kind: EntryType, size: u64, content: &[u8]) -> Vec<u8> {

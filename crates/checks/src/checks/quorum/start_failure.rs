@@ -20,7 +20,9 @@ pub(in crate::checks) const CHECK: Check = Check {
           member does not serve and its machine is known.",
     runbook: Some("member-does-not-start"),
     thresholds: &[],
-    sources: &["the servers' sources: src/causes/ has each cause with the place where the server reports it"],
+    sources: &[
+        "the servers' sources: crates/checks/src/causes/ has each cause with the place where the server reports it",
+    ],
     rules: &[
         Rule::Consul { judge: |consul, facts, _| judge(facts, Some(consul)), remedy: REMEDY },
         Rule::Common { judge: |facts, _, _| judge(facts, None), remedy: Remedy::same(REMEDY) },

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// A healthy cluster of `n` servers `n1`…, ids `1`…; `n1` leads. TLS, encrypted gossip, ACLs with default
 /// deny.
-pub(crate) fn consul_cluster(n: usize) -> TestFacts {
+pub fn consul_cluster(n: usize) -> TestFacts {
     let mut sample = etcd_cluster(n);
     let ids: Vec<String> = (1..=n).map(|i| i.to_string()).collect();
     let gossip: Vec<GossipServer> = ids.iter().map(|id| gossip_server(id, n)).collect();
@@ -88,7 +88,7 @@ pub(crate) fn consul_cluster(n: usize) -> TestFacts {
 }
 
 /// A sample of ten values with this mean and this maximum.
-pub(crate) fn metric_sample(mean: f64, max: f64) -> MetricSample {
+pub fn metric_sample(mean: f64, max: f64) -> MetricSample {
     MetricSample { count: 10, min: 0.0, mean, max }
 }
 
@@ -175,7 +175,7 @@ fn server_health() -> ServerHealth {
 
 impl TestFacts {
     /// All of Consul's facts.
-    pub(crate) fn consul_facts_mut(&mut self) -> &mut ConsulFacts {
+    pub fn consul_facts_mut(&mut self) -> &mut ConsulFacts {
         match &mut self.0.native {
             NativeFacts::Consul(consul) => consul,
             other => unreachable!("facts of another system: {other:?}"),
@@ -183,13 +183,13 @@ impl TestFacts {
     }
 
     /// The named server's own facts.
-    pub(crate) fn consul_member_mut(&mut self, name: &str) -> &mut ConsulMember {
+    pub fn consul_member_mut(&mut self, name: &str) -> &mut ConsulMember {
         let mut members = self.consul_facts_mut().members.iter_mut();
         members.find(|m| m.name == name).expect("a server of that name")
     }
 
     /// The facts of the named server's machine, to change. Nothing is wrong at first.
-    pub(crate) fn consul_local_mut(&mut self, name: &str) -> &mut ConsulLocalFacts {
+    pub fn consul_local_mut(&mut self, name: &str) -> &mut ConsulLocalFacts {
         let here = &mut self.consul_member_mut(name).here;
         if here.known().is_none() {
             *here = Observed::Known(ConsulLocalFacts {
@@ -203,17 +203,17 @@ impl TestFacts {
     }
 
     /// The named server's settings, to change.
-    pub(crate) fn consul_settings_mut(&mut self, name: &str) -> &mut ConsulSettings {
+    pub fn consul_settings_mut(&mut self, name: &str) -> &mut ConsulSettings {
         known_mut(&mut self.consul_member_mut(name).settings)
     }
 
     /// The named server's raft, to change.
-    pub(crate) fn raft_stats_mut(&mut self, name: &str) -> &mut RaftStats {
+    pub fn raft_stats_mut(&mut self, name: &str) -> &mut RaftStats {
         known_mut(&mut self.consul_member_mut(name).raft)
     }
 
     /// Changes the gossip members that every server reports.
-    pub(crate) fn with_gossip(mut self, change: fn(&mut Vec<GossipServer>)) -> Self {
+    pub fn with_gossip(mut self, change: fn(&mut Vec<GossipServer>)) -> Self {
         for member in &mut self.consul_facts_mut().members {
             change(known_mut(&mut member.gossip));
         }
@@ -221,7 +221,7 @@ impl TestFacts {
     }
 
     /// The named server's metrics, to change.
-    pub(crate) fn consul_metrics_mut(&mut self, name: &str) -> &mut ConsulMetrics {
+    pub fn consul_metrics_mut(&mut self, name: &str) -> &mut ConsulMetrics {
         known_mut(&mut self.consul_member_mut(name).metrics)
     }
 }

@@ -5,7 +5,7 @@ use crate::facts::*;
 use std::collections::BTreeMap;
 
 /// Files of a server with a damaged snapshot: once with the readable part of its tree, once with nothing.
-pub(crate) fn damaged_snapshot_files() -> [ZookeeperFiles; 2] {
+pub fn damaged_snapshot_files() -> [ZookeeperFiles; 2] {
     let snapshot = ZookeeperSnapshotFile {
         file: "snapshot.8e".into(),
         state: ZookeeperFileState::Damaged,
@@ -19,7 +19,7 @@ pub(crate) fn damaged_snapshot_files() -> [ZookeeperFiles; 2] {
 
 /// A healthy ZooKeeper 3.9.5 ensemble of `n` servers `n1`…, ids `1`…; `n1` leads. TLS everywhere; the
 /// AdminServers listen on loopback only.
-pub(crate) fn zookeeper_ensemble(n: usize) -> TestFacts {
+pub fn zookeeper_ensemble(n: usize) -> TestFacts {
     let ids: Vec<String> = (1..=n).map(|i| i.to_string()).collect();
     let members: Vec<Member> = ids.iter().map(|id| zookeeper_common_member(id)).collect();
     let config = ensemble_config(&ids);
@@ -282,7 +282,7 @@ fn set_entry(observed: &mut Observed<BTreeMap<String, String>>, key: &str, value
 
 impl TestFacts {
     /// All ZooKeeper facts.
-    pub(crate) fn zookeeper_facts_mut(&mut self) -> &mut ZookeeperFacts {
+    pub fn zookeeper_facts_mut(&mut self) -> &mut ZookeeperFacts {
         match &mut self.0.native {
             NativeFacts::Zookeeper(zookeeper) => zookeeper,
             other => unreachable!("no ensemble: {other:?}"),
@@ -290,33 +290,33 @@ impl TestFacts {
     }
 
     /// The named server's facts.
-    pub(crate) fn zookeeper_member_mut(&mut self, name: &str) -> &mut ZookeeperMember {
+    pub fn zookeeper_member_mut(&mut self, name: &str) -> &mut ZookeeperMember {
         let mut members = self.zookeeper_facts_mut().members.iter_mut();
         members.find(|m| m.name == name).expect("a server of that name")
     }
 
     /// The named server's `srvr`.
-    pub(crate) fn srvr_mut(&mut self, name: &str) -> &mut ZookeeperSrvr {
+    pub fn srvr_mut(&mut self, name: &str) -> &mut ZookeeperSrvr {
         known_mut(&mut self.zookeeper_member_mut(name).srvr)
     }
 
     /// The named server's metrics.
-    pub(crate) fn zookeeper_metrics_mut(&mut self, name: &str) -> &mut BTreeMap<String, f64> {
+    pub fn zookeeper_metrics_mut(&mut self, name: &str) -> &mut BTreeMap<String, f64> {
         &mut known_mut(&mut self.zookeeper_member_mut(name).metrics).numbers
     }
 
     /// The facts of the named server's machine.
-    pub(crate) fn zookeeper_local_mut(&mut self, name: &str) -> &mut ZookeeperLocalFacts {
+    pub fn zookeeper_local_mut(&mut self, name: &str) -> &mut ZookeeperLocalFacts {
         known_mut(&mut self.zookeeper_member_mut(name).here)
     }
 
     /// Sets or removes a property of the named server.
-    pub(crate) fn set_property(&mut self, name: &str, key: &str, value: Option<&str>) {
+    pub fn set_property(&mut self, name: &str, key: &str, value: Option<&str>) {
         set_entry(&mut self.zookeeper_member_mut(name).settings.properties, key, value);
     }
 
     /// Sets or removes a line of the named server's file.
-    pub(crate) fn set_file_setting(&mut self, name: &str, key: &str, value: Option<&str>) {
+    pub fn set_file_setting(&mut self, name: &str, key: &str, value: Option<&str>) {
         set_entry(&mut self.zookeeper_member_mut(name).settings.file, key, value);
     }
 }

@@ -98,9 +98,8 @@ fn read_bucket(database: &Database<'_>, name: &[u8]) -> Result<BTreeMap<Vec<u8>,
     Ok(records)
 }
 
-#[cfg(test)]
 impl Account {
-    pub(crate) fn new(hash: &str, roles: &[&str]) -> Account {
+    pub fn new(hash: &str, roles: &[&str]) -> Account {
         Account { hash: hash.into(), roles: roles.iter().map(|role| (*role).to_owned()).collect() }
     }
 }

@@ -1,7 +1,7 @@
 //! ZooKeeper's files: snapshots of the tree (`snapshot.ZXID`, plain, gzip or snappy) and transaction logs (`log.ZXID`), of
 //! every version from 3.4 on. Both are read as streams: memory is bounded whatever the size of the file.
 
-pub(crate) mod settings;
+pub mod settings;
 mod unpack;
 mod fuzzy;
 mod jute;
@@ -19,7 +19,7 @@ pub use landmarks::{may_write_node, sample_transaction};
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};
 pub use nodes::{NodeHandler, read_log_nodes, read_snapshot_nodes};
-pub(crate) use snappy::MAGIC as SNAPPY_MAGIC;
+pub use snappy::MAGIC as SNAPPY_MAGIC;
 pub use snapshot::{SnapshotTrailer, TreeDigest, looks_like_snapshot};
 pub use summary::{TreeSummary, summarize_snapshot};
 pub(super) use txn::decode_txn;

@@ -4,12 +4,12 @@ use crate::format::java::properties::parse_properties;
 use std::collections::BTreeMap;
 
 /// Reads a `zoo.cfg` or its dynamic file. The last line for a key applies.
-pub(crate) fn parse_settings(text: &str) -> BTreeMap<String, String> {
+pub fn parse_settings(text: &str) -> BTreeMap<String, String> {
     list_settings(text).map(|(key, value)| redact_setting(&key, &value)).collect()
 }
 
 /// The same, but a space after the last port of a server line is kept: the server does not trim these lines, and cannot read that port.
-pub(crate) fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
+pub fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
     let mut settings = parse_settings(text);
     let lines: BTreeMap<String, String> =
         parse_properties(text).filter(|(key, _)| key.starts_with("server.")).collect();
@@ -20,26 +20,26 @@ pub(crate) fn parse_start_settings(text: &str) -> BTreeMap<String, String> {
 }
 
 /// With secrets. The server trims what Java has read.
-pub(crate) fn list_settings(text: &str) -> impl Iterator<Item = (String, String)> {
+pub fn list_settings(text: &str) -> impl Iterator<Item = (String, String)> {
     let trim = |text: String| text.trim_matches(|c| c <= ' ').to_owned();
     parse_properties(text).map(move |(key, value)| (trim(key), trim(value)))
 }
 
 /// Reads the answer to `conf`: lines `KEY=VALUE`, in which nothing is escaped.
-pub(crate) fn parse_reported_settings(text: &str) -> BTreeMap<String, String> {
+pub fn parse_reported_settings(text: &str) -> BTreeMap<String, String> {
     let pairs = text.lines().filter_map(|line| line.split_once('='));
     pairs.map(|(key, value)| redact_setting(key.trim(), value.trim())).collect()
 }
 
 /// Replaces a secret by [`REDACTED`].
-pub(crate) fn redact_setting(key: &str, value: &str) -> (String, String) {
+pub fn redact_setting(key: &str, value: &str) -> (String, String) {
     let secret = is_secret(key) && !value.is_empty();
     (key.to_owned(), if secret { REDACTED.to_owned() } else { value.to_owned() })
 }
 
-pub(crate) const REDACTED: &str = "(set)";
+pub const REDACTED: &str = "(set)";
 
-pub(crate) fn is_secret(key: &str) -> bool {
+pub fn is_secret(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
     (key.contains("password") && !key.ends_with("passwordpath")) || key.ends_with("superdigest")
 }

@@ -4,7 +4,7 @@
 use std::io::{self, Read};
 
 /// What they begin with.
-pub(crate) const MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
+pub const MAGIC: [u8; 8] = [0x82, b'S', b'N', b'A', b'P', b'P', b'Y', 0];
 
 /// Longest block, packed or not. Java writes blocks of 32 KiB.
 const MAX_BLOCK_BYTES: usize = 8 << 20;

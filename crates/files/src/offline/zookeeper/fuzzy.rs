@@ -10,7 +10,7 @@ use crate::format::zookeeper::{FuzzySnapshot, Zxid};
 use std::path::{Path, PathBuf};
 
 /// `logs` are oldest first.
-pub(crate) fn find_replay_risks(
+pub fn find_replay_risks(
     snapshot: &Path,
     zxid: Zxid,
     logs: &[PathBuf],

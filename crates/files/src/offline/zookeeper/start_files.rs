@@ -7,7 +7,7 @@ use crate::trust;
 use std::path::{Path, PathBuf};
 
 /// Reads the other files. `config` is the path of the `zoo.cfg` with this text.
-pub(crate) fn read_start_files(config: &Path, text: &str) -> ZookeeperStartFiles {
+pub fn read_start_files(config: &Path, text: &str) -> ZookeeperStartFiles {
     let file = parse_start_settings(text);
     let dynamic = file.get("dynamicConfigFile").and_then(|path| trust::read_properties(path).ok());
     let myid = file.get("dataDir").and_then(|dir| trust::read_text(Path::new(dir).join("myid")).ok());
@@ -49,7 +49,7 @@ impl ServerConfig {
 }
 
 /// The text of a `zoo.cfg`; `None` for every other file.
-pub(crate) fn read_config_text(path: &Path) -> Option<String> {
+pub fn read_config_text(path: &Path) -> Option<String> {
     const TELLING_KEYS: [&str; 4] = ["tickTime", "clientPort", "initLimit", "secureClientPort"];
     let text = trust::read_properties(path).ok().filter(|text| !text.contains('\0'))?;
     let settings = parse_start_settings(&text);

@@ -81,9 +81,9 @@ impl ReseedChoice<'_> {
 mod tests {
     use super::super::plan_recovery;
     use super::super::tests::consul_situation;
+    use crate::discovery::ConsulSetup;
     use crate::facts::ConsulLogStore::{BoltDb, Wal};
     use crate::facts::Observed;
-    use crate::inventory::ConsulSetup;
     use crate::plan::{AnyOperation, PACKED_SCHEMA};
 
     #[test]

@@ -1,13 +1,13 @@
 //! Plans for a ZooKeeper ensemble of which n1 is left.
 
 use super::plan_recovery;
+use crate::discovery::ConsulSetup;
 use crate::facts::{
     BackendKind, ConsulFacts, ConsulFiles, ConsulMember, ConsulSnapshot, FileFacts, GossipServer, Member,
     NativeFacts, Observed, RaftStats, ZookeeperEpochFiles, ZookeeperFiles, ZookeeperLogFile, ZookeeperReplay,
     ZookeeperSnapshotFile,
 };
 use crate::host::launch::manifest::parse_manifest;
-use crate::inventory::ConsulSetup;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, MemberOutcome, Ownership, Plan};
 use crate::recover::situation::{GivenBackup, Situation};

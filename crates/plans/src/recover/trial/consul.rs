@@ -7,11 +7,11 @@ use super::server::{
 use super::{Trial, TrialFiles, TrialReport};
 use crate::backend::consul::Consul;
 use crate::backend::snapshots::{SnapshotSource, Snapshots};
+use crate::discovery::ConsulSetup;
 use crate::facts::{ConsulSettings, ConsulSnapshot, FileFacts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::consul::{StoredTokens, read_archive_tokens};
-use crate::inventory::ConsulSetup;
 use crate::lab::trial::{MEMBER_NAME, TrialEnd};
 use crate::snapshot::ConsulKeys;
 use crate::target::{Auth, Secret, Target};

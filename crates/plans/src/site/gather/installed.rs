@@ -1,13 +1,13 @@
 //! Places of servers of ZooKeeper and Consul. Their data is exchanged while the survivors run.
 
 use super::{HOST_TIMEOUT, boot, read_service_state, server};
+use crate::discovery::{self, InstalledServer};
 use crate::facts::{BackendKind, Observed};
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
-use crate::inventory::{self, InstalledServer};
 use crate::service::Launch;
 use crate::site::SaslAccounts;
 
@@ -176,7 +176,7 @@ pub(super) async fn read_identity(
 
 /// The servers of this system on that host, as their processes or units show them.
 async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<InstalledServer> {
-    inventory::find_servers_of(&[site.backend], host, &site.spec, true, deadline)
+    discovery::find_servers_of(&[site.backend], host, &site.spec, true, deadline)
         .await
         .unwrap_or_default()
         .servers

@@ -3,12 +3,12 @@
 
 use super::launch::{self, ServerDirs};
 use super::{HOST_TIMEOUT, Hosts};
+use crate::discovery;
 use crate::facts::{BackendKind, Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
 use crate::host::trusted::ServerProcesses;
 use crate::host::{Host, HostError, HostSpec, Process};
-use crate::inventory;
 use crate::plan::Ownership;
 use crate::service::{Launch, Service, ServiceManager};
 use crate::site::{ServiceMismatch, Site};
@@ -180,7 +180,7 @@ async fn find_service_mismatch(
 
 /// The manifest of the static pod that starts etcd on this host.
 async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<ServiceManager> {
-    let found = inventory::find_servers(host, &HostSpec::Local, false, deadline).await.ok()?;
+    let found = discovery::find_servers(host, &HostSpec::Local, false, deadline).await.ok()?;
     let mut of_etcd = found.servers.into_iter().filter(|server| server.backend == BackendKind::Etcd);
     of_etcd.find_map(|server| {
         server.member.service.filter(|service| matches!(service, ServiceManager::StaticPod(_)))

@@ -3,10 +3,10 @@
 use super::doubt::find_doubt;
 use super::may_serve;
 use crate::address::Address;
+use crate::discovery::{InstalledServer, find_servers_of};
 use crate::facts::{CommonFacts, Member};
 use crate::host::HostSpec;
 use crate::host::local::LocalHost;
-use crate::inventory::{InstalledServer, find_servers_of};
 use crate::target::Target;
 use crate::transport::Deadline;
 

@@ -2,10 +2,10 @@
 
 use crate::address::Address;
 use crate::backend::{ObserveOptions, open_backend};
+use crate::discovery::find_servers_of;
 use crate::facts::{BackendKind, is_among_hosts};
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
-use crate::inventory::find_servers_of;
 use crate::plan::{LOCAL_HOST, Plan};
 use crate::service::ServiceManager;
 use crate::site::Site;

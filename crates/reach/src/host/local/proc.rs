@@ -19,7 +19,7 @@ pub(in crate::host) fn list_processes(prefixes: &[&str]) -> Result<Vec<Process>,
 }
 
 /// State and parent of every process, also of those that have exited and were not waited for.
-pub(crate) fn list_stats() -> Vec<(u32, ProcessStat)> {
+pub fn list_stats() -> Vec<(u32, ProcessStat)> {
     let Ok(pids) = list_user_pids() else { return Vec::new() };
     pids.filter_map(|pid: u32| Some((pid, read_stat_line(&PathBuf::from(format!("/proc/{pid}")))?))).collect()
 }
@@ -36,7 +36,7 @@ fn list_user_pids() -> std::io::Result<impl Iterator<Item = u32>> {
 }
 
 /// `None` for a kernel thread, and for a process that has exited.
-pub(crate) fn read_process(pid: u32, prefixes: &[&str]) -> Option<Process> {
+pub fn read_process(pid: u32, prefixes: &[&str]) -> Option<Process> {
     let dir = PathBuf::from(format!("/proc/{pid}"));
     let before = read_stat_line(&dir).filter(|stat| stat.is_user_process())?;
     let status = read_proc_file(&dir, "status")?;

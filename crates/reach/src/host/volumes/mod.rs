@@ -238,6 +238,7 @@ impl VolumeHost {
         if request.words.iter().any(|word| word.contains(&0)) {
             return Err(operation.clone().refused_error("an argument contains a NUL byte"));
         }
+        let activity = operation.begin();
         let mut place = self.session.lock().await;
         let mut session = match keep_working(place.take()).await {
             Some(session) => session,
@@ -248,7 +249,7 @@ impl VolumeHost {
         let reply = reply.ok_or_else(|| HostError::TimedOut { operation: operation.clone(), after })?;
         let reply = reply.map_err(unreachable)?;
         *place = Some((session, Deadline::after(TRUSTED_FOR)));
-        reply.map_err(|error| operation.clone().error_from(error.into()))
+        activity.end_with(reply).map_err(|error| operation.clone().error_from(error.into()))
     }
 
     async fn begin_session(&self) -> Result<Session, String> {
@@ -271,7 +272,7 @@ async fn keep_working(earlier: Option<(Session, Deadline)>) -> Option<Session> {
 }
 
 /// For a helper, or a file that is not finished.
-pub(crate) fn make_random_name() -> Result<String, String> {
+pub fn make_random_name() -> Result<String, String> {
     let mut random = [0; 5];
     aws_lc_rs::rand::fill(&mut random).map_err(|_| "the system returned no random bytes")?;
     Ok(format!("quorate-{}", crate::value::format_hex(&random)))

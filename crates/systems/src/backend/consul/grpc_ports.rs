@@ -3,7 +3,7 @@
 
 use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, ConsulSettings, Listener, ListenerKind, Observed, TroubleKind};
-use crate::listener::certificate;
+use crate::port_probe::certificate;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::{connect_probe, connect_tls, request_exactly};

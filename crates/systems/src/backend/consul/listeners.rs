@@ -6,7 +6,7 @@ use super::{Consul, grpc_ports};
 use crate::backend::connection::is_settled;
 use crate::dialer::Dialer;
 use crate::facts::{ConsulSettings, Listener, ListenerKind};
-use crate::listener::anonymous::{Socket, probe_socket};
+use crate::port_probe::anonymous::{Socket, probe_socket};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use futures_util::future::{join, join_all};

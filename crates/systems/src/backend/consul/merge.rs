@@ -440,7 +440,7 @@ fn member_role(id: &str, listed: &ListedMember, leader: Option<&Option<String>>)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::listener::anonymous::{Socket, unknown_listener};
+    use crate::port_probe::anonymous::{Socket, unknown_listener};
 
     /// A server whose HTTP port refuses connections.
     fn explain_refusal(rpc_trouble: Option<TroubleKind>) -> Trouble {

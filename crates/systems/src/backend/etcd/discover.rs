@@ -12,7 +12,7 @@ use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
 use crate::facts::{EndpointOrigin, Facts, HashComparison, Observed};
-use crate::listener::anonymous::Socket;
+use crate::port_probe::anonymous::Socket;
 use crate::quorum;
 use crate::transport::Deadline;
 use crate::transport::address::Address;

@@ -9,7 +9,7 @@ use crate::backend::connection::is_settled;
 use crate::backend::membership::ListedMembers;
 use crate::dialer::Dialer;
 use crate::facts::*;
-use crate::listener::anonymous::{Socket, probe_socket};
+use crate::port_probe::anonymous::{Socket, probe_socket};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::limits::MAX_ADDRESSES;

@@ -13,7 +13,7 @@ const SILENCE_PARTS: u32 = 5;
 
 /// With one of the target's endpoints at a time.
 pub(crate) struct EnsembleSession {
-    pub(crate) client: Client,
+    pub client: Client,
     relays: Vec<Relay>,
 }
 

@@ -7,7 +7,7 @@ use super::{Zookeeper, client_port};
 use crate::backend::connection::is_settled;
 use crate::dialer::Dialer;
 use crate::facts::{ASKED_ONLY_BY_DEEP, Listener, ListenerKind, Observed, TroubleKind, ZookeeperQuorumPort};
-use crate::listener::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
+use crate::port_probe::anonymous::{Socket, TlsProbe, plaintext_listener, probe_tls, unknown_listener};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::{Reply, connect_probe, connect_tls, request_until_closed};

@@ -11,7 +11,7 @@ use crate::facts::{
 };
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec, Process};
-use crate::listener::{certificate, peer_files};
+use crate::port_probe::{certificate, peer_files};
 use crate::target::DeclaredMember;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;

@@ -19,7 +19,7 @@ mod membership;
 mod merge;
 mod other_ports;
 mod outdated_list;
-pub(crate) mod parse;
+pub mod parse;
 mod query;
 mod relay;
 mod response;

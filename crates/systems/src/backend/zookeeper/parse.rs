@@ -1,14 +1,14 @@
 //! ZooKeeper's spelling to facts. Pure; whatever a server sends is read or refused, never trusted.
 
 use crate::facts::{Observed, ZookeeperConfig, ZookeeperServer, ZookeeperSrvr};
-pub(crate) use crate::format::zookeeper::settings::{
+pub use crate::format::zookeeper::settings::{
     is_secret, list_settings, parse_reported_settings, parse_settings, redact_setting,
 };
 use crate::transport::limits::check_member_list;
 use std::collections::BTreeMap;
 
 /// The class that `zkServer.sh` starts, and the one that it calls.
-pub(crate) const SERVER_CLASSES: [&str; 2] =
+pub const SERVER_CLASSES: [&str; 2] =
     ["org.apache.zookeeper.server.quorum.QuorumPeerMain", "org.apache.zookeeper.server.ZooKeeperServerMain"];
 
 /// What an answer to a four-letter word is.
@@ -232,7 +232,7 @@ const COUNTERS_NAMED_COUNT: &[&str] = &[
 ];
 
 /// Reads the member list: `/zookeeper/config`, or the lines of a `zoo.cfg`. `None` when it names no server.
-pub(crate) fn parse_member_list(text: &str) -> Option<ZookeeperConfig> {
+pub fn parse_member_list(text: &str) -> Option<ZookeeperConfig> {
     let mut config = ZookeeperConfig::default();
     for (key, value) in list_settings(text) {
         let value = value.as_str();

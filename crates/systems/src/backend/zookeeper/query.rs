@@ -10,7 +10,7 @@ use super::{Zookeeper, client_port, listeners, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::{EndpointOrigin, Observed, QuorumRead, Reason, Trouble, TroubleKind, ZookeeperMetrics};
-use crate::listener::anonymous::probe_tls;
+use crate::port_probe::anonymous::probe_tls;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpClient;

@@ -1,8 +1,8 @@
 //! One container, as `inspect` prints it.
 
+use crate::discovery::contained::ContainerSpec;
 use crate::facts::{DataStorage, Observed, RunEnding, ServerActivity};
 use crate::host::launch::LaunchCommand;
-use crate::inventory::contained::ContainerSpec;
 use serde_json::Value;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};

@@ -11,12 +11,12 @@ use super::LOG_LINES;
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::dialer::{FarEnd, Network};
+use crate::discovery::contained::ContainedServer;
 use crate::facts::{
     ContainerLook, MemberMachine, Observed, PodObstacle, ServerActivity, ServerContainer, ServiceRuns,
     Trouble, TroubleKind, Workload, is_among_hosts,
 };
 use crate::host::CommandOutput;
-use crate::inventory::contained::ContainedServer;
 use crate::service::LogTail;
 use crate::target::{ContainerInstance, Platform};
 use async_trait::async_trait;

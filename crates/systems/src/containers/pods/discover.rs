@@ -2,12 +2,12 @@
 
 use super::template::{self, Referenced};
 use super::{FRESH_FOR, StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text};
+use crate::containers::{FoundCluster, FoundClusters, make_target};
 use crate::deadline::Deadline;
+use crate::discovery::contained::ServerReader;
 use crate::facts::{BackendKind, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
-use crate::inventory::contained::ServerReader;
 use crate::kubernetes::{ApiServer, encode};
-use crate::platform::{FoundCluster, FoundClusters, make_target};
 use crate::quote::shell_join;
 use crate::target::{Auth, Secret};
 use futures_util::future::join_all;

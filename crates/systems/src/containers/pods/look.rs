@@ -2,12 +2,12 @@
 
 use super::pod::MemberPod;
 use super::{StatefulSetPods, path_beside, read_name, read_text};
+use crate::containers::LOG_LINES;
 use crate::deadline::Deadline;
 use crate::facts::{
     ContainerLook, DataStorage, MemberMachine, Observed, PodObstacle, ServerActivity, ServiceRuns,
 };
 use crate::kubernetes::{Method, describe_answer, encode};
-use crate::platform::LOG_LINES;
 use crate::quote::{command_line, shell_join};
 use crate::service::LogTail;
 use jiff::{SignedDuration, Timestamp};

@@ -2,8 +2,8 @@
 
 use super::template::{self, list_mounts};
 use super::{StatefulSetPods, find_named, read_list, read_name, read_text};
+use crate::discovery::contained::{ContainedServer, ServerReader};
 use crate::facts::{DataStorage, Observed, PodObstacle, RunEnding, ServerActivity};
-use crate::inventory::contained::{ContainedServer, ServerReader};
 use crate::transport::limits::MAX_MEMBERS;
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -2,9 +2,9 @@
 
 use super::template::{self, find_container};
 use super::{StatefulSetPods, read_list, read_name, read_text};
+use crate::discovery::contained::ContainerSpec;
 use crate::facts::{BackendKind, DisruptionBudget, Observed, QuorumNeed, StatefulSet};
 use crate::format::probes::{find_image_script, needs_quorum, removes_member};
-use crate::inventory::contained::ContainerSpec;
 use jiff::Timestamp;
 use serde_json::Value;
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! What the kubelet gives a container: its variables, arguments and files, from the pod and the objects that it names.
 
 use super::{find_named, read_list, read_name, read_text};
+use crate::discovery::contained::ContainerSpec;
 use crate::format::base64::decode_base64;
 use crate::host::launch::LaunchCommand;
-use crate::inventory::contained::ContainerSpec;
 use crate::target::MemoryFiles;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -51,7 +51,7 @@ fn referenced() -> Referenced {
 fn platform() -> StatefulSetPods {
     StatefulSetPods {
         helpers: Default::default(),
-        api: ApiServer::without_login("https://127.0.0.1:1"),
+        api: ApiServer::without_login("https://127.0.0.1:1").expect("a client"),
         backend: BackendKind::Etcd,
         set: etcd_set(),
         container: "etcd".into(),

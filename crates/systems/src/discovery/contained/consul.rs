@@ -1,8 +1,8 @@
 use super::credentials::{ServerLogin, ServerTls, find_client_files};
 use super::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
 use crate::address::Address;
+use crate::discovery::consul::{Settings, choose_endpoint};
 use crate::format::consul::parse_settings;
-use crate::inventory::consul::{Settings, choose_endpoint};
 use crate::target::{Auth, Secret};
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -3,7 +3,7 @@
 use super::ServerReader;
 use crate::address::Address;
 use crate::facts::Certificate;
-use crate::listener::certificate::parse_certificate;
+use crate::port_probe::certificate::parse_certificate;
 use crate::target::{Auth, TlsFiles};
 use crate::transport::tls::TlsMaterial;
 use rustls::pki_types::pem::PemObject;

@@ -2,10 +2,10 @@ use super::credentials::{ServerLogin, ServerTls, choose_server_name, find_client
 use super::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
 use crate::address::Address;
 use crate::backend::zookeeper::parse::{parse_member_list, parse_settings};
+use crate::discovery::zookeeper::{config_paths, is_server, read_properties};
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
-use crate::inventory::zookeeper::{config_paths, is_server, read_properties};
-use crate::listener::certificate::parse_certificate;
+use crate::port_probe::certificate::parse_certificate;
 use crate::target::{Auth, Secret, TlsFiles};
 use crate::transport::four_letter::format_server_url;
 use crate::transport::tls_files::{TlsReader, read_tls_file};

@@ -24,7 +24,7 @@ fn serve(answers: Vec<(u16, Value)>) -> (KubernetesLocks, JoinHandle<Vec<String>
         String::from_utf8_lossy(&request[..count]).split(' ').next().unwrap_or_default().to_owned()
     };
     let requests = spawn(move || answers.into_iter().map(answer).collect());
-    let api = ApiServer::without_login(&server);
+    let api = ApiServer::without_login(&server).expect("a client");
     (KubernetesLocks::new(api, "default".into(), Timestamp::UNIX_EPOCH), requests)
 }
 

@@ -28,14 +28,14 @@ struct Numbers {
 }
 
 /// Writes a log: records with their checksums, cut into segments.
-pub(crate) struct LogWriter {
+pub struct LogWriter {
     crc: u32,
     files: Vec<Vec<u8>>,
 }
 
 impl LogWriter {
     /// A first segment as etcd opens it: checksum, identity, snapshot of nothing.
-    pub(crate) fn new() -> LogWriter {
+    pub fn new() -> LogWriter {
         let mut writer = LogWriter { crc: 0, files: Vec::new() };
         writer.start_segment();
         writer.write_snapshot(0, 0);
@@ -43,17 +43,17 @@ impl LogWriter {
     }
 
     /// Starts the next segment.
-    pub(crate) fn start_segment(&mut self) {
+    pub fn start_segment(&mut self) {
         self.files.push(Vec::new());
         self.write_frame(4, self.crc, None);
         self.write_record(1, Numbers { first: Some(7), second: Some(99), ..Numbers::default() });
     }
 
-    pub(super) fn write_snapshot(&mut self, index: u64, term: u64) {
+    pub fn write_snapshot(&mut self, index: u64, term: u64) {
         self.write_record(5, Numbers { first: Some(index), second: Some(term), ..Numbers::default() });
     }
 
-    pub(crate) fn write_state(&mut self, term: u64, vote: u64, commit: u64) {
+    pub fn write_state(&mut self, term: u64, vote: u64, commit: u64) {
         self.write_record(
             3,
             Numbers { first: Some(term), second: Some(vote), third: Some(commit), data: None },
@@ -61,31 +61,31 @@ impl LogWriter {
     }
 
     /// An entry that puts a key.
-    pub(crate) fn write_put(&mut self, index: u64, term: u64, key: &str) {
+    pub fn write_put(&mut self, index: u64, term: u64, key: &str) {
         let put = Put { key: key.as_bytes().to_vec(), value: vec![b'v'; 700], ..Put::default() };
         let data = Request { put: Some(put), ..Request::default() }.encode_to_vec();
         self.write_entry(index, term, 0, Some(data));
     }
 
     /// An entry that promotes member 8.
-    pub(super) fn write_promotion(&mut self, index: u64, term: u64) {
+    pub fn write_promotion(&mut self, index: u64, term: u64) {
         let context = br#"{"id":8,"peerURLs":["http://a:1"],"isPromote":true}"#.to_vec();
         let change = WireConfChange { kind: 0, node: 8, context };
         self.write_entry(index, term, 1, Some(change.encode_to_vec()));
     }
 
     /// An entry that removes a member.
-    pub(crate) fn write_removal(&mut self, index: u64, term: u64, member: u64) {
+    pub fn write_removal(&mut self, index: u64, term: u64, member: u64) {
         let change = WireConfChange { kind: 1, node: member, context: Vec::new() };
         self.write_entry(index, term, 1, Some(change.encode_to_vec()));
     }
 
-    pub(super) fn write_entry(&mut self, index: u64, term: u64, kind: u64, data: Option<Vec<u8>>) {
+    pub fn write_entry(&mut self, index: u64, term: u64, kind: u64, data: Option<Vec<u8>>) {
         self.write_record(2, Numbers { first: Some(kind), second: Some(term), third: Some(index), data });
     }
 
     /// The files, each followed by zeros as etcd preallocates them.
-    pub(crate) fn into_files(mut self) -> Vec<Vec<u8>> {
+    pub fn into_files(mut self) -> Vec<Vec<u8>> {
         if let Some(last) = self.files.last_mut() {
             last.resize(last.len() + 4096, 0);
         }

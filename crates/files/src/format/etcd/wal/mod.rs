@@ -15,8 +15,8 @@ mod scan;
 mod replay;
 mod operation;
 mod request;
-#[cfg(test)]
-pub(crate) mod fixtures;
+#[doc(hidden)]
+pub mod fixtures;
 #[cfg(test)]
 mod tests;
 

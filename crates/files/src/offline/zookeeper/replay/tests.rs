@@ -5,9 +5,9 @@ use crate::offline::zookeeper::read_zookeeper_files;
 use std::path::Path;
 
 /// A server's: begun and ended at 0x8e.
-const SNAPSHOT: &[u8] = include_bytes!("../../../../../tests/data/zookeeper/snapshot.8e");
+const SNAPSHOT: &[u8] = include_bytes!("../../../../../../tests/data/zookeeper/snapshot.8e");
 /// Of the same server: 0x1 to 0x8f.
-const LOG: &[u8] = include_bytes!("../../../../../tests/data/zookeeper/log.1");
+const LOG: &[u8] = include_bytes!("../../../../../../tests/data/zookeeper/log.1");
 
 /// Reads a data directory whose `version-2` has these files.
 fn read_test_files(files: &[(&str, &[u8])]) -> ZookeeperFiles {

@@ -1,0 +1,13 @@
+//! Snapshots as files, and repositories with their shipped changes.
+//!
+//! Internal to quorate: any release may change it. Each module uses only those declared before it.
+
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
+
+use quorate_files::{files, format, input, offline, private, trust};
+use quorate_model::{address, consent, facts, failure, quorum, quote, stored, value};
+use quorate_reach::{host, interrupt, suggest, target, transport};
+use quorate_systems::{backend, lock};
+
+pub mod snapshot;
+pub mod repository;

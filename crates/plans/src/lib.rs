@@ -1,0 +1,16 @@
+//! Plans of recovery and upkeep, and the one executor that changes clusters.
+//!
+//! Internal to quorate: any release may change it. Each module uses only those declared before it.
+
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
+
+use quorate_backups::{repository, snapshot};
+use quorate_files::{files, format, offline, private, trust};
+use quorate_model::{address, consent, facts, failure, membership, quorum, quote, start, stored, value};
+use quorate_reach::{deadline, dialer, host, service, suggest, target, transport};
+use quorate_systems::{backend, discovery, lab};
+
+pub mod plan;
+pub mod site;
+pub mod recover;
+pub mod maintain;

@@ -1,0 +1,16 @@
+//! What quorate asks of each system: its API, the discovery of its servers, its locks, and its labs.
+//!
+//! Internal to quorate: any release may change it. Each module uses only those declared before it.
+
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
+
+use quorate_files::{format, offline, private, trust};
+use quorate_model::{address, consent, facts, failure, membership, policy, quorum, quote, stored, value};
+use quorate_reach::{deadline, dialer, host, interrupt, kubernetes, port_probe, service, target, transport};
+
+pub mod backend;
+pub mod lock;
+pub mod discovery;
+pub mod containers;
+pub mod lab;
+pub mod probe;
