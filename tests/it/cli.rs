@@ -1,9 +1,9 @@
 //! What the command line refuses, how it says so, and which exit code that is.
 
-use assert_cmd::Command;
+use crate::cluster::Finish;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
-use std::process::Output;
+use std::process::{Command, Output};
 
 /// A directory that is home and working directory of the runs in it.
 struct Desk(tempfile::TempDir);
@@ -31,7 +31,7 @@ impl Desk {
     }
 
     fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::cargo_bin("quorate").expect("the binary is built");
+        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
         command.current_dir(self.path()).env_clear().env("HOME", self.path()).env("TERM", "xterm");
         command.args(words);
         command
@@ -145,7 +145,7 @@ fn what_could_not_be_told_is_undecided() {
     let desk = Desk::new();
     for format in ["table", "json", "nagios"] {
         let full = std::fs::OpenOptions::new().write(true).open("/dev/full").expect("Linux has it");
-        let output = std::process::Command::new(assert_cmd::cargo::cargo_bin("quorate"))
+        let output = Command::new(Path::new(env!("CARGO_BIN_EXE_quorate")))
             .current_dir(desk.path())
             .args(["check", "--facts", &recording("healthy"), "-o", format])
             .stdout(full)
@@ -279,9 +279,9 @@ fn flags_are_not_blamed_on_the_file() {
 #[test]
 fn an_empty_config_variable_is_not_set() {
     let desk = Desk::new();
-    let explain = |path: &str| desk.command(&["explain", "quorum-lost"]).env("QUORATE_CONFIG", path).assert();
-    explain("").success();
-    explain("missing.toml").code(64);
+    let explain = |path: &str| desk.command(&["explain", "quorum-lost"]).env("QUORATE_CONFIG", path).finish();
+    explain("").exits(0);
+    explain("missing.toml").exits(64);
 }
 
 #[test]
@@ -343,8 +343,8 @@ fn targets_that_are_none() {
 /// What a command draws on a terminal with these variables.
 fn on_a_terminal(variables: &[(&str, &str)], words: &str) -> Vec<u8> {
     let desk = Desk::new();
-    let quorate = assert_cmd::cargo::cargo_bin("quorate");
-    let mut script = std::process::Command::new("script");
+    let quorate = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let mut script = Command::new("script");
     script.args(["-qec", &format!("{} {words}", quorate.display()), "/dev/null"]);
     script.current_dir(desk.path()).env_clear().env("PATH", "/usr/bin:/bin").env("HOME", desk.path());
     script.stdin(std::process::Stdio::null()).envs(variables.iter().copied());

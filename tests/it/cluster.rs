@@ -468,3 +468,13 @@ impl Drop for BusyMachine {
         }
     }
 }
+
+pub(crate) trait Finish {
+    fn finish(&mut self) -> CommandResult;
+}
+
+impl Finish for Command {
+    fn finish(&mut self) -> CommandResult {
+        CommandResult::new(format!("{self:?}"), &self.output().expect("it runs"))
+    }
+}

@@ -3,11 +3,10 @@
 use crate::cluster::{Cluster, VERSIONS};
 use serde_json::Value;
 use std::path::Path;
-use std::process::Output;
+use std::process::{Command, Output};
 
 fn quorate(arguments: &[&str]) -> Output {
-    assert_cmd::Command::cargo_bin("quorate")
-        .expect("the binary is built")
+    Command::new(env!("CARGO_BIN_EXE_quorate"))
         .args(arguments)
         .env_remove("QUORATE_CONFIG")
         .output()

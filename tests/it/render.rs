@@ -1,7 +1,7 @@
 //! Every output format over recorded clusters: what is accepted is in `tests/golden`, and nothing a server says gets
 //! out unescaped. `QUORATE_BLESS=1 cargo test` accepts what is there now.
 
-use assert_cmd::Command;
+use crate::cluster::Finish;
 use quorate::checks::{self, Selection};
 use quorate::facts::Facts;
 use quorate::policy::Policy;
@@ -9,6 +9,7 @@ use quorate::render::{self, Page, Style};
 use quorate::report::status::{ClusterStatus, StatusReport};
 use quorate::report::{CheckReport, ClusterReport, JudgedCluster};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Recording, and whether it is judged with `tests/facts/quorate.toml` (waivers, declared clusters).
 const REPORTS: &[(&str, &str, bool)] = &[
@@ -38,7 +39,7 @@ fn root() -> &'static Path {
 }
 
 fn quorate() -> Command {
-    let mut command = Command::cargo_bin("quorate").expect("the binary is built");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
     command.current_dir(root()).env_clear().env("HOME", "/nonexistent").env("TERM", "dumb");
     command
 }
@@ -166,7 +167,7 @@ fn junit_is_xml_that_counts_right() {
         std::fs::write(file.path(), &text).expect("written");
         let legal = |c: char| matches!(c, '\t' | '\n' | '\r' | '\u{20}'..='\u{d7ff}' | '\u{e000}'..='\u{fffd}' | '\u{10000}'..);
         assert!(text.chars().all(legal), "{name}: a character that XML has not");
-        let output = std::process::Command::new("xmllint").arg("--noout").arg(file.path()).output();
+        let output = Command::new("xmllint").arg("--noout").arg(file.path()).output();
         let output = output.expect("xmllint is there: scripts/setup all brings it");
         assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stderr));
     }
@@ -275,14 +276,14 @@ fn reports_are_written_beside_the_output() {
         true,
         &["-o", "json", "--report", &report("junit", &xml), "--report", &report("prometheus", &prom)],
     )
-    .assert()
-    .code(2);
+    .finish()
+    .exits(2);
     assert_eq!(std::fs::read_to_string(&xml).expect("written"), output("lost", true, "junit"));
     assert_eq!(std::fs::read_to_string(&prom).expect("written"), output("lost", true, "prometheus"));
     assert_eq!(std::fs::read_dir(dir.path()).expect("readable").count(), 2, "no temporary file is left");
-    check("lost", true, &["--report", "junit"]).assert().code(64);
-    check("lost", true, &["--report", "junt=x"]).assert().code(64);
-    check("lost", true, &["--report", &report("junit", &dir.path().join("no/such"))]).assert().code(64);
+    check("lost", true, &["--report", "junit"]).finish().exits(64);
+    check("lost", true, &["--report", "junt=x"]).finish().exits(64);
+    check("lost", true, &["--report", &report("junit", &dir.path().join("no/such"))]).finish().exits(64);
 }
 
 #[test]
@@ -364,7 +365,7 @@ fn every_command_says_examples_and_exit_codes() {
 #[test]
 fn completions_are_those_of_this_command_line() {
     let dir = tempfile::tempdir().expect("a directory");
-    quorate().args(["completions", "--all"]).arg(dir.path()).assert().success();
+    quorate().args(["completions", "--all"]).arg(dir.path()).finish().exits(0);
     let mut stale = Vec::new();
     for entry in std::fs::read_dir(dir.path()).expect("readable") {
         let entry = entry.expect("an entry");
@@ -379,7 +380,7 @@ fn completions_are_those_of_this_command_line() {
 #[test]
 fn a_manual_page_for_every_command() {
     let dir = tempfile::tempdir().expect("a directory");
-    quorate().args(["man", "--dir"]).arg(dir.path()).assert().success();
+    quorate().args(["man", "--dir"]).arg(dir.path()).finish().exits(0);
     for page in ["quorate.1", "quorate-check.1", "quorate-status.1", "quorate-size.1"] {
         let text = std::fs::read_to_string(dir.path().join(page)).expect("written");
         assert!(text.contains(".TH quorate"), "{page}");
