@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules that take values and return values: no clock, no network, no files, no async.
-const PURE: [&str; 12] = [
+const PURE: [&str; 13] = [
+    "profile",
     "start",
     "baseline",
     "facts",

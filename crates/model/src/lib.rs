@@ -5,6 +5,7 @@
 pub mod address;
 pub mod quote;
 pub mod text;
+pub mod profile;
 pub mod facts;
 pub mod quorum;
 pub mod membership;

@@ -6,9 +6,7 @@ mod vouching;
 
 pub use vouching::{fails_read_alone, mark_stopped_member, mark_vouched_members};
 
-use crate::facts::{
-    BackendKind, CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule,
-};
+use crate::facts::{CommonFacts, Member, MembershipSource, Observed, QuorumRead, TroubleKind, VoteRule};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -183,7 +181,7 @@ impl<'a> VoterCounts<'a> {
         let waits = |m: &Member| !m.reachable && without_leader && m.leader.known() == Some(&None);
         // ZooKeeper closes connections of a client with too many of them (maxClientCnxns), but serves other clients.
         let alive = |kind| {
-            facts.backend == BackendKind::Zookeeper
+            facts.backend.profile().client.drops_surplus_connections
                 && matches!(kind, TroubleKind::EmptyReply | TroubleKind::ConnectionReset)
         };
         let is_behind_balancer =
@@ -388,7 +386,8 @@ fn describe_needed_votes(facts: &CommonFacts, voters: usize) -> String {
     let addresses_only =
         matches!(facts.membership.known(), Some(MembershipSource::Declared | MembershipSource::Given))
             && facts.voters().all(|member| member.peer_urls.is_empty());
-    if facts.backend == BackendKind::Zookeeper && facts.votes == VoteRule::Majority && addresses_only {
+    if facts.backend.profile().members.has_vote_groups && facts.votes == VoteRule::Majority && addresses_only
+    {
         format!("{asks}, unless the ensemble uses groups or an oracle, which no server reports")
     } else {
         asks

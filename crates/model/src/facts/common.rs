@@ -1,34 +1,12 @@
 //! Facts that mean the same on every backend: voters, leader, versions, disk, clock, listeners.
 
 use super::{
-    Backups, Baseline, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine, Observed,
-    OwnCertificate, Reachability, SyncLatency, Trouble, Workload,
+    BackendKind, Backups, Baseline, Certificate, DataDir, DrillFacts, FormingCluster, MemberMachine,
+    Observed, OwnCertificate, Reachability, SyncLatency, Trouble, Workload,
 };
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// Which consensus system a target runs.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, schemars::JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum BackendKind {
-    Etcd,
-    Zookeeper,
-    Consul,
-}
-
-impl BackendKind {
-    /// The name used in config files, URLs and JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            BackendKind::Etcd => "etcd",
-            BackendKind::Zookeeper => "zookeeper",
-            BackendKind::Consul => "consul",
-        }
-    }
-}
 
 /// Where an address came from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

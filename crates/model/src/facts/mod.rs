@@ -23,6 +23,7 @@ mod trouble;
 mod workload;
 mod zookeeper;
 
+pub use crate::profile::BackendKind;
 pub use backups::*;
 pub use baseline::*;
 pub use certificate::*;
@@ -127,11 +128,6 @@ impl<T> Default for Observed<T> {
     fn default() -> Self {
         Observed::Unknown("not asked".into())
     }
-}
-
-impl BackendKind {
-    /// Every one.
-    pub const ALL: [BackendKind; 3] = [BackendKind::Etcd, BackendKind::Zookeeper, BackendKind::Consul];
 }
 
 /// Everything one look at one cluster saw.

@@ -1,7 +1,8 @@
 //! The pods or containers in which the servers of a cluster run.
 
-use super::{BackendKind, Facts, Member, Observed};
+use super::{Facts, Member, Observed};
 use crate::address::Address;
+use crate::profile::JoinMethod;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -156,7 +157,7 @@ impl Workload {
     /// For a container whose member follows a leader. etcd and ZooKeeper let it do that with other data, if the ends of the logs fit.
     pub fn has_data_of_leader(&self, container: &ServerContainer, facts: &Facts) -> bool {
         let Some(zookeeper) = facts.native.zookeeper() else {
-            return facts.common.backend == BackendKind::Consul;
+            return facts.common.backend.profile().members.joining == JoinMethod::ByGossip;
         };
         let (mut own, mut others) = (None, Vec::new());
         for server in zookeeper.responding_members() {

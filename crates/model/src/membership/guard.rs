@@ -1,7 +1,8 @@
 //! Which changes a cluster survives. Pure.
 
 use super::{ChangeForecast, ChangeVerdict, MembershipChange, VoterCounts, simulate_change};
-use crate::facts::{BackendKind, CommonFacts, Member, Observed, Role, TroubleKind, VoteRule};
+use crate::facts::{CommonFacts, Member, Observed, Role, TroubleKind, VoteRule};
+use crate::profile::JoinMethod;
 use crate::quorum::{self, QuorumState};
 use crate::quote;
 
@@ -105,7 +106,9 @@ fn check_add(
             "It joins as a learner, without a vote: the quorum does not change until it is promoted.".into(),
         );
         let other = facts.members.iter().find(|m| !m.voter);
-        if let Some(other) = other.filter(|_| facts.backend == BackendKind::Etcd) {
+        if let Some(other) =
+            other.filter(|_| facts.backend.profile().members.joining == JoinMethod::AsLearner)
+        {
             notes.push(format!(
                 "{} is already a learner: etcd allows only one learner at a time, unless --max-learners is higher.",
                 other.label()
@@ -235,15 +238,8 @@ fn check_remove(
         );
     }
     require_quorum_without_removed(facts, id, after)?;
-    if is_serving(member) && facts.backend == BackendKind::Consul {
-        notes.push(
-            "Its server leaves the cluster and stops. Disable its service, or it may join again.".into(),
-        );
-    }
-    if is_serving(member) && facts.backend == BackendKind::Zookeeper {
-        notes.push(
-            "Its server keeps running and follows without a vote: stop it, and disable its service.".into(),
-        );
+    if is_serving(member) {
+        notes.extend(facts.backend.profile().words.after_removal.map(String::from));
     }
     if member.role == Role::Leader && first.is_none() {
         notes.push("It is the leader: no write is accepted until the others have elected a new one.".into());
@@ -359,11 +355,11 @@ fn check_update(facts: &CommonFacts, id: &str, peer_urls: &[String]) -> GuardRes
             format!(
                 "the other voters have no quorum without {name}: if it does not listen at the new URL, every write stops"
             ),
-            match facts.backend {
-                BackendKind::Etcd => {
+            match facts.backend.profile().members.has_several_peer_urls {
+                true => {
                     "Start the voters that are down. Or give the old URL beside the new one, and drop it later."
                 }
-                BackendKind::Zookeeper | BackendKind::Consul => "Start the voters that are down first.",
+                false => "Start the voters that are down first.",
             },
         );
     }
@@ -387,10 +383,9 @@ pub fn has_same_urls(listed: &[String], wanted: &[String]) -> bool {
 /// Who takes over before the leader is removed: a voter that serves, and has the latest term.
 fn find_leadership_transfer(facts: &CommonFacts, change: &MembershipChange) -> Option<MembershipChange> {
     let MembershipChange::Remove { id } = change else { return None };
-    match facts.backend {
-        BackendKind::Etcd => {}
-        // They have no request for it, or need none: a Consul server that leaves hands over by itself.
-        BackendKind::Zookeeper | BackendKind::Consul => return None,
+    // The others have no request for it, or need none: a Consul server that leaves hands over by itself.
+    if !facts.backend.profile().members.hands_over_at_stop {
+        return None;
     }
     facts.find_member(id).filter(|m| m.voter && m.role == Role::Leader)?;
     let heir = facts.voters().filter(|m| m.id != *id && is_serving(m) && m.role == Role::Follower);

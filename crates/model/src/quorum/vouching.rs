@@ -2,9 +2,10 @@
 
 use super::{agreed_leader, have_quorum};
 use crate::facts::{
-    BackendKind, CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble,
-    TroubleKind, ZookeeperFacts,
+    CommonFacts, EtcdFacts, Facts, Member, NativeFacts, QuorumRead, Reason, Role, Trouble, TroubleKind,
+    ZookeeperFacts,
 };
+use crate::profile::ClientProtocol;
 
 /// A read that was given up sooner may only have been slow: this is the default election timeout of etcd.
 const FAILED_AFTER_MS: f64 = 1000.0;
@@ -89,8 +90,8 @@ fn is_hidden(common: &CommonFacts, member: &Member) -> bool {
     // If TLS has worked nowhere, we lack the CA or a certificate.
     let has_tls = |url: &str| ["https://", "unixs://"].iter().any(|scheme| url.starts_with(scheme));
     let mut answered = common.endpoints.iter().filter(|endpoint| endpoint.reach.is_answered());
-    let lacks_files =
-        common.backend != BackendKind::Zookeeper && !answered.any(|endpoint| has_tls(&endpoint.url));
+    let lacks_files = common.backend.profile().client.protocol == ClientProtocol::Http
+        && !answered.any(|endpoint| has_tls(&endpoint.url));
     let is_ours = |kind: TroubleKind| {
         matches!(kind, TroubleKind::AddressUnknown | TroubleKind::DnsFailure)
             || kind.means_out_of_reach()

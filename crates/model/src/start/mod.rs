@@ -9,6 +9,7 @@ pub mod zookeeper;
 pub use trust::{Distrust, DistrustKind, TrustingPeer, find_distrust};
 
 use crate::facts::{BackendKind, CommonFacts, Member, Observed, StartFacts, StartObstacle, StartSettings};
+use crate::profile::JoinMethod;
 use crate::quorum::assess_quorum;
 
 /// A member that is about to start.
@@ -100,8 +101,8 @@ impl StartFault {
 
     /// The check that reports the same of a server that runs, and by whose name `restart --skip` passes over it.
     pub fn check(self, backend: BackendKind) -> &'static str {
-        match (self, backend) {
-            (StartFault::ServesAlone | StartFault::SettingsRejected, BackendKind::Zookeeper) => "start-files",
+        match (self, backend.profile().members.has_own_lists) {
+            (StartFault::ServesAlone | StartFault::SettingsRejected, true) => "start-files",
             (StartFault::ServesAlone, _) => "unsafe-flags",
             (StartFault::ForcedMembers, _) => "recovery-file",
             (StartFault::Untrusted, _) => "peer-trust",
@@ -176,9 +177,9 @@ fn problem(fault: StartFault, why: impl Into<String>, instead: impl Into<String>
 }
 
 fn judge_other_cluster(starter: &Starter<'_>, scene: &StartScene<'_>) -> Option<StartProblem> {
-    let why = match scene.backend {
+    let why = match scene.backend.profile().members.can_adopt_empty_history {
         _ if !scene.is_other_cluster_serving => return None,
-        BackendKind::Zookeeper => "it would join the empty servers, and drop its data",
+        true => "it would join the empty servers, and drop its data",
         // Bitnami's deletes a data directory that has another cluster id than the members that serve.
         _ if starter.has_entry_script => "it could lose its data when it starts beside them",
         _ => return None,
@@ -192,7 +193,13 @@ fn judge_recovery(run: &str) -> StartProblem {
 }
 
 fn judge_history(starter: &Starter<'_>, backend: BackendKind) -> Option<StartProblem> {
-    let part = if backend == BackendKind::Zookeeper { " version-2" } else { "" };
+    let profile = backend.profile();
+    // The file with its number has to stay.
+    let part = if profile.members.joining == JoinMethod::ByNumber {
+        format!(" {}", profile.files.state_dir)
+    } else {
+        String::new()
+    };
     let later = Some(&starter.facts.later_histories).filter(|later| !later.is_empty())?.join(" and ");
     let replace = crate::quote::command_line("quorate member replace", &[starter.name]);
     (starter.data != ExpectedData::Replaced).then(|| {
@@ -209,13 +216,9 @@ fn judge_history(starter: &Starter<'_>, backend: BackendKind) -> Option<StartPro
 
 fn judge_member_list(settings: &StartSettings, scene: &StartScene<'_>) -> Option<StartProblem> {
     let place = &settings.place;
-    let (cause, instead) = match scene.backend {
+    let (cause, instead) = match scene.backend.profile().words.serves_alone {
         _ if !settings.serves_alone || !scene.has_other_voters => return None,
-        BackendKind::Etcd => ("has --force-new-cluster", format!("Remove that setting from {place}.")),
-        BackendKind::Zookeeper => {
-            ("lists no other server", format!("Write the `server.N` lines of the ensemble to {place}."))
-        }
-        BackendKind::Consul => ("has -dev", format!("Remove that option from {place}.")),
+        (fault, cure) => (fault, format!("{cure} {place}.")),
     };
     let why = format!("it would serve as a cluster of its own, because {place} {cause}");
     Some(problem(StartFault::ServesAlone, why, instead))
@@ -315,14 +318,12 @@ fn judge_empty_start(starter: &Starter<'_>, scene: &StartScene<'_>, dir: &str) -
             format!(
                 "it has no data in {dir}, and with its settings it would make an empty cluster of its own"
             ),
-            match scene.backend {
-                BackendKind::Consul => format!(
-                    "Remove `bootstrap = true` or `bootstrap_expect = 1` from its settings. {instead}"
-                ),
-                BackendKind::Etcd | BackendKind::Zookeeper => instead,
+            match scene.backend.profile().words.stop_bootstrap {
+                Some(first) => format!("{first} {instead}"),
+                None => instead,
             },
         ),
-        false if scene.backend == BackendKind::Etcd => problem(
+        false if !scene.backend.profile().members.can_rejoin_empty => problem(
             StartFault::CannotRejoin,
             format!("it has no data in {dir}, and cannot join again without it"),
             instead,

@@ -1,0 +1,263 @@
+//! The questions that each system answers. A field names a behaviour, never a system.
+
+/// All that common code knows about a system. It has no default: a new system answers every question.
+#[derive(Debug)]
+pub struct Profile {
+    /// In config files and JSON.
+    pub name: &'static str,
+    /// In sentences.
+    pub title: &'static str,
+    /// Of its targets, as in `zk://HOST`.
+    pub scheme: &'static str,
+    /// What its server process runs. Plans store it.
+    pub program: &'static str,
+    /// By which a source of a check is known to be about it, in lower case.
+    pub source_words: &'static [&'static str],
+    pub consensus: Consensus,
+    /// One of them is in the file of a unit that starts it: a pattern for `grep -E`.
+    pub unit_words: &'static str,
+    pub client: ClientProfile,
+    pub variables: ClientVariables,
+    pub members: MemberProfile,
+    pub files: FileProfile,
+    pub backups: BackupProfile,
+    pub recovery: RecoveryProfile,
+    pub words: SystemWords,
+}
+
+/// What its clients see.
+#[derive(Debug)]
+pub struct ClientProfile {
+    /// The usual ones, the default first.
+    pub ports: &'static [u16],
+    pub protocol: ClientProtocol,
+    pub login: Login,
+    pub takes_jaas_file: bool,
+    /// Keys are paths from `/`, and a connect string can end with a chroot.
+    pub has_key_tree: bool,
+    pub has_namespaces: bool,
+    /// It knows who waits for a lock.
+    pub has_lock_queue: bool,
+    /// The lock of a dead holder is refused for one more TTL.
+    pub has_lock_delay: bool,
+    /// A wrong password shows only as a denied request.
+    pub denies_wrong_password_late: bool,
+    /// It closes the connections of a client that has too many, and serves other clients.
+    pub drops_surplus_connections: bool,
+    /// Even the refusal of a write proves a quorum.
+    pub commits_denied_writes: bool,
+    /// Its database file has a limit, above which it grants no write and no lease, and is defragmented.
+    pub has_quota: bool,
+    pub can_store_kubernetes: bool,
+    /// Otherwise only a mean.
+    pub reports_fsync_percentiles: bool,
+    /// If it publishes the last whole interval instead of totals.
+    pub metrics_interval_s: Option<u64>,
+    /// Although it has peers on other machines.
+    pub is_on_loopback_by_default: bool,
+}
+
+/// The environment variables of the system's own client.
+#[derive(Debug)]
+pub struct ClientVariables {
+    pub endpoints: Option<&'static str>,
+    pub uses_tls: Option<&'static str>,
+    pub verifies_tls: Option<&'static str>,
+    pub ca_file: Option<&'static str>,
+    pub ca_dir: Option<&'static str>,
+    pub cert: Option<&'static str>,
+    pub key: Option<&'static str>,
+    pub server_name: Option<&'static str>,
+    pub user: Option<&'static str>,
+    pub password: Option<&'static str>,
+    pub token: Option<&'static str>,
+    pub token_file: Option<&'static str>,
+    pub proxy_login: Option<&'static str>,
+    pub namespace: Option<&'static str>,
+    pub partition: Option<&'static str>,
+}
+
+/// How its servers behave towards each other.
+#[derive(Debug)]
+pub struct MemberProfile {
+    pub joining: JoinMethod,
+    /// A new cluster, and a restored one, has a new id that the servers check.
+    pub has_cluster_id: bool,
+    /// Each server has a member list in its settings, and listens at the addresses of its own line.
+    pub has_own_lists: bool,
+    /// Otherwise they depend on where quorate runs.
+    pub lists_client_urls: bool,
+    /// A member can be listed with an old and a new one.
+    pub has_several_peer_urls: bool,
+    /// A quorum need not be a majority.
+    pub has_vote_groups: bool,
+    /// Autopilot does, and they join again by themselves.
+    pub removes_dead_servers: bool,
+    /// Every version has a request to move the leadership, and a leader also does that when it stops.
+    pub hands_over_at_stop: bool,
+    /// A listed member that has lost its data gets it from the leader.
+    pub can_rejoin_empty: bool,
+    /// Empty servers can elect each other, and a server with data can join them and drop it.
+    pub can_adopt_empty_history: bool,
+    /// After a start it answers no client until it has a quorum.
+    pub starts_silent: bool,
+    pub always_verifies_peer_names: bool,
+    /// Every server has one, and only members connect to it.
+    pub has_exclusive_peer_port: bool,
+    /// Checks read them from the environment of local servers.
+    pub has_settings_in_variables: bool,
+    /// Its Helm chart keeps a management token in a Secret.
+    pub has_chart_token: bool,
+}
+
+/// Its data directory.
+#[derive(Debug)]
+pub struct FileProfile {
+    /// The part of a data directory that makes a server the member that it was.
+    pub state_dir: &'static str,
+    /// Exists in a data directory that a server has used.
+    pub data_sign: &'static str,
+    /// The file beside `state_dir` with the server's id; `None` if its log has it.
+    pub identity: Option<&'static str>,
+    pub log: LogFormat,
+    /// The log can be outside the data directory.
+    pub has_log_dir: bool,
+    /// A server does not start on the data of most other versions.
+    pub are_tied_to_version: bool,
+}
+
+#[derive(Debug)]
+pub struct BackupProfile {
+    pub format: SnapshotFormat,
+    pub feed: ChangeFeed,
+    /// As the source of a snapshot.
+    pub prefers_leader: bool,
+    /// Its position is a revision, which other entries of the log leave alone.
+    pub counts_only_key_changes: bool,
+    /// No other cluster has the same ones.
+    pub has_unique_member_ids: bool,
+    /// A restore brings back the passwords of its time.
+    pub has_passwords: bool,
+    /// Between the full snapshots of a shipper, by default.
+    pub interval_s: u64,
+}
+
+#[derive(Debug)]
+pub struct RecoveryProfile {
+    pub method: RecoveryMethod,
+    pub restore_needs: RestoreNeeds,
+    /// The data of a member without a vote counts as a source.
+    pub can_use_observers: bool,
+    /// Fencing tokens can go back unless a survivor restarts.
+    pub can_repeat_tokens: bool,
+    /// New containers have other addresses, so a survivor starts alone, and they join it empty.
+    pub lists_members_by_ip: bool,
+    /// For seconds.
+    pub holds_requests_without_leader: bool,
+    /// Without a leader, a restarted server has the names of the others only in its files.
+    pub forgets_members_at_restart: bool,
+    /// Usual time until a server runs.
+    pub start_s: u64,
+    /// Usual time until there is a leader.
+    pub election_s: u64,
+}
+
+/// Its parts of messages that all systems share.
+#[derive(Debug)]
+pub struct SystemWords {
+    /// What the server of a removed member does, unless it stops for good.
+    pub after_removal: Option<&'static str>,
+    /// The settings with which a server ignores the others, and the cure up to the name of their place.
+    pub serves_alone: (&'static str, &'static str),
+    /// Keeps an empty server from making a cluster of its own.
+    pub stop_bootstrap: Option<&'static str>,
+    /// What the position of a backup is called.
+    pub position: &'static str,
+    /// How to restart the leader by hand.
+    pub restart_leader: &'static str,
+    /// The login that a change of members needs.
+    pub membership_login: &'static str,
+    /// What happens when a rolling restart comes to the leader.
+    pub leader_stops: &'static str,
+    /// What to do if a backup is given although a server is left.
+    pub use_survivor: &'static str,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Consensus {
+    /// A position is a term and an index.
+    Raft,
+    /// A position is a zxid: an epoch in the upper 32 bits, and a counter that begins again with each epoch.
+    Zab,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ClientProtocol {
+    /// gRPC too.
+    Http,
+    /// Sessions and four-letter commands over TCP.
+    Session,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Login {
+    Password,
+    Token,
+}
+
+/// How a new server becomes a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum JoinMethod {
+    /// It is added with its peer URLs before it starts, and is promoted later.
+    AsLearner,
+    /// Its number is its identity: in a file of its own, and in a line of the member list.
+    ByNumber,
+    /// It finds the others by itself, and the leader adds it.
+    ByGossip,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LogFormat {
+    /// Segments in `member/wal`, beside a database.
+    Wal,
+    /// `log.ZXID` and `snapshot.ZXID` in `version-2`.
+    TransactionLog,
+    /// HashiCorp's Raft: `raft/raft.db` or `raft/wal`.
+    RaftStore,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SnapshotFormat {
+    /// A bbolt file with a digest.
+    Database,
+    /// A directory with a server's snapshot and logs.
+    ServerFiles,
+    /// A gzipped tar of HashiCorp's Raft.
+    RaftArchive,
+}
+
+/// Where a shipper gets the changes between snapshots.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChangeFeed {
+    Watch,
+    /// The files on a member's host.
+    TransactionLog,
+    None,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RecoveryMethod {
+    /// One member is restored as a cluster with a new id, and the others join it.
+    NewCluster,
+    /// The cluster goes on as the same one, and its lost servers start with new data.
+    Reseed,
+}
+
+/// The servers that must start for the restore of a backup.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RestoreNeeds {
+    OneVoter,
+    Majority,
+    /// The restored cluster consists of the servers that start.
+    AllVoters,
+}
