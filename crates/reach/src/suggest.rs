@@ -52,11 +52,7 @@ pub fn connection_options(target: &Target) -> Vec<String> {
 
 /// The endpoints as one TARGET.
 pub fn target_url(backend: BackendKind, endpoints: &[String]) -> String {
-    let scheme = match backend {
-        BackendKind::Etcd => "etcd",
-        BackendKind::Zookeeper => "zk",
-        BackendKind::Consul => "consul",
-    };
+    let scheme = backend.profile().scheme;
     for (prefix, transport) in [
         ("https://", "+https"),
         ("http://", ""),

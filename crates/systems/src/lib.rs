@@ -5,7 +5,9 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_files::{format, offline, private, trust};
-use quorate_model::{address, consent, facts, failure, membership, policy, quorum, quote, stored, value};
+use quorate_model::{
+    address, consent, facts, failure, membership, policy, profile, quorum, quote, stored, value,
+};
 use quorate_reach::{deadline, dialer, host, interrupt, kubernetes, port_probe, service, target, transport};
 
 pub mod backend;

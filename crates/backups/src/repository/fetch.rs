@@ -10,10 +10,10 @@ use super::{
     Access, HashingWriter, Identities, Repository, SCRATCH_HINT, StoreErrorKind, create_scratch_dir,
     is_bucket,
 };
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::format::signature::Signature;
 use crate::offline::{SnapshotManifest, detect_backend, manifest_path, read_manifest, read_signature};
+use crate::profile::ChangeFeed;
 use crate::snapshot::{
     CHANGES_DIR, ClearTextDir, OpenedBackup, SnapshotStore, check_free_space, is_snapshot_directory,
     read_store, strip_packing_suffixes,
@@ -330,10 +330,10 @@ impl Repository {
         let rebuild = Rebuild { repository: self, identities, recipe };
         // It no longer describes the files.
         std::fs::remove_file(manifest_path(path))?;
-        let (added, content) = match base.content.backend {
-            BackendKind::Etcd if !recipe.segments.is_empty() => rebuild.extend_database(path)?,
-            BackendKind::Zookeeper if !recipe.segments.is_empty() => rebuild.extend_directory(path)?,
-            BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => {
+        let (added, content) = match base.content.backend.profile().backups.feed {
+            ChangeFeed::Watch if !recipe.segments.is_empty() => rebuild.extend_database(path)?,
+            ChangeFeed::TransactionLog if !recipe.segments.is_empty() => rebuild.extend_directory(path)?,
+            ChangeFeed::Watch | ChangeFeed::TransactionLog | ChangeFeed::None => {
                 (AddedChanges::new(recipe.base), base.content.clone())
             }
         };

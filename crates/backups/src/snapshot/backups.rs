@@ -9,6 +9,7 @@ use super::scan::{FoundEntry, scan_directory};
 use super::store::count_bytes;
 use crate::facts::{BackendKind, Backup, Backups, OtherBackup};
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest, read_manifest, read_taken_at};
+use crate::profile::SnapshotFormat;
 use jiff::Timestamp;
 use std::io;
 use std::path::Path;
@@ -121,7 +122,9 @@ fn judge_owner(
     let origin = ClusterOrigin::from_manifest(manifest);
     let verdict = origin.compare(cluster);
     let OriginMatch::Different(why) = &verdict else { return verdict };
-    if cluster.backend != BackendKind::Etcd || origin.compare_without_id(cluster) != OriginMatch::Same {
+    if !cluster.backend.profile().members.has_cluster_id
+        || origin.compare_without_id(cluster) != OriginMatch::Same
+    {
         return verdict;
     }
     match newest_own {
@@ -141,10 +144,12 @@ fn is_meant_as_snapshot(entry: &FoundEntry, backend: BackendKind) -> bool {
     let name = entry.name.rsplit('/').next().unwrap_or_default();
     let ends = |name: &str, ends: &[&str]| ends.iter().any(|end| name.ends_with(end));
     let unpacked = strip_packing_suffixes(name);
-    let is_named = match backend {
-        BackendKind::Etcd => ends(unpacked, &[".db", ".snap", ".snapshot"]),
-        BackendKind::Consul => ends(unpacked, &[".snap", ".snapshot"]) || ends(name, &[".tgz", ".tar.gz"]),
-        BackendKind::Zookeeper => name.starts_with("snapshot.") || entry.path.is_dir(),
+    let is_named = match backend.profile().backups.format {
+        SnapshotFormat::Database => ends(unpacked, &[".db", ".snap", ".snapshot"]),
+        SnapshotFormat::RaftArchive => {
+            ends(unpacked, &[".snap", ".snapshot"]) || ends(name, &[".tgz", ".tar.gz"])
+        }
+        SnapshotFormat::ServerFiles => name.starts_with("snapshot.") || entry.path.is_dir(),
     };
     is_named
         || read_manifest(&entry.path).ok().flatten().is_some_and(|saved| saved.content.backend == backend)

@@ -3,8 +3,9 @@
 
 use super::fall::{find_last_write, has_lower_position, is_rollback, list_earlier};
 use super::store::StoredSnapshot;
-use crate::facts::{BackendKind, Landmarks};
+use crate::facts::Landmarks;
 use crate::offline::{ClusterOrigin, Lineage, RECOVERY_JUMP, SharedPast, SnapshotManifest, StoredLandmarks};
+use crate::profile::SnapshotFormat;
 use crate::value::format_hex;
 use sha2::{Digest, Sha256};
 
@@ -44,7 +45,7 @@ pub(super) fn choose_lineage(
     // One script can give the first keys of an older snapshot again. Only a restore leads back to that snapshot.
     let can_be_source = |old: &SnapshotManifest| {
         std::ptr::eq(old, newest)
-            || new.content.backend != BackendKind::Etcd
+            || !new.content.backend.profile().members.has_cluster_id
             || was_restored(old, new)
             || old.cluster_id == new.cluster_id && newest.cluster_id != new.cluster_id
     };
@@ -107,19 +108,21 @@ fn judge_descent(old: &SnapshotManifest, new: &SnapshotManifest, landmarks: &Lan
 /// Entries in the raft log of etcd that added no revision. A restore keeps the revision, and begins a new log.
 fn count_spare_entries(manifest: &SnapshotManifest) -> Option<i64> {
     let content = &manifest.content;
-    let index = content.raft_index.filter(|index| *index > 0 && content.backend == BackendKind::Etcd)?;
+    let index = content
+        .raft_index
+        .filter(|index| *index > 0 && content.backend.profile().backups.counts_only_key_changes)?;
     i64::try_from(index).ok()?.checked_sub(content.revision)
 }
 
 /// Whether the new data has certainly been through a restore.
 fn was_restored(old: &SnapshotManifest, new: &SnapshotManifest) -> bool {
-    match new.content.backend {
-        BackendKind::Etcd => count_spare_entries(new).is_some_and(|spare| spare < FIRST_SPARE_ENTRIES),
-        BackendKind::Consul => {
+    match new.content.backend.profile().backups.format {
+        SnapshotFormat::Database => count_spare_entries(new).is_some_and(|spare| spare < FIRST_SPARE_ENTRIES),
+        SnapshotFormat::RaftArchive => {
             new.content.revision.cast_unsigned().saturating_sub(old.content.revision.cast_unsigned())
                 >= RECOVERY_JUMP
         }
-        BackendKind::Zookeeper => false,
+        SnapshotFormat::ServerFiles => false,
     }
 }
 

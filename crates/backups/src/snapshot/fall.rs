@@ -2,7 +2,6 @@
 
 use super::descent::has_other_lineage;
 use super::store::StoredSnapshot;
-use crate::facts::BackendKind;
 use crate::offline::{ClusterOrigin, SnapshotContent, SnapshotManifest};
 use crate::value::format_bytes;
 
@@ -12,11 +11,7 @@ const BUILT_IN_ZNODES: u64 = 5;
 /// What fell, as a phrase; `None` if nothing did. A size falls if less than half is left.
 pub fn describe_fall(older: &SnapshotManifest, newer: &SnapshotManifest) -> Option<String> {
     if has_lost_positions(older, newer) {
-        let name = match newer.content.backend {
-            BackendKind::Etcd => "revision",
-            BackendKind::Zookeeper => "zxid",
-            BackendKind::Consul => "raft index",
-        };
+        let name = newer.content.backend.profile().words.position;
         return Some(format!(
             "the {name} fell from {} to {}",
             older.content.position(),

@@ -3,12 +3,13 @@
 use super::OpenedBackup;
 use super::error::{SaveError, file_error};
 use super::temporary::{Placement, TemporaryFile, TemporaryItem, sync_directory};
-use crate::facts::{BackendKind, Landmarks};
+use crate::facts::Landmarks;
 use crate::failure::Failure;
 use crate::offline::{
     SnapshotContent, SnapshotManifest, find_newer_manifest, format_file_timestamp, manifest_path,
     read_manifest,
 };
+use crate::profile::SnapshotFormat;
 
 use jiff::Timestamp;
 use std::io::{self, Write};
@@ -61,10 +62,10 @@ impl SnapshotDestination {
             SnapshotDestination::File(path) => path.clone(),
             SnapshotDestination::Directory { dir, stem } => {
                 let position = content.position();
-                let ending = match content.backend {
-                    BackendKind::Etcd => format!("rev{position}.db"),
-                    BackendKind::Consul => format!("index{position}.snap"),
-                    BackendKind::Zookeeper => format!("zxid{position}"),
+                let ending = match content.backend.profile().backups.format {
+                    SnapshotFormat::Database => format!("rev{position}.db"),
+                    SnapshotFormat::RaftArchive => format!("index{position}.snap"),
+                    SnapshotFormat::ServerFiles => format!("zxid{position}"),
                 };
                 let begin = format!("{}-{}", sanitise_name(stem), format_file_timestamp(taken_at));
                 find_free_name(dir, &begin, &ending)

@@ -14,12 +14,13 @@ use super::{
 };
 use crate::backend::Backend;
 use crate::backend::snapshots::{SnapshotSource, SnapshotStream, Snapshots};
-use crate::facts::{BackendKind, Facts, Trouble, TroubleKind};
+use crate::facts::{Facts, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::host::{Host, open_host};
 use crate::offline::{
     ClusterOrigin, MANIFEST_SCHEMA, OtherMember, SnapshotContent, SnapshotManifest, manifest_path,
 };
+use crate::profile::SnapshotFormat;
 use crate::quorum::Quorum;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -193,7 +194,7 @@ impl SaveRun<'_> {
     }
 
     async fn open_source(&self, choice: &MemberChoice) -> Result<OpenedSource, Trouble> {
-        if self.target.backend == BackendKind::Zookeeper {
+        if self.target.backend.profile().backups.format == SnapshotFormat::ServerFiles {
             if let Some((platform, container)) = find_container(self.target, self.facts, &choice.member) {
                 let opened =
                     ContainerDisk::open(platform, container, Deadline::after(self.options.idle)).await;
@@ -227,7 +228,7 @@ impl SaveRun<'_> {
         dir: &Path,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<UnnamedSnapshot, SaveError> {
-        match (source, self.target.backend) {
+        match (source, self.target.backend.profile().backups.format) {
             (OpenedSource::Files { host, files }, _) => {
                 let deadline = Deadline::after(COPY_TIMEOUT);
                 copy_server_files(&HostDisk(host.as_ref()), files, dir, deadline, progress).await
@@ -235,13 +236,13 @@ impl SaveRun<'_> {
             (OpenedSource::Container(disk, files), _) => {
                 copy_server_files(disk, files, dir, Deadline::after(COPY_TIMEOUT), progress).await
             }
-            (OpenedSource::Stream(stream), BackendKind::Etcd) => {
+            (OpenedSource::Stream(stream), SnapshotFormat::Database) => {
                 receive_snapshot(stream.as_mut(), dir, progress).await.map(UnnamedSnapshot::from)
             }
-            (OpenedSource::Stream(stream), BackendKind::Consul) => {
+            (OpenedSource::Stream(stream), SnapshotFormat::RaftArchive) => {
                 receive_archive(stream.as_mut(), dir, progress).await
             }
-            (OpenedSource::Stream(stream), BackendKind::Zookeeper) => {
+            (OpenedSource::Stream(stream), SnapshotFormat::ServerFiles) => {
                 receive_server_snapshot(stream.as_mut(), dir, progress).await
             }
         }

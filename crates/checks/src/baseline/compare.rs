@@ -4,8 +4,8 @@ use super::settings::{CurrentSettings, read_cluster_settings, read_member_settin
 use super::{find_recorded, has_seen_chain, list_client_urls, list_leaves, sort_urls};
 use crate::address::Address;
 use crate::facts::{
-    BackendKind, Baseline, BaselineCertificate, BaselineMember, Certificate, CommonFacts, Facts, Member,
-    Observed, SecuritySettings, TroubleKind,
+    Baseline, BaselineCertificate, BaselineMember, Certificate, CommonFacts, Facts, Member, Observed,
+    SecuritySettings, TroubleKind,
 };
 use crate::finding::{Gap, Outcome, Problem, Severity};
 
@@ -67,9 +67,9 @@ pub fn compare_members(baseline: &Baseline, facts: &CommonFacts) -> Comparison {
             Severity::Warning,
             "it is in the baseline with the id {id}, but is no longer a member",
         );
-        let problem = match facts.backend {
-            BackendKind::Consul => problem.with_remedy(AUTOPILOT_REMEDY),
-            BackendKind::Etcd | BackendKind::Zookeeper => problem,
+        let problem = match facts.backend.profile().members.removes_dead_servers {
+            true => problem.with_remedy(AUTOPILOT_REMEDY),
+            false => problem,
         };
         let label = if old.name.is_empty() { &old.id } else { &old.name };
         found.add_change(Some(label.clone()), "missing-member", problem.with_value("id", old.id.as_str()));

@@ -108,7 +108,7 @@ fn sort_urls(urls: &[String]) -> Vec<String> {
 
 /// Those of the other systems depend on where quorate runs.
 fn list_client_urls(member: &Member, backend: BackendKind) -> Vec<String> {
-    if backend == BackendKind::Etcd { sort_urls(&member.client_urls) } else { Vec::new() }
+    if backend.profile().members.lists_client_urls { sort_urls(&member.client_urls) } else { Vec::new() }
 }
 
 pub fn to_date(moment: Timestamp) -> Date {

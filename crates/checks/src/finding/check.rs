@@ -173,7 +173,10 @@ impl Check {
 
     /// Why it cannot judge files of this backend, and what to do instead.
     fn explain_no_file_rule(&self, backend: BackendKind) -> String {
-        if self.rules.iter().any(|rule| matches!(rule, Rule::EtcdFile { .. })) && backend == BackendKind::Etcd
+        if self
+            .rules
+            .iter()
+            .any(|rule| matches!(rule, Rule::EtcdFile { .. }) && rule.remedy(backend).is_some())
         {
             "it judges a database, and these files contain none. Give a snapshot or a whole data directory"
                 .to_owned()

@@ -3,6 +3,7 @@
 use super::lineage::Lineage;
 use super::origin::ClusterTraits;
 use crate::facts::{BackendKind, EtcdDatabase};
+use crate::profile::Consensus;
 use crate::stored::{NewerFormat, StoredFormat};
 use crate::trust;
 use crate::value::format_hex;
@@ -214,9 +215,9 @@ impl SnapshotContent {
 
     /// The position as the system writes it.
     pub fn position(&self) -> String {
-        match self.backend {
-            BackendKind::Zookeeper => format!("0x{:x}", self.revision),
-            BackendKind::Etcd | BackendKind::Consul => self.revision.to_string(),
+        match self.backend.profile().consensus {
+            Consensus::Zab => format!("0x{:x}", self.revision),
+            Consensus::Raft => self.revision.to_string(),
         }
     }
 }

@@ -71,11 +71,7 @@ async fn list_units(
     systems: &[BackendKind],
     deadline: Deadline,
 ) -> Result<Vec<String>, HostError> {
-    let words = systems.iter().map(|system| match system {
-        BackendKind::Etcd => "etcd|k3s",
-        BackendKind::Zookeeper => "zookeeper|zkserver",
-        BackendKind::Consul => "consul",
-    });
+    let words = systems.iter().map(|system| system.profile().unit_words);
     let words = words.collect::<Vec<_>>().join("|");
     if words.is_empty() {
         return Ok(Vec::new());

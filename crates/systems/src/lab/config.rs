@@ -3,6 +3,7 @@
 use super::state::Lab;
 use super::{LabError, io_error};
 use crate::private;
+use crate::profile::{RecoveryMethod, find_profile};
 use crate::quote::shell_join;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -50,8 +51,10 @@ fn config_text(lab: &Lab, quorate: &Path) -> String {
         for (key, value) in &member.spec.declared {
             let _ = writeln!(text, "{key} = {}", quote_toml(value));
         }
-        // Only a recovery of etcd needs it.
-        if lab.backend == "etcd" {
+        // Only the restore into a new cluster needs it.
+        if find_profile(&lab.backend)
+            .is_some_and(|profile| profile.recovery.method == RecoveryMethod::NewCluster)
+        {
             let _ = writeln!(text, "program = {}", quote_path(member.spec.server_program()));
         }
         let _ = writeln!(

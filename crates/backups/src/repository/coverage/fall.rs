@@ -1,8 +1,8 @@
 //! Whether a moment comes after the cluster has lost its data: it was wiped, went back, or lost most of its keys.
 
 use super::{Base, Coverage, Point, SpanEnd};
-use crate::facts::BackendKind;
 use crate::offline::SnapshotManifest;
+use crate::profile::SnapshotFormat;
 use crate::snapshot::{find_last_write, has_other_lineage, is_rollback};
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
@@ -40,9 +40,9 @@ pub(in crate::repository) struct DataState<'s> {
 }
 
 pub(in crate::repository) fn count_keys(manifest: &SnapshotManifest) -> Option<u64> {
-    match manifest.content.backend {
-        BackendKind::Zookeeper => manifest.znodes.map(|znodes| znodes.saturating_sub(BUILT_IN_ZNODES)),
-        BackendKind::Etcd | BackendKind::Consul => Some(manifest.content.keys),
+    match manifest.content.backend.profile().backups.format {
+        SnapshotFormat::ServerFiles => manifest.znodes.map(|znodes| znodes.saturating_sub(BUILT_IN_ZNODES)),
+        SnapshotFormat::Database | SnapshotFormat::RaftArchive => Some(manifest.content.keys),
     }
 }
 

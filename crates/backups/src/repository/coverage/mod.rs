@@ -14,6 +14,7 @@ pub use spans::{CoveredSpan, Span, SpanEnd, SpanKind};
 
 use crate::facts::BackendKind;
 use crate::offline::{SnapshotContent, SnapshotManifest};
+use crate::profile::{Consensus, SnapshotFormat};
 use crate::snapshot::store::taken_at;
 use crate::snapshot::{StoredSnapshot, has_lower_position};
 use jiff::{SignedDuration, Timestamp};
@@ -45,8 +46,11 @@ impl<'s> Base<'s> {
         let manifest = kept.manifest.as_ref()?;
         let taken_at = taken_at(manifest)?;
         // The time is rounded down. The files of ZooKeeper grow while they are copied.
-        let copying =
-            if manifest.content.backend == BackendKind::Zookeeper { manifest.duration_ms } else { 0 };
+        let copying = if manifest.content.backend.profile().backups.format == SnapshotFormat::ServerFiles {
+            manifest.duration_ms
+        } else {
+            0
+        };
         let window = SignedDuration::from_millis(1000 + copying.min(1 << 40).cast_signed());
         let trouble = (kept.trouble.as_ref())
             .map(|why| format!("{} has {} bytes, but {why}", kept.file, kept.size_bytes));
@@ -166,6 +170,6 @@ pub(super) fn format_position(backend: BackendKind, position: i64) -> String {
 
 /// `None` across the epochs of ZooKeeper: the last zxid of an epoch is not known.
 pub(super) fn count_positions(backend: BackendKind, from: i64, to: i64) -> Option<u64> {
-    let is_comparable = backend != BackendKind::Zookeeper || from >> 32 == to >> 32;
+    let is_comparable = backend.profile().consensus != Consensus::Zab || from >> 32 == to >> 32;
     is_comparable.then(|| to.saturating_sub(from).max(0).cast_unsigned())
 }

@@ -3,9 +3,10 @@
 use super::counting::KeyCounter;
 use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::format_file_timestamp;
+use crate::profile::ChangeFeed;
 use crate::repository::seal::make_random_hex;
 use crate::repository::segment::{SegmentHeader, pack_changes};
 use crate::snapshot::sanitise_name;
@@ -144,18 +145,18 @@ impl Follower {
         if let Ok(Some(fingerprint)) = self.fetch_fingerprint(&member.endpoint).await {
             progress.auth.replace(Some(fingerprint.auth));
         }
-        let opened = match self.target.backend {
-            BackendKind::Etcd => Some(etcd::open_source(self, member, last).await?),
-            BackendKind::Zookeeper => zookeeper::open_source(self, facts, member, last).await?,
-            BackendKind::Consul => None,
+        let opened = match self.target.backend.profile().backups.feed {
+            ChangeFeed::Watch => Some(etcd::open_source(self, member, last).await?),
+            ChangeFeed::TransactionLog => zookeeper::open_source(self, facts, member, last).await?,
+            ChangeFeed::None => None,
         };
         let mut connection = Connection { number, endpoint: member.endpoint.clone(), history: None };
         let Some((mut source, header)) = opened else {
-            (self.notify)(match self.target.backend {
-                BackendKind::Zookeeper => {
+            (self.notify)(match self.target.backend.profile().backups.feed {
+                ChangeFeed::TransactionLog => {
                     "warning: only full snapshots are saved: the config file has no `host` and `data_dir` of a member"
                 }
-                BackendKind::Etcd | BackendKind::Consul => "saving full snapshots",
+                ChangeFeed::Watch | ChangeFeed::None => "saving full snapshots",
             });
             progress.connection.replace(Some(connection));
             while !progress.is_ending() {
@@ -247,7 +248,7 @@ impl Follower {
             if is_last
                 && collected.is_ok()
                 && source.has_history()
-                && self.target.backend == BackendKind::Etcd
+                && self.target.backend.profile().backups.feed == ChangeFeed::Watch
             {
                 let asked = Deadline::after(SEGMENT_TIME)
                     .run(etcd::fetch_hash(&self.target, &connection.endpoint, batch.header.last))

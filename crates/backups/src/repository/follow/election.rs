@@ -4,7 +4,6 @@
 use super::login::LOGIN_PAUSE;
 use super::outbox::Outbox;
 use super::{Complaint, Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::interrupt;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
@@ -148,7 +147,7 @@ impl<'a> Election<'a> {
 
     /// Under NOSPACE, etcd serves reads, watches and snapshots, but grants no lease.
     async fn wait_for_vacancy(&self, patience: Duration) {
-        if self.follower.target.backend != BackendKind::Etcd {
+        if !self.follower.target.backend.profile().client.has_quota {
             return pending().await;
         }
         loop {

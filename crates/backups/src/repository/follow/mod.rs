@@ -17,9 +17,10 @@ use super::history::Window;
 use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
 use super::{Recipients, Repository};
 use crate::backend::{ObserveOptions, open_backend};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
+use crate::profile::ChangeFeed;
 use crate::target::{Auth, Target};
 use crate::transport::Deadline;
 use crate::{interrupt, quorum};
@@ -340,9 +341,11 @@ impl Follower {
                 hashed.as_ref().is_none_or(|(file, _)| Some(file) != base.as_ref().map(|base| &base.0));
             let has_moved = hashed.as_ref().is_none_or(|(_, at)| *at != position);
             let is_due = is_new_base || has_moved && next.remaining().is_zero();
-            let Some((file, _)) =
-                base.filter(|base| self.target.backend == BackendKind::Etcd && base.1 <= position && is_due)
-            else {
+            let Some((file, _)) = base.filter(|base| {
+                self.target.backend.profile().backups.feed == ChangeFeed::Watch
+                    && base.1 <= position
+                    && is_due
+            }) else {
                 continue;
             };
             let Some(connection) = progress.connection.borrow().clone() else { continue };

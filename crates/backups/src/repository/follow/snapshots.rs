@@ -4,11 +4,11 @@ use super::{ASK_TIMEOUT, Complaint, Connection, Follower, Progress, STALL_TIME, 
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::fingerprint::Fingerprint;
 use crate::backend::open_backend;
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::consul::read_archive_fingerprint;
 use crate::offline::{ClusterOrigin, SnapshotManifest};
+use crate::profile::{ChangeFeed, SnapshotFormat};
 use crate::quorum::assess_quorum;
 use crate::repository::{StoreOptions, create_scratch_dir};
 use crate::snapshot::save::{SaveEvent, SaveOptions, SaveRun, SaveWatcher, SavedSnapshot};
@@ -145,7 +145,7 @@ impl Follower {
 
     /// `None` for other systems than etcd.
     pub(super) async fn fetch_fingerprint(&self, endpoint: &str) -> Result<Option<Fingerprint>, String> {
-        if self.target.backend != BackendKind::Etcd {
+        if self.target.backend.profile().backups.feed != ChangeFeed::Watch {
             return Ok(None);
         }
         let etcd = Etcd::open(self.target.clone()).map_err(|error| error.to_string())?;
@@ -204,12 +204,14 @@ impl Follower {
             let saved = runtime.block_on(own.receive_snapshot(from.as_deref(), &scratch));
             runtime.shutdown_background();
             let saved = saved?;
-            let fingerprint = match own.target.backend {
-                BackendKind::Etcd => fingerprint,
-                BackendKind::Zookeeper => Some(saved.manifest.content.position()),
-                BackendKind::Consul => read_archive_fingerprint(&FileSource::open(saved.path.as_ref())?)
-                    .ok()
-                    .map(|sum| format_hex(&sum[..8])),
+            let fingerprint = match own.target.backend.profile().backups.format {
+                SnapshotFormat::Database => fingerprint,
+                SnapshotFormat::ServerFiles => Some(saved.manifest.content.position()),
+                SnapshotFormat::RaftArchive => {
+                    read_archive_fingerprint(&FileSource::open(saved.path.as_ref())?)
+                        .ok()
+                        .map(|sum| format_hex(&sum[..8]))
+                }
             };
             Ok::<_, Failure>((scratch, saved, fingerprint))
         })

@@ -167,10 +167,10 @@ fn common_candidates(facts: &Facts, position: impl Fn(&Member) -> (u64, u64)) ->
 /// Among equally fresh ones. etcd: the leader has enough to do, and servers before 3.4.28 serve no snapshot of a learner.
 /// Consul: the leader makes the snapshot in any case, unless there is none.
 fn role_preference(backend: BackendKind, role: Role) -> u8 {
-    match (backend, role) {
+    match (backend.profile().backups.prefers_leader, role) {
         (_, Role::Learner) => 2,
-        (BackendKind::Consul, Role::Leader) => 0,
-        (BackendKind::Consul, _) | (_, Role::Leader) => 1,
+        (true, Role::Leader) => 0,
+        (true, _) | (_, Role::Leader) => 1,
         (_, Role::Follower | Role::Leaderless | Role::Unlisted | Role::Unknown) => 0,
     }
 }
@@ -197,7 +197,7 @@ pub fn choose_member(facts: &Facts, from: Option<&str>) -> Result<MemberChoice, 
     let Some(member) = found.first().cloned() else { return Err(ChooseError::NoMemberAnswers(Vec::new())) };
     let behind = newest - member.applied;
     let why = match (found.len(), member.role) {
-        (_, Role::Leader) if facts.common.backend == BackendKind::Consul => {
+        (_, Role::Leader) if facts.common.backend.profile().backups.prefers_leader => {
             "the leader, which has every acknowledged write".to_owned()
         }
         (1, _) => "the only member that answers".to_owned(),

@@ -2,8 +2,9 @@
 
 use super::SaveRun;
 use super::choose::{ChooseError, MemberChoice};
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
+use crate::profile::SnapshotFormat;
 use crate::quorum::QuorumState;
 use crate::snapshot::SaveError;
 use crate::suggest::check_hint;
@@ -33,7 +34,9 @@ impl SaveRun<'_> {
     pub(super) fn stream_failure(&self, choice: &MemberChoice, trouble: &Trouble) -> Failure {
         let member = &choice.member.label;
         let endpoint = &choice.member.endpoint;
-        if self.target.backend == BackendKind::Zookeeper && trouble.kind == TroubleKind::AddressUnknown {
+        if self.target.backend.profile().backups.format == SnapshotFormat::ServerFiles
+            && trouble.kind == TroubleKind::AddressUnknown
+        {
             return Failure::failed(format!("{member} gives no snapshot: {}", trouble.detail))
                 .hint("save it on the server's machine, or set `host` and `data_dir` of the member in the config file")
                 .hint("if the AdminServer runs at another address, set `admin` of the member");
@@ -59,10 +62,10 @@ impl SaveRun<'_> {
 
     /// What can log in, which depends on whether there is a quorum.
     fn hint_credentials(&self, failure: Failure) -> Failure {
-        match self.target.backend {
-BackendKind::Etcd => self.hint_etcd_credentials(failure),
-BackendKind::Consul => failure.hint("give a management token with --token-file FILE"),
-BackendKind::Zookeeper => failure.hint(
+        match self.target.backend.profile().backups.format {
+SnapshotFormat::Database => self.hint_etcd_credentials(failure),
+SnapshotFormat::RaftArchive => failure.hint("give a management token with --token-file FILE"),
+SnapshotFormat::ServerFiles => failure.hint(
                 "the AdminServer requires all permissions on `/`: log in with --user and --password-file, or declare `host` \
                  and `data_dir` of the member in the config file, to copy its files",
 ),

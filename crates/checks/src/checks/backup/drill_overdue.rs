@@ -35,10 +35,9 @@ pub(super) const CHECK: Check = Check {
 fn judge(common: &CommonFacts, policy: &Policy, now: Timestamp) -> Outcome {
     let drills = match &common.drills {
         None => {
-            let option = match common.backend {
-                BackendKind::Etcd => "",
-                BackendKind::Zookeeper => " --backend zookeeper",
-                BackendKind::Consul => " --backend consul",
+            let option = match common.backend == BackendKind::DEFAULT {
+                true => String::new(),
+                false => format!(" --backend {}", common.backend.name()),
             };
             return Outcome::NotApplicable(format!(
                 "no drill evidence is stored on this machine: run `quorate drill run stuck-quorum{option}`"

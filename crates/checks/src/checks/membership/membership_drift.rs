@@ -1,6 +1,6 @@
 use crate::checks::is_listed_as_voter;
 use crate::facts::{
-    BackendKind, CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
+    CommonFacts, Endpoint, EtcdDatabase, EtcdFiles, ListedMember, Member, MembershipDriftKind,
     MembershipView, Observed,
 };
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
@@ -113,7 +113,8 @@ fn unlisted_problem(facts: &CommonFacts, server: &Member) -> Problem {
     let leader = server.leader.known().and_then(|leader| facts.find_member(leader.as_deref()?));
     let Some(leader) = leader else {
         let problem = not_a_member_problem(&url);
-        let is_waiting = facts.backend == BackendKind::Zookeeper && server.leader == Observed::Known(None);
+        let is_waiting =
+            facts.backend.profile().members.has_own_lists && server.leader == Observed::Known(None);
         return if is_waiting { problem.with_remedy(CORRECT_LISTS) } else { problem };
     };
     let message = "the server at {url} follows {leader}, but is not in the member list: it has no vote";
@@ -130,7 +131,7 @@ fn has_own_check(facts: &CommonFacts, server: &Member) -> bool {
         server.endpoint.as_ref() == Some(&endpoint.url)
             && endpoint.cluster_id.as_ref() != facts.cluster_ids.first()
     };
-    facts.backend == BackendKind::Etcd
+    facts.backend.profile().members.has_cluster_id
         && (facts.find_member(&server.id).is_some() || facts.endpoints.iter().any(is_elsewhere))
 }
 

@@ -1,5 +1,5 @@
 use crate::address::Address;
-use crate::facts::{BackendKind, CommonFacts, Member, TroubleKind};
+use crate::facts::{CommonFacts, Member, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
 use jiff::Timestamp;
@@ -72,7 +72,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
 
 /// A ZooKeeper server only listens at the addresses of its own line.
 fn is_only_in_own_line(facts: &CommonFacts, member: &Member, address: &Address) -> bool {
-    facts.backend == BackendKind::Zookeeper
+    facts.backend.profile().members.has_own_lists
         && address.is_unspecified()
         && facts.views.iter().all(|view| view.source == member.id)
 }

@@ -1,5 +1,5 @@
 use crate::checks::{HazardousProblem, Hazards};
-use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, Role};
+use crate::facts::{CommonFacts, Facts, Member, Observed, Role};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 use crate::quorum::{self, Quorum, QuorumState};
@@ -198,7 +198,7 @@ fn judge_unlisted_server(facts: &Facts, server: &Member) -> Outcome {
              If you accept that, restart it",
         ),
         // QuorumPeer.start: "My id N not in the peer list". The list of the leader has replaced the server's own.
-        _ if facts.common.backend == BackendKind::Zookeeper => (
+        _ if facts.common.backend.profile().members.has_own_lists => (
             Severity::Critical,
             "this server is in no member list: it may refuse to start again. Add it to the list first: see \
              `quorate runbook show zookeeper-membership-drift`",
@@ -284,24 +284,10 @@ fn judge_other_voters(facts: &Facts, member: &Member, quorum: &Quorum, policy: &
         .with_value("asks", facts.common.votes.describe_quorum(quorum.voters))
         .on_member(member.label());
     Outcome::from_problem(if have_quorum {
-        problem.with_remedy(restart_leader_remedy(facts.common.backend))
+        problem.with_remedy(facts.common.backend.profile().words.restart_leader)
     } else {
         problem.with_value("late", late.iter().map(|m| m.label()).collect::<Vec<_>>())
     })
-}
-
-fn restart_leader_remedy(backend: BackendKind) -> &'static str {
-    match backend {
-        BackendKind::Etcd => {
-            "Restart it last. Move the leadership to another member first: `quorate member lead TARGET OTHER`. `quorate \
-             restart` does both."
-        }
-        BackendKind::Zookeeper => "Restart it last: the other servers then elect a new leader.",
-        BackendKind::Consul => {
-            "Restart it last. From Consul 1.15 on, move the leadership to another server first: `consul operator \
-             raft transfer-leader`."
-        }
-    }
 }
 
 /// How many entries or transactions a member is behind the member that has applied most. `None` if the member

@@ -1,6 +1,7 @@
-use crate::facts::{BackendKind, CommonFacts, VoteRule, ZookeeperFacts};
+use crate::facts::{CommonFacts, VoteRule, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
+use crate::profile::JoinMethod;
 use crate::quorum;
 use jiff::Timestamp;
 
@@ -64,7 +65,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
                  removed any more. One voter alone would be safer",
             )
             .with_value("voters", voters)
-            .with_remedy(match facts.members.len() > voters && facts.backend == BackendKind::Etcd {
+            .with_remedy(match facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::AsLearner {
                 true => "A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`.",
                 false => "Add a third voter now, while both voters serve: `quorate member add`.",
             }),

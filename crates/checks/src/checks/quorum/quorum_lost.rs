@@ -17,6 +17,7 @@ mod consul;
 use crate::facts::{BackendKind, CommonFacts, Member, Trouble, TroubleKind};
 use crate::finding::{Basis, Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
+use crate::profile::JoinMethod;
 use crate::quorum::{self, Quorum, QuorumState};
 use jiff::Timestamp;
 
@@ -90,7 +91,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     if quorum.state != QuorumState::Lost {
         return judge_quorum(quorum);
     }
-    if facts.backend == BackendKind::Etcd && super::unstarted_member::explains_loss(facts) {
+    if facts.backend.profile().members.joining == JoinMethod::AsLearner
+        && super::unstarted_member::explains_loss(facts)
+    {
         let remedy = if super::unstarted_member::cannot_find_others(facts) {
             VOTER_CANNOT_JOIN
         } else {
@@ -98,7 +101,9 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         };
         return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(remedy));
     }
-    if facts.backend == BackendKind::Etcd && super::unstarted_member::has_never_formed(facts) {
+    if facts.backend.profile().members.joining == JoinMethod::AsLearner
+        && super::unstarted_member::has_never_formed(facts)
+    {
         return Outcome::from_problem(loss_problem(LOSS, quorum).with_remedy(NOTHING_TO_RECOVER));
     }
     let remedy = match facts.backend {

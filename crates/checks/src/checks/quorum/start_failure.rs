@@ -5,7 +5,7 @@ mod tests;
 
 use crate::causes::LastStep;
 use crate::checks::next_start::judge_next_start;
-use crate::facts::{BackendKind, CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
+use crate::facts::{CommonFacts, ConsulFacts, Member, MemberMachine, Observed, ServerActivity};
 use crate::finding::{Check, Family, Finding, Gap, Outcome, Problem, Remedy, Rule, Severity, Status};
 use crate::quorum::{self, QuorumState};
 use crate::quote::{command_line, shell_join};
@@ -287,7 +287,7 @@ fn describe_replacement(name: &str, machine: &MemberMachine, facts: &CommonFacts
 QuorumState::Lost => format!(
             "Keep its files, and do not start it with an empty data directory.{} If too few other voters can start: `quorate \
              recover run` shows the plan and asks first.",
-            if facts.backend == BackendKind::Zookeeper { " Empty voters can outvote those with data." } else { "" }
+            if facts.backend.profile().members.can_adopt_empty_history { " Empty voters can outvote those with data." } else { "" }
         ),
         _ => "Keep its files. It needs new data, which only a quorum can give it: first find out whether there is one, see \
               quorum-lost."
@@ -338,7 +338,8 @@ pub(in crate::checks) fn mark_consequences(findings: &mut [Finding], facts: &Com
                 .as_ref()
                 .is_some_and(|name| facts.members.iter().all(|member| member.name != *name))
     };
-    let is_short_of_one = facts.backend == BackendKind::Consul && findings.iter().any(will_return);
+    let is_short_of_one =
+        facts.backend.profile().members.removes_dead_servers && findings.iter().any(will_return);
     let follows = |finding: &&mut Finding| {
         let slug = finding.check.slug;
         finding.remedy.is_some()

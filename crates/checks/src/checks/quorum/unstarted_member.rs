@@ -1,7 +1,8 @@
 use crate::address::Address;
-use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::facts::{CommonFacts, Member};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Tally};
 use crate::policy::Policy;
+use crate::profile::JoinMethod;
 use crate::quorum;
 use jiff::Timestamp;
 
@@ -88,11 +89,15 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     tally.judge_each(facts.members.iter().filter(|m| !m.started), |member, tally| {
         let problem = unstarted_problem(member, voters, started, needed);
         tally.add_problem(match problem.remedy {
-            None if facts.backend == BackendKind::Etcd && started == 0 => problem.with_remedy(FORM_CLUSTER),
-            None if facts.backend == BackendKind::Etcd && cannot_find_others(facts) => {
+            None if facts.backend.profile().members.joining == JoinMethod::AsLearner && started == 0 => {
+                problem.with_remedy(FORM_CLUSTER)
+            }
+            None if facts.backend.profile().members.joining == JoinMethod::AsLearner
+                && cannot_find_others(facts) =>
+            {
                 problem.with_remedy(CORRECT_URLS_FIRST)
             }
-            None if facts.backend == BackendKind::Etcd => problem
+            None if facts.backend.profile().members.joining == JoinMethod::AsLearner => problem
                 .with_value("initial_cluster", list_initial_cluster(facts))
                 .with_remedy(START_ADDED_MEMBER),
             _ => problem,

@@ -87,7 +87,9 @@ fn find_faults(
             "the {listener} certificate does not contain the advertised {host}; its names are: {names}";
         let problem = Problem::new(Severity::Critical, message).with_value("names", names);
         // ZooKeeper verifies the names of its peers only with some settings.
-        let problem = problem.with_hazards(refused_by_peers.clone().filter(|_| backend == BackendKind::Etcd));
+        let problem = problem.with_hazards(
+            refused_by_peers.clone().filter(|_| backend.profile().members.always_verifies_peer_names),
+        );
         problems.push(problem.with_value("host", strip_port(&listener.address)));
     }
     if !leaf.server_auth {

@@ -182,7 +182,7 @@ impl PodSearch<'_> {
     ) -> Option<Auth> {
         let release = read_name(set)
             .strip_suffix("-server")
-            .filter(|_| backend == BackendKind::Consul && self.needs_token)?;
+            .filter(|_| backend.profile().members.has_chart_token && self.needs_token)?;
         let path = format!("{}/{}-bootstrap-acl-token", path_beside(set, "secrets"), encode(release));
         let secret = self.api.get(&path, deadline).await.ok()??;
         let token = template::read_entries(&secret).remove("token")?;

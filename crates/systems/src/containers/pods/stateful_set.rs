@@ -105,7 +105,7 @@ pub(super) fn judge_probe(
         probe["exec"].to_string().contains("etcdctl") || port.is_some() && port == client_port;
     judge_action(probe, spec, |text| needs_quorum(backend, text)).map(|needs| match needs {
         true => QuorumNeed::Always,
-        false if backend == BackendKind::Etcd && asks_clients_port => QuorumNeed::AfterRestart,
+        false if backend.profile().members.starts_silent && asks_clients_port => QuorumNeed::AfterRestart,
         false => QuorumNeed::Never,
     })
 }

@@ -4,8 +4,8 @@
 use crate::address::Address;
 use crate::causes::{self, Effect, LastStep, Placeholders};
 use crate::facts::{
-    BackendKind, CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, Role,
-    RunEnding, ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
+    CommonFacts, ConsulFacts, Endpoint, GossipServer, LogReading, Member, MemberMachine, Role, RunEnding,
+    ServerActivity, StartObstacle, TroubleKind, is_among_hosts,
 };
 use crate::finding::format_bytes;
 use crate::quorum::{self, QuorumState};
@@ -100,7 +100,7 @@ fn find_datacenter<'c>(consul: &'c ConsulFacts, member: &Member) -> Option<&'c S
 /// Whether the server accepts connections and answers none. It does not log the repair of a peer.
 fn is_hanging(facts: &CommonFacts, name: &str, machine: &MemberMachine, log: &LogReading) -> bool {
     let member = facts.members.iter().find(|member| member.name == name);
-    if facts.backend == BackendKind::Etcd {
+    if facts.backend.profile().members.starts_silent {
         return member.is_some_and(|member| is_etcd_hanging(facts, member, log));
     }
     let own = facts.endpoints.iter().find(|endpoint| Some(&endpoint.url) == machine.endpoint.as_ref());
@@ -191,7 +191,7 @@ fn is_peer_running(facts: &CommonFacts, consul: Option<&ConsulFacts>, address: &
     let mut gossiping = servers.filter_map(|server| server.gossip.known()).flatten();
     peers.any(|peer| peer.reachable || peer.is_vouched_for || peer.leader.known().is_some())
         || gossiping.any(|peer| peer.address == address && peer.status == GossipServer::ALIVE)
-        || facts.backend == BackendKind::Etcd && facts.endpoints.iter().any(is_waiting)
+        || facts.backend.profile().members.starts_silent && facts.endpoints.iter().any(is_waiting)
 }
 
 /// The name of a container resolves only while it runs.

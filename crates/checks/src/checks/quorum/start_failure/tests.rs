@@ -1,7 +1,9 @@
 use super::*;
 use crate::checks::testing::{TestFacts, consul_cluster, etcd_cluster, zookeeper_ensemble};
 use crate::checks::{Selection, evaluate_checks};
-use crate::facts::{DiskState, Reachability, RunEnding, ServiceRuns, StartObstacle, Trouble, TroubleKind};
+use crate::facts::{
+    BackendKind, DiskState, Reachability, RunEnding, ServiceRuns, StartObstacle, Trouble, TroubleKind,
+};
 use crate::finding::fill_template;
 use crate::policy::Policy;
 
