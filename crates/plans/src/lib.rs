@@ -6,7 +6,9 @@
 
 use quorate_backups::{repository, snapshot};
 use quorate_files::{files, format, offline, private, trust};
-use quorate_model::{address, consent, facts, failure, membership, quorum, quote, start, stored, value};
+use quorate_model::{
+    address, consent, facts, failure, membership, profile, quorum, quote, start, stored, value,
+};
 use quorate_reach::{deadline, dialer, host, service, suggest, target, transport};
 use quorate_systems::{backend, discovery, lab};
 

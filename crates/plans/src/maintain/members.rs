@@ -3,7 +3,7 @@
 mod guards;
 
 use super::Upkeep;
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::membership::MembershipChange;
 use crate::plan::StopMember;
 use crate::plan::refusal::Refusal;
@@ -12,6 +12,7 @@ use crate::plan::{
     JoinGossip, LOCAL_HOST, MemberOutcome, MemberRef, MembersChanged, Phase, Plan, PromoteJoiner, Purpose,
     SeedJoiner, SeedMember, StepList, Undo, WriteFile,
 };
+use crate::profile::JoinMethod;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
 use crate::site::planned_rename::PlannedRename;
@@ -90,11 +91,11 @@ pub fn plan_joining(
         |(change, _): &(MembershipChange, String)| matches!(change, MembershipChange::Add { .. });
     let removals = changes.iter().position(is_addition).unwrap_or(changes.len());
     // A member that serves may be needed to agree to its own removal. One of Consul would join again by itself.
-    let stops_first = match upkeep.target.backend {
-        BackendKind::Etcd | BackendKind::Zookeeper => {
+    let stops_first = match upkeep.target.backend.profile().members.joining {
+        JoinMethod::AsLearner | JoinMethod::ByNumber => {
             removals == 0 || joining.old.is_none_or(|old| !old.reachable)
         }
-        BackendKind::Consul => true,
+        JoinMethod::ByGossip => true,
     };
     if let Some(hold) = joining.hold {
         let pre = list.still_allowed();
@@ -212,10 +213,10 @@ impl<'a> JoinSteps<'a> {
     }
 
     fn prepare_server(&mut self) {
-        match self.upkeep.target.backend {
-            BackendKind::Etcd => self.seed_member(),
-            BackendKind::Zookeeper => self.write_server_id(),
-            BackendKind::Consul => {}
+        match self.upkeep.target.backend.profile().members.joining {
+            JoinMethod::AsLearner => self.seed_member(),
+            JoinMethod::ByNumber => self.write_server_id(),
+            JoinMethod::ByGossip => {}
         }
     }
 
@@ -320,7 +321,8 @@ impl<'a> JoinSteps<'a> {
             None => self.join_gossip(),
         }
         let started = site.start_service();
-        let keeps_line = self.upkeep.target.backend == BackendKind::Zookeeper && self.changes.is_empty();
+        let keeps_line = self.upkeep.target.backend.profile().members.joining == JoinMethod::ByNumber
+            && self.changes.is_empty();
         if let Some(old) = old.filter(|_| keeps_line) {
             let wait = AwaitMember { member: old.into(), started };
             return self.steps.add(&format!("wait-{name}"), Phase::Rejoin, &site.host, wait, |step| {

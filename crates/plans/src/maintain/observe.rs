@@ -5,13 +5,14 @@ use super::live_files::read_live_files;
 use super::members::Machine;
 use crate::backend::etcd::Etcd;
 use crate::backend::{Backend, choose_voter};
-use crate::facts::{BackendKind, EtcdFiles, Facts, Member, Observed};
+use crate::facts::{EtcdFiles, Facts, Member, Observed};
 use crate::failure::Failure;
 use crate::host::volumes::ObstacleKind;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::condition::find_open_port;
 use crate::plan::later_history::list_later_histories;
 use crate::plan::operation::read_log_identity;
+use crate::profile::LogFormat;
 use crate::site::Site;
 use crate::site::gather::{FileReading, inspect_sites};
 use crate::snapshot::receive_snapshot;
@@ -86,13 +87,13 @@ pub async fn read_member_files(
 
 /// Adds to a place whose data is there, and whether a server answers there.
 pub async fn inspect_machine(target: &Target, site: Site, addresses: &[String], hosts: &Hosts) -> Machine {
-    let identity = match (site.backend, hosts.open(&site.spec)) {
-        (BackendKind::Etcd, Ok(host)) if site.running.known().is_some() => {
+    let identity = match (site.backend.profile().files.log, hosts.open(&site.spec)) {
+        (LogFormat::Wal, Ok(host)) if site.running.known().is_some() => {
             // A damaged log is the usual reason to replace a member.
             let read = read_log_identity(host.as_ref(), &site.dirs().log_dir()).await;
             read.ok().flatten().map(|identity| format!("{:x}", identity.member))
         }
-        (BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul, _) => {
+        (LogFormat::Wal | LogFormat::TransactionLog | LogFormat::RaftStore, _) => {
             site.identity.known().cloned().flatten()
         }
     };

@@ -4,7 +4,7 @@ mod without_quorum;
 
 use super::{Upkeep, join_names, state_skipped};
 use crate::backend::upkeep_mark::MARK_KEY;
-use crate::facts::{BackendKind, Member, Observed};
+use crate::facts::{Member, Observed};
 use crate::plan::MembersServe;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
@@ -177,13 +177,7 @@ fn list_notes(upkeep: &Upkeep<'_>, options: &RestartOptions) -> Vec<String> {
         .iter()
         .filter_map(|member| Some(format!("{}.", upkeep.describe_absence(member)?)))
         .collect();
-    let leader = match common.backend {
-        BackendKind::Etcd => "The leader hands over first.",
-        BackendKind::Zookeeper => "When the leader stops, all clients wait for an election.",
-        BackendKind::Consul => {
-            "The leader hands over first from Consul 1.15 on; before, writes wait for an election."
-        }
-    };
+    let leader = common.backend.profile().words.leader_stops;
     if options.is_without_quorum {
         notes.push("No member is waited for until a majority has restarted. No data is changed.".to_owned());
     } else {

@@ -2,6 +2,7 @@
 
 use super::MemberDirs;
 use crate::facts::BackendKind;
+use crate::profile::Consensus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -26,9 +27,9 @@ impl Position {
 
     /// In the words of the system.
     pub fn describe(self, backend: BackendKind) -> String {
-        match backend {
-            BackendKind::Zookeeper => format!("zxid {:#x}", self.to_zxid()),
-            BackendKind::Etcd | BackendKind::Consul => format!("term {}, index {}", self.term, self.index),
+        match backend.profile().consensus {
+            Consensus::Zab => format!("zxid {:#x}", self.to_zxid()),
+            Consensus::Raft => format!("term {}, index {}", self.term, self.index),
         }
     }
 }

@@ -5,7 +5,7 @@ use super::driver::{LiveDriver, QUERY_TIMEOUT};
 use super::supervisor::Delay;
 use crate::backend::membership::{MemberChangeError, ProposedChange};
 use crate::consent::Consent;
-use crate::facts::{BackendKind, Facts, Member, Role};
+use crate::facts::{Facts, Member, Role};
 use crate::quorum;
 use crate::transport::Deadline;
 
@@ -24,9 +24,9 @@ impl LiveDriver {
         let others_can_elect = self
             .wait_until(async || member.check_others_have_quorum(&self.observe_same_cluster().await?.common));
         others_can_elect.await.map_err(|also| format!("{why}, and {also}"))?;
-        let then = match self.backend().kind() {
-            BackendKind::Etcd => "it does so when it stops",
-            BackendKind::Zookeeper | BackendKind::Consul => "writes wait for an election when it stops",
+        let then = match self.backend().kind().profile().members.hands_over_at_stop {
+            true => "it does so when it stops",
+            false => "writes wait for an election when it stops",
         };
         self.supervisor()?.notify(&format!("{why}; {then}"));
         Ok(())

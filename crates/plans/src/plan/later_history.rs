@@ -3,9 +3,10 @@
 
 use super::position::{CopyReader, find_first_transaction, find_transaction};
 use super::{MemberDirs, Position};
-use crate::facts::{BackendKind, CommonFacts, Member, Role};
+use crate::facts::{CommonFacts, Member, Role};
 use crate::format::zookeeper::TxnHeader;
 use crate::host::Hosts;
+use crate::profile::{Consensus, LogFormat};
 use crate::target::Target;
 use crate::transport::Deadline;
 use futures_util::future::join_all;
@@ -32,10 +33,10 @@ pub(crate) async fn list_later_histories(
         let member = target.members.get(name)?;
         let spec = member.host.as_ref()?;
         let (data, log) = (member.data_dir.as_ref()?, member.wal_dir.as_ref());
-        let (dir, wal_dir) = match backend {
-            BackendKind::Etcd => (data.join("member/wal"), log.cloned()),
-            BackendKind::Zookeeper => (data.join("version-2"), log.map(|dir| dir.join("version-2"))),
-            BackendKind::Consul => (data.join("raft"), None),
+        let (dir, wal_dir) = match backend.profile().files.log {
+            LogFormat::Wal => (data.join("member/wal"), log.cloned()),
+            LogFormat::TransactionLog => (data.join("version-2"), log.map(|dir| dir.join("version-2"))),
+            LogFormat::RaftStore => (data.join("raft"), None),
         };
         Some((hosts.open(spec).ok()?, MemberDirs { host: spec.name(), dir, wal_dir }))
     };
@@ -60,9 +61,9 @@ pub(crate) async fn list_later_histories(
         };
         Some(join_all(others().map(Member::label).map(compare)).await.into_iter().flatten().collect())
     };
-    let found = match backend {
-        BackendKind::Zookeeper => deadline.run(compare_times).await,
-        BackendKind::Etcd | BackendKind::Consul => deadline.run(compare_with_leader).await,
+    let found = match backend.profile().consensus {
+        Consensus::Zab => deadline.run(compare_times).await,
+        Consensus::Raft => deadline.run(compare_with_leader).await,
     };
     found.flatten().unwrap_or_default()
 }

@@ -5,7 +5,7 @@ use super::supervisor::Supervisor;
 use crate::backend::membership::{ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
 use crate::consent::Consent;
-use crate::facts::{BackendKind, Facts, Role, Trouble, TroubleKind};
+use crate::facts::{Facts, Role, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::membership::{self, ChangeOutcome, ChangeVerdict, MembershipChange};
 use crate::quorum;
@@ -124,7 +124,7 @@ impl ChangeExecution<'_> {
                 }
                 Err(MemberChangeError::NotAsked(trouble)) if is_credentials_error(&trouble) => {
                     let failure = Failure::failed(format!("{through}: {trouble}; nothing was changed"));
-                    return fail(failure.hint(required_login(facts.common.backend)));
+                    return fail(failure.hint(facts.common.backend.profile().words.membership_login));
                 }
                 Err(MemberChangeError::NotAsked(trouble)) => format!("{through}: {trouble}"),
                 Err(MemberChangeError::NotYet(why)) => self.retry_or_refuse(change, &facts, why, deadline)?,
@@ -302,19 +302,6 @@ pub(super) fn find_change_in_list(change: &MembershipChange, members: &ListedMem
         MembershipChange::MoveLeader { id } => (id, false),
     };
     is_shown.then(|| id.clone())
-}
-
-fn required_login(backend: BackendKind) -> &'static str {
-    match backend {
-        BackendKind::Etcd => {
-            "log in as root with --user and --password-file, or give a client certificate with CN=root"
-        }
-        BackendKind::Zookeeper => {
-            "log in with --user and --password-file as the super user, or as a user with write permission on \
-             /zookeeper/config"
-        }
-        BackendKind::Consul => "give a token with operator:write and agent:write with --token-file",
-    }
 }
 
 fn is_credentials_error(trouble: &Trouble) -> bool {

@@ -13,14 +13,14 @@ const SHIPPER_LOCK_DIGITS: usize = 8;
 
 pub(crate) fn is_own_key(backend: BackendKind, key: &[u8]) -> bool {
     let is_named = |key: &[u8]| [MARK_KEY, LOCK_EPOCH_KEY].iter().any(|own| key == own.as_bytes());
-    match backend {
-        BackendKind::Etcd | BackendKind::Consul => {
+    match backend.profile().client.has_key_tree {
+        false => {
             let mut parts = key.split(|byte| *byte == b'/');
             let is_shipper = parts.next().is_some_and(is_shipper_lock) && parts.next().is_some();
             is_shipper || is_named(key) || key.starts_with(b"quorate.probe/")
         }
         // The lock can be below a chroot.
-        BackendKind::Zookeeper => {
+        true => {
             key.rsplit(|byte| *byte == b'/').take(2).any(is_shipper_lock)
                 || key.strip_prefix(b"/").is_some_and(is_named)
                 || key == b"/quorate.lock"

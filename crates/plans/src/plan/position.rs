@@ -8,6 +8,7 @@ use crate::facts::{BackendKind, ConsulLogStore};
 use crate::format::consul::SnapshotName;
 use crate::format::etcd::wal::{LogSegment, parse_segment_name, scan_segments};
 use crate::format::zookeeper::{FileName, LogReader, TxnHeader};
+use crate::profile::LogFormat;
 
 /// The stamp of a copy whose files cannot be listed, as on a failing disk.
 const UNLISTED: &str = "unreadable";
@@ -75,12 +76,12 @@ impl CopyReader<'_> {
         let dir = &self.at.dir;
         let log_dir = self.at.wal_dir.as_ref().unwrap_or(dir);
         let names = list_names(self.host, log_dir).await?;
-        Ok(match self.backend {
-            BackendKind::Etcd => CopyFiles {
+        Ok(match self.backend.profile().files.log {
+            LogFormat::Wal => CopyFiles {
                 logs: sort_logs(log_dir, &names, parse_segment_name),
                 snapshot: Position::default(),
             },
-            BackendKind::Zookeeper => {
+            LogFormat::TransactionLog => {
                 let logs = sort_logs(log_dir, &names, parse_log_name);
                 let names = if log_dir == dir { names } else { list_names(self.host, dir).await? };
                 let snapshots = names.iter().filter(|name| !FileName::is_temporary(name));
@@ -90,7 +91,7 @@ impl CopyReader<'_> {
                 });
                 CopyFiles { logs, snapshot: snapshots.max().unwrap_or_default() }
             }
-            BackendKind::Consul => {
+            LogFormat::RaftStore => {
                 let snapshots = list_names(self.host, &dir.join("snapshots")).await?;
                 let newest = snapshots.iter().filter_map(|name| SnapshotName::parse(name)).max();
                 let snapshot = newest.map(|name| Position { term: name.term, index: name.index });
@@ -114,8 +115,8 @@ impl CopyReader<'_> {
     /// `None` if the file has no entry.
     async fn read_log_end(&self, log: &Path) -> Result<Option<Position>, String> {
         let name = log.file_name().unwrap_or_default().to_string_lossy();
-        match self.backend {
-            BackendKind::Etcd => {
+        match self.backend.profile().files.log {
+            LogFormat::Wal => {
                 let (sequence, first_index) = parse_segment_name(&name).unwrap_or_default();
                 let source = open_host_file(self.host, log).await?;
                 let scan = scan_segments(&[LogSegment { sequence, first_index, source: &source }]);
@@ -124,12 +125,12 @@ impl CopyReader<'_> {
                 }
                 Ok(scan.last.map(|last| Position { term: last.term, index: last.index }))
             }
-            BackendKind::Zookeeper => {
+            LogFormat::TransactionLog => {
                 let mut last = None;
                 read_transactions(self.host, log, &mut |header| last = Some(header.zxid.0)).await?;
                 Ok(last.map(Position::from_zxid))
             }
-            BackendKind::Consul => Ok(read_last_entry(self.host, &self.at.dir)
+            LogFormat::RaftStore => Ok(read_last_entry(self.host, &self.at.dir)
                 .await?
                 .map(|(term, index)| Position { term, index })),
         }

@@ -6,6 +6,7 @@ use super::shell::{function_call, path_text};
 use super::{ProcessSpec, ServiceSpec};
 use crate::host::trusted::ServerData;
 use crate::host::{HostError, Process};
+use crate::profile::{LogFormat, find_program_profile};
 use crate::service::{ProcessMatcher, RunStatus, Service, ServiceError, ServiceVerb};
 use crate::transport::Deadline;
 use std::ffi::OsStr;
@@ -89,11 +90,13 @@ impl ProcessSpec {
     pub(crate) fn to_matcher(&self) -> ProcessMatcher {
         let spec = self.clone();
         let dir = spec.data_dir.as_ref().unwrap_or(&spec.path);
-        let data = match spec.program.as_str() {
-            "etcd" => ServerData::for_etcd(dir),
-            "consul" => ServerData::for_consul(dir),
+        let data = match find_program_profile(&spec.program).map(|profile| profile.files.log) {
+            Some(LogFormat::Wal) => ServerData::for_etcd(dir),
+            Some(LogFormat::RaftStore) => ServerData::for_consul(dir),
             // ZooKeeper locks nothing.
-            _ => ServerData { dir: dir.to_owned(), databases: Vec::new() },
+            Some(LogFormat::TransactionLog) | None => {
+                ServerData { dir: dir.to_owned(), databases: Vec::new() }
+            }
         };
         ProcessMatcher {
             prefixes: vec!["ETCD_".into()],

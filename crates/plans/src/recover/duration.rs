@@ -1,9 +1,9 @@
 //! How long a plan takes if nothing goes wrong. It is for the person who waits: no limit depends on it.
 
 use super::situation::Situation;
-use crate::facts::BackendKind;
 use crate::host::HostSpec;
 use crate::plan::{AnyCondition, AnyOperation, Step};
+use crate::profile::RecoveryProfile;
 
 /// Reading, verifying and writing a copy, on a disk or a network that is not fast.
 const BYTES_PER_SECOND: u64 = 50 << 20;
@@ -14,11 +14,7 @@ const REMOTE_STEP_MS: u64 = 300;
 
 impl Situation {
     pub(super) fn estimate_seconds(&self, steps: &[Step]) -> u64 {
-        let (start_s, election_s) = match self.facts.common.backend {
-            BackendKind::Etcd => (2, 2),
-            BackendKind::Zookeeper => (2, 5),
-            BackendKind::Consul => (2, 15),
-        };
+        let RecoveryProfile { start_s, election_s, .. } = self.facts.common.backend.profile().recovery;
         let services = steps.iter().filter_map(|step| match &step.action {
             AnyOperation::StartService(start) => Some(&start.service),
             AnyOperation::StartAlone(start) => Some(&start.service),

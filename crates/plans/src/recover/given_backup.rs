@@ -13,6 +13,7 @@ use crate::format::zookeeper::FileName;
 use crate::offline::{self, ClusterOrigin};
 use crate::plan::Plan;
 use crate::plan::journal::{JOURNAL_FILE, read_journal, recorded_plan};
+use crate::profile::{RecoveryMethod, SnapshotFormat};
 use crate::quote;
 use crate::snapshot::{OpenError, OpenedBackup};
 use std::path::Path;
@@ -46,8 +47,8 @@ impl ReadBackup {
         // A manifest that cannot be read says nothing; the snapshot itself is what counts.
         let manifest = offline::read_manifest(saved).ok().flatten();
         let mut backup = ReadBackup::default();
-        let files = match backend {
-            BackendKind::Etcd => {
+        let files = match backend.profile().recovery.method {
+            RecoveryMethod::NewCluster => {
                 let copy = opened.read_as_etcd().map_err(|error| refused(error.to_string()))?;
                 let cluster_id = manifest.as_ref().map(|manifest| manifest.cluster_id.clone());
                 backup.database = FileSource::open(content).ok();
@@ -61,7 +62,7 @@ impl ReadBackup {
                 });
                 &FileFacts::Etcd(Box::new(given.copy.clone()))
             }
-            BackendKind::Zookeeper | BackendKind::Consul => {
+            RecoveryMethod::Reseed => {
                 let files = read_files_backup(path, &opened, backend, here)?;
                 &backup.files.insert(GivenBackup { path: full, files, packed }).files
             }
@@ -151,11 +152,7 @@ fn read_files_backup(
     let refused = |why: String| Failure::refused(format!("{}: {why}", path.display()));
     let options = offline::ReadOptions { log_dir: None, now: (here.clock)() };
     let files = opened.relabel(opened.read_files(options).map_err(|error| refused(error.to_string()))?);
-    let is_its = matches!(
-        (&files, backend),
-        (FileFacts::Zookeeper(_), BackendKind::Zookeeper) | (FileFacts::Consul(_), BackendKind::Consul)
-    );
-    if !is_its {
+    if files.backend() != backend {
         return Err(refused(format!("this is not a backup of {}", backend.name())));
     }
     let is_repairable = matches!(&files, FileFacts::Zookeeper(files) if files.is_repairable());
@@ -166,7 +163,7 @@ fn read_files_backup(
     let content = opened.path();
     let is_unpacked =
         content.is_dir() || ["state.bin", "meta.json", "raft.db"].iter().any(|name| content.ends_with(name));
-    if backend == BackendKind::Consul && is_unpacked {
+    if backend.profile().backups.format == SnapshotFormat::RaftArchive && is_unpacked {
         return Err(refused("this is not a snapshot archive".to_owned())
             .hint("give a file from `quorate snapshot save` or `consul snapshot save`"));
     }

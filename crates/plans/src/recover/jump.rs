@@ -3,10 +3,10 @@
 //! other recovery passes that number.
 
 use super::situation::Situation;
-use crate::facts::BackendKind;
 use crate::format::consul::TERM_JUMP;
 use crate::offline::RECOVERY_JUMP;
 use crate::plan::parse_run_time;
+use crate::profile::Consensus;
 use jiff::Timestamp;
 
 /// More than etcd or Consul commit.
@@ -55,18 +55,18 @@ impl Situation {
     pub(super) fn is_raised_by_recovery(&self, earlier: u64, later: u64) -> bool {
         let distance = later.saturating_sub(earlier);
         self.is_raised_by_undone_run(earlier, later)
-            || match self.facts.common.backend {
-                BackendKind::Zookeeper => distance >> 32 >= RECOVERY_EPOCHS,
-                BackendKind::Etcd | BackendKind::Consul => distance >= RECOVERY_JUMP,
+            || match self.facts.common.backend.profile().consensus {
+                Consensus::Zab => distance >> 32 >= RECOVERY_EPOCHS,
+                Consensus::Raft => distance >= RECOVERY_JUMP,
             }
     }
 
     /// Soon after another recovery, a run jumps only as far as the clock has gone on. Its id says where that was.
     pub(super) fn is_raised_by_undone_run(&self, earlier: u64, later: u64) -> bool {
         let times = self.earlier_runs.rolled_back.iter().filter_map(|run| parse_run_time(run));
-        let mut limits = times.map(|time| match self.facts.common.backend {
-            BackendKind::Zookeeper => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
-            BackendKind::Etcd | BackendKind::Consul => find_clock_limit(time, WRITES_PER_SECOND),
+        let mut limits = times.map(|time| match self.facts.common.backend.profile().consensus {
+            Consensus::Zab => find_clock_limit(time, ELECTIONS_PER_SECOND) << 32,
+            Consensus::Raft => find_clock_limit(time, WRITES_PER_SECOND),
         });
         limits.any(|limit| earlier < limit && limit <= later)
     }

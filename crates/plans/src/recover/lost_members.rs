@@ -1,7 +1,7 @@
 //! Why members that do not answer are not taken for lost.
 
 use super::situation::Situation;
-use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::facts::{CommonFacts, Member};
 use crate::format::consul::explain_refused_start;
 use crate::plan::Statement;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -158,8 +158,8 @@ pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
     let Some((site, lost)) = site.zip(lost) else {
         let instead =
             "Check its network, its certificates and its disk. If it answers again, no data is lost.";
-        let loopback = match site.map(|site| site.backend) {
-            Some(BackendKind::Consul) => {
+        let loopback = match site.map(|site| site.backend.profile().client.is_on_loopback_by_default) {
+            Some(true) => {
                 " If it serves HTTP on loopback only, which is the default, run quorate on its machine."
             }
             _ => "",
@@ -187,7 +187,7 @@ pub(super) fn refuse_starting_server(name: &str, site: &Site, booted_s: u64) -> 
             "the machine of {name} started {booted_s} s ago, and {} starts by itself: its server may be about to start",
             site.service.describe()
         ),
-        if site.backend == BackendKind::Zookeeper && matches!(site.disk.known(), Some(None)) {
+        if site.backend.profile().members.can_adopt_empty_history && matches!(site.disk.known(), Some(None)) {
             format!(
                 "It has no data, and empty servers can elect each other. If its disk is lost, add `--assume-dead {name}`: the \
                  recovery keeps it stopped until it has data."

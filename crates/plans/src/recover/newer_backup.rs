@@ -1,10 +1,10 @@
 //! A member that is left may have been behind for long. Then the repository of its cluster has writes that no disk has.
 
 use super::situation::Situation;
-use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{DataLoss, Plan};
+use crate::profile::Consensus;
 use crate::quote::shell_join;
 use crate::repository::{NewestMoment, SpanEnd};
 use crate::value::format_rfc3339;
@@ -67,9 +67,9 @@ pub fn weigh_repository<'a>(
         return None;
     }
     let follows_undone_run = situation.is_raised_by_undone_run(newest, reached);
-    let newest = match situation.facts.common.backend {
-        BackendKind::Zookeeper => format!("{newest:#x}"),
-        BackendKind::Etcd | BackendKind::Consul => newest.to_string(),
+    let newest = match situation.facts.common.backend.profile().consensus {
+        Consensus::Zab => format!("{newest:#x}"),
+        Consensus::Raft => newest.to_string(),
     };
     let comparison = format!("{name} goes up to {}, and no member beyond {newest}", describe_end(&end));
     if now.duration_since(end.time) > OLDEST_MOMENT {

@@ -12,6 +12,7 @@ use crate::host::{HostSpec, Hosts};
 use crate::plan::driver::free_space_near;
 use crate::plan::runs::{RunDirs, ScratchDir};
 use crate::plan::{SeenCopy, new_run_id, random_hex};
+use crate::profile::LogFormat;
 use crate::quorum::{self, QuorumState};
 use crate::site::Site;
 use crate::site::gather::{self, FileReading};
@@ -55,7 +56,7 @@ pub(super) async fn observe_situation(
             gather::inspect_sites(hosts, target.backend, &target.members, FileReading::Local)
         )
     };
-    if target.backend == BackendKind::Consul
+    if target.backend.profile().recovery.forgets_members_at_restart
         && facts.common.unconfirmed_membership_reason().is_some()
         && let Some(members) = gather::read_consul_members(hosts, &sites).await
     {
@@ -65,7 +66,7 @@ pub(super) async fn observe_situation(
     quorum::mark_dead_members(&mut facts.common, operator.dead);
     let members = &facts.common.members;
     let scratch = scratch.as_ref().map(ScratchDir::path);
-    if target.backend == BackendKind::Etcd {
+    if target.backend.profile().files.log == LogFormat::Wal {
         gather::find_data_dirs(hosts, &mut sites, members).await;
         gather::find_logs(hosts, &mut sites, members, scratch).await;
     }

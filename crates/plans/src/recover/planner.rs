@@ -2,9 +2,9 @@
 
 use super::situation::Situation;
 use super::{etcd, reseed};
-use crate::facts::BackendKind;
 use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::profile::RecoveryMethod;
 
 /// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
@@ -23,9 +23,9 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
 
 fn plan_for_system(situation: &Situation) -> Result<Plan, Refusal> {
     Refusal::refuse_keeper(&situation.facts)?;
-    match situation.facts.common.backend {
-        BackendKind::Etcd => etcd::plan_recovery(situation),
-        BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(situation),
+    match situation.facts.common.backend.profile().recovery.method {
+        RecoveryMethod::NewCluster => etcd::plan_recovery(situation),
+        RecoveryMethod::Reseed => reseed::plan_recovery(situation),
     }
 }
 

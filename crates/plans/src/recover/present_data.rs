@@ -3,12 +3,13 @@
 
 use super::lost_members::{check_no_unmanaged_server, refuse_unproven_members};
 use super::situation::Situation;
-use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyOperation, DataLoss, LOCAL_HOST, MemberDirs, Phase, Plan, REPLACES_DATA, SAVE_PRESENT, SaveBackup,
     SaveSnapshot, SnapshotWhole, Statement, StepList,
 };
+use crate::profile::SnapshotFormat;
 use crate::quorum::{assess_quorum, list_serving_voters};
 use crate::site::startable::check_startable;
 use crate::site::steps::{free_space, path_exists};
@@ -62,10 +63,10 @@ impl Situation {
     }
 
     fn present_path(&self) -> PathBuf {
-        self.run_dir.join("evidence").join(match self.facts.common.backend {
-            BackendKind::Etcd => "present.db",
-            BackendKind::Zookeeper => "present",
-            BackendKind::Consul => "present.snap",
+        self.run_dir.join("evidence").join(match self.facts.common.backend.profile().backups.format {
+            SnapshotFormat::Database => "present.db",
+            SnapshotFormat::ServerFiles => "present",
+            SnapshotFormat::RaftArchive => "present.snap",
         })
     }
 
@@ -75,24 +76,27 @@ impl Situation {
         let site = self.sites.get(&member.name);
         let endpoint = member.endpoint.clone().or_else(|| member.client_urls.first().cloned());
         let (endpoint, to) = (endpoint.unwrap_or_default(), self.present_path());
-        let (save, saved): (AnyOperation, _) = if common.backend == BackendKind::Etcd {
-            let save = SaveSnapshot {
-                endpoint,
-                cluster_id: common.cluster_ids.concat(),
-                to: to.clone(),
-                min_revision: 0,
+        let (save, saved): (AnyOperation, _) =
+            if common.backend.profile().backups.format == SnapshotFormat::Database {
+                let save = SaveSnapshot {
+                    endpoint,
+                    cluster_id: common.cluster_ids.concat(),
+                    to: to.clone(),
+                    min_revision: 0,
+                };
+                (save.into(), SnapshotWhole { path: to.clone(), min_revision: 0 }.into())
+            } else {
+                let files = site
+                    .filter(|_| common.backend.profile().backups.format == SnapshotFormat::ServerFiles)
+                    .map(|site| MemberDirs {
+                        wal_dir: site.wal_dir.as_deref().and_then(Path::parent).map(Path::to_owned),
+                        ..site.dirs()
+                    });
+                (
+                    SaveBackup { endpoint, files, complete: true, to: to.clone() }.into(),
+                    path_exists(LOCAL_HOST, &to),
+                )
             };
-            (save.into(), SnapshotWhole { path: to.clone(), min_revision: 0 }.into())
-        } else {
-            let files = site.filter(|_| common.backend == BackendKind::Zookeeper).map(|site| MemberDirs {
-                wal_dir: site.wal_dir.as_deref().and_then(Path::parent).map(Path::to_owned),
-                ..site.dirs()
-            });
-            (
-                SaveBackup { endpoint, files, complete: true, to: to.clone() }.into(),
-                path_exists(LOCAL_HOST, &to),
-            )
-        };
         let bytes = site.and_then(|site| Some(site.disk.known()?.as_ref()?.db_bytes)).unwrap_or_default();
         steps.add(SAVE_PRESENT, Phase::Evidence, LOCAL_HOST, save, |step| {
             step.what =

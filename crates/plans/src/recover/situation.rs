@@ -3,11 +3,12 @@
 use super::backup_origin::BackupOrigin;
 use super::etcd::GivenSnapshot;
 use super::packed_backup::PackedBackup;
-use crate::facts::{BackendKind, Facts, FileFacts, Member, Observed, ZookeeperFiles};
+use crate::facts::{Facts, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::host::HostSpec;
 use crate::plan::{
     AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
 };
+use crate::profile::Consensus;
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -93,15 +94,15 @@ impl Situation {
     /// The highest revision, zxid or index that a member can have. `None` if one answers whose data is not known.
     pub(super) fn find_newest_data(&self) -> Option<u64> {
         let common = &self.facts.common;
-        if common.backend == BackendKind::Etcd {
+        if common.backend.profile().backups.counts_only_key_changes {
             return super::etcd::find_highest_revision(self);
         }
         let ends = common.members.iter().filter_map(|member| {
             let on_disk = self.copies.get(&member.name).and_then(|copy| copy.position);
             let native = self.facts.native.consul().and_then(|consul| consul.find_member(&member.id));
-            let end = match common.backend {
-                BackendKind::Zookeeper => on_disk.map(Position::to_zxid),
-                BackendKind::Consul | BackendKind::Etcd => {
+            let end = match common.backend.profile().consensus {
+                Consensus::Zab => on_disk.map(Position::to_zxid),
+                Consensus::Raft => {
                     let reported =
                         native.and_then(|native| native.raft.known()).map(|raft| raft.last_log_index);
                     on_disk.map(|end| end.index).max(reported)

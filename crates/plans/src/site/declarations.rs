@@ -1,10 +1,11 @@
 //! Whether the config file names the directories and services that the servers really have. A wrong directory would be
 //! renamed, and a wrong service stopped, while the server goes on as it was.
 
-use crate::facts::{BackendKind, CommonFacts, Member, Observed};
+use crate::facts::{CommonFacts, Member, Observed};
 use crate::host::cgroup::ProcessOrigin;
 use crate::offline::EtcdFiles;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::profile::RecoveryMethod;
 use crate::service::ServiceState;
 use crate::site::{ServiceMismatch, Site};
 use crate::target::{DeclaredMember, Target};
@@ -111,7 +112,10 @@ pub(crate) fn check_service(member: &Member, site: &Site) -> Result<(), Refusal>
         None => {
             return match &site.running {
                 // The survivors of the other systems are neither stopped nor started.
-                Observed::Unknown(why) if member.reachable && site.backend == BackendKind::Etcd => {
+                Observed::Unknown(why)
+                    if member.reachable
+                        && site.backend.profile().recovery.method == RecoveryMethod::NewCluster =>
+                {
                     Err(refuse(
                         format!(
                             "{} answers, but what runs its server cannot be determined: {why}",

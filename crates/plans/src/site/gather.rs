@@ -28,6 +28,7 @@ use crate::offline::{self, EtcdFiles};
 use crate::plan::driver::free_space_near;
 use crate::plan::operation::fetch_files;
 use crate::plan::{Ownership, ProcessSpec, ServiceSpec};
+use crate::profile::RecoveryMethod;
 use crate::service::{RunStatus, Service, ServiceError, ServiceManager, ServiceState};
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
@@ -148,16 +149,18 @@ async fn inspect_site(
 ) -> Site {
     let spec = at.clone();
     let manager = by.clone();
-    let program = super::machine::name_program(backend);
+    let program = backend.profile().program;
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
     let mut site = Site::unread(backend, spec.clone(), service, data_dir.to_owned());
     match hosts.open(&spec) {
         Err(error) => site.running = Observed::unknown(error.to_string()),
-        Ok(host) => match (host.volumes(), backend) {
+        Ok(host) => match (host.volumes(), backend.profile().recovery.method) {
             (Some(volumes), _) => contained::inspect_volumes(&mut site, member, volumes, reading).await,
-            (None, BackendKind::Etcd) => inspect_host(&mut site, member, host.as_ref(), reading).await,
-            (None, BackendKind::Zookeeper | BackendKind::Consul) => {
+            (None, RecoveryMethod::NewCluster) => {
+                inspect_host(&mut site, member, host.as_ref(), reading).await
+            }
+            (None, RecoveryMethod::Reseed) => {
                 installed::inspect_server(&mut site, member, host.as_ref()).await
             }
         },

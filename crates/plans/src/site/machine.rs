@@ -28,7 +28,6 @@ use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use settings::ServerSettings;
-pub(super) use settings::name_program;
 use std::path::{Path, PathBuf};
 
 /// A machine, and the logs from which its `log` is still to be read.
@@ -152,14 +151,14 @@ async fn look_at_machine(
     };
     let mut settings = launch.map(|launch| ServerSettings::read(backend, &launch)).unwrap_or_default();
     let mut given_path = settings.given_path.clone();
-    let program = Path::new(name_program(backend));
+    let program = Path::new(backend.profile().program);
     let is_program =
         |process: &Process| process.argv.first().is_some_and(|word| Path::new(word).ends_with(program));
     if given_path.is_none() && processes.iter().any(is_program) {
         given_path = find_given_path(backend, member, at, host, deadline).await;
     }
     let trace = member.data_dir.as_ref().map(|dir| ProcessSpec {
-        program: name_program(backend).into(),
+        program: backend.profile().program.into(),
         path: given_path.unwrap_or_else(|| dir.clone()),
         data_dir: Some(dir.clone()),
     });

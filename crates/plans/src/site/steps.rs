@@ -1,13 +1,14 @@
 //! What steps do at a member's place, whatever system it belongs to.
 
 use super::Site;
-use crate::facts::{BackendKind, ConsulLogStore};
+use crate::facts::ConsulLogStore;
 use crate::plan::{
     AnyCondition, CopyTree, FreeSpace, InUse, LOCAL_HOST, MakeDir, MemberDirs, Ownership, PathAbsent,
     PathExists, ReleaseService, Rename, ServiceReleased, ServiceRunning, ServiceStopped, StartService,
     StopService, Undo, Unlocked,
 };
 use crate::plan::{Phase, Step, StepList};
+use crate::profile::LogFormat;
 use crate::service::{ServiceManager, ServiceState};
 use std::path::{Path, PathBuf};
 
@@ -52,14 +53,14 @@ impl Site {
 
     /// The files on which its server may hold a lock, first that of its data; ZooKeeper has none.
     fn list_locked_files(&self) -> Vec<PathBuf> {
-        match self.backend {
-            BackendKind::Etcd => vec![self.data_dir.join("member/snap/db")],
-            BackendKind::Consul => {
+        match self.backend.profile().files.log {
+            LogFormat::Wal => vec![self.data_dir.join("member/snap/db")],
+            LogFormat::RaftStore => {
                 let mut stores = ConsulLogStore::ALL;
                 stores.sort_by_key(|store| Some(*store) != self.consul.log_store());
                 stores.map(|store| self.data_dir.join("raft").join(store.database_path())).into()
             }
-            BackendKind::Zookeeper => Vec::new(),
+            LogFormat::TransactionLog => Vec::new(),
         }
     }
 
@@ -126,9 +127,9 @@ impl Site {
 
     /// The directory that a recovery renames, and that of the log.
     pub(crate) fn copy_dirs(&self) -> MemberDirs {
-        let wal_dir = match self.backend {
-            BackendKind::Etcd => Some(self.dirs().log_dir()),
-            BackendKind::Zookeeper | BackendKind::Consul => self.wal_dir.clone(),
+        let wal_dir = match self.backend.profile().files.log {
+            LogFormat::Wal => Some(self.dirs().log_dir()),
+            LogFormat::TransactionLog | LogFormat::RaftStore => self.wal_dir.clone(),
         };
         MemberDirs { host: self.host.clone(), dir: self.data_part(), wal_dir }
     }

@@ -1,10 +1,11 @@
 //! Places at which a new member would harm another one, or could not join.
 
 use super::{Joining, Machine};
-use crate::facts::{BackendKind, Member, Observed};
+use crate::facts::{Member, Observed};
 use crate::maintain::Upkeep;
 use crate::plan::Ownership;
 use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::profile::{JoinMethod, LogFormat};
 use crate::site::Site;
 use crate::site::declarations::{check_data_dir, check_service, check_service_is_own};
 use crate::site::startable::{check_mount_owners, check_startable};
@@ -63,10 +64,10 @@ impl Joining<'_> {
             );
         }
         self.check_log_is_known(site)?;
-        match site.backend {
-            BackendKind::Etcd => {}
-            BackendKind::Zookeeper => self.check_zookeeper(upkeep, site)?,
-            BackendKind::Consul => self.check_consul(upkeep, site, &new)?,
+        match site.backend.profile().members.joining {
+            JoinMethod::AsLearner => {}
+            JoinMethod::ByNumber => self.check_zookeeper(upkeep, site)?,
+            JoinMethod::ByGossip => self.check_consul(upkeep, site, &new)?,
         }
         check_startable([(&new, site)], &upkeep.facts.common)?;
         check_mount_owners([(&new, site)], self.model.unwrap_or(site))
@@ -91,19 +92,25 @@ impl Joining<'_> {
 
     /// With its old log, the server would start as the old member, or not at all.
     fn check_log_is_known(&self, site: &Site) -> Result<(), Refusal> {
-        let Some(why) = site.wal_unknown.as_ref().filter(|_| site.backend != BackendKind::Consul) else {
+        let Some(why) = site.wal_unknown.as_ref().filter(|_| site.backend.profile().files.has_log_dir) else {
             return Ok(());
         };
         let has_database = matches!(site.disk.known(), Some(Some(disk)) if disk.db_bytes > 0);
         let sign = match self.model.and_then(|model| model.wal_dir.as_ref()) {
             Some(log) => format!("another member has its log in {}", log.display()),
-            None if site.backend == BackendKind::Etcd && has_database && !site.wal_is_there => {
+            None if site.backend.profile().files.log == LogFormat::Wal
+                && has_database
+                && !site.wal_is_there =>
+            {
                 "its data directory has a database and no log".to_owned()
             }
             None => return Ok(()),
         };
-        let inside =
-            if site.backend == BackendKind::Etcd { site.dirs().log_dir() } else { site.data_dir.clone() };
+        let inside = if site.backend.profile().files.log == LogFormat::Wal {
+            site.dirs().log_dir()
+        } else {
+            site.data_dir.clone()
+        };
         refuse(
             format!("{sign}, and it is not known where {} has its own: {why}", self.name),
             format!(

@@ -1,9 +1,9 @@
 use super::QuorumLost;
-use crate::facts::BackendKind;
 use crate::plan::client_writes::WriteSearch;
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
 use crate::plan::{KeptDir, MemberDirs, Position, RecoveryStart};
+use crate::profile::Consensus;
 
 /// A rollback of ZooKeeper or Consul takes no write of a client away, and the old files can be put back.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -121,9 +121,9 @@ impl NoClientWrite {
 
     /// For a plan that does not record it.
     async fn read_start(&self, driver: &LiveDriver) -> Result<RecoveryStart, String> {
-        let planned = match driver.backend().kind() {
-            BackendKind::Consul => Position { term: 0, index: self.after },
-            BackendKind::Zookeeper | BackendKind::Etcd => Position::from_zxid(self.after),
+        let planned = match driver.backend().kind().profile().consensus {
+            Consensus::Raft => Position { term: 0, index: self.after },
+            Consensus::Zab => Position::from_zxid(self.after),
         };
         let (Some(kept), Some(server)) = (self.kept.first(), self.servers.first()) else {
             return Ok(RecoveryStart { source: planned, term: planned.term });

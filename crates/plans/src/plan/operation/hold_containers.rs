@@ -1,6 +1,7 @@
 use crate::host::volumes::ContainerHold;
 use crate::plan::prelude::*;
 use crate::plan::{AnyCondition, AnyOperation, PathExists, StartService};
+use crate::profile::find_program_profile;
 use crate::service::ServiceManager;
 
 /// Keeps the pods or containers of a cluster from starting by themselves, or ends that.
@@ -78,11 +79,7 @@ pub(crate) fn find_repeated_start(action: &AnyOperation) -> Option<(AnyOperation
         _ => return None,
     };
     let ServiceManager::Container(_) = service.manager else { return None };
-    let data = match service.trace.program.as_str() {
-        "etcd" => "member",
-        "consul" => "raft",
-        _ => "version-2",
-    };
+    let data = find_program_profile(&service.trace.program)?.files.state_dir;
     let has_data = PathExists { host: host.clone(), path: service.trace.path.join(data) };
     Some((StartService { host: host.clone(), service: service.clone() }.into(), has_data.into()))
 }

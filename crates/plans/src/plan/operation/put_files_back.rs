@@ -1,10 +1,10 @@
 use super::seed_server::ACCEPTED_EPOCH;
 use super::{KeptDir, StartService, StopService};
-use crate::facts::BackendKind;
 use crate::plan::client_writes::WriteSearch;
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
 use crate::plan::{MemberDirs, RecoveryStart, ServiceSpec};
+use crate::profile::LogFormat;
 use crate::service::ServiceVerb;
 
 /// Restarts a server with the files that `keep-files` has kept, if it has had a leader since. With its newer epoch or term, it
@@ -146,7 +146,7 @@ impl PutFilesBack {
                 return Ok(false);
             }
         }
-        if driver.backend().kind() == BackendKind::Consul {
+        if driver.backend().kind().profile().files.log == LogFormat::RaftStore {
             let ends = driver.read_position(&data).await?.zip(driver.read_position(&kept).await?);
             let (now, then) =
                 ends.ok_or_else(|| format!("a log in {} cannot be read", data.dir.display()))?;

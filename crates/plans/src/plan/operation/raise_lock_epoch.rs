@@ -53,21 +53,30 @@ impl RaiseLockEpoch {
         consent: &Consent,
     ) -> Result<bool, String> {
         let deadline = Deadline::after(QUERY_TIMEOUT);
-        if self.backend == BackendKind::Consul {
-            let raise = driver.consul()?.raise_lock_epoch(
-                consent,
-                endpoint,
-                self.epoch,
-                self.restored_index,
-                deadline,
-            );
-            return raise.await.map(|()| true).map_err(error_text);
-        }
-        let path = format!("/{LOCK_EPOCH_KEY}");
-        let epoch = self.epoch.to_string();
-        match driver.zookeeper()?.set_znode(consent, endpoint, &path, epoch.as_bytes(), deadline).await {
-            Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(false),
-            written => written.map(|()| true).map_err(error_text),
+        match self.backend {
+            BackendKind::Etcd => Err("etcd gets its epoch of fencing tokens in the restore".to_owned()),
+            BackendKind::Consul => {
+                let raise = driver.consul()?.raise_lock_epoch(
+                    consent,
+                    endpoint,
+                    self.epoch,
+                    self.restored_index,
+                    deadline,
+                );
+                raise.await.map(|()| true).map_err(error_text)
+            }
+            BackendKind::Zookeeper => {
+                let path = format!("/{LOCK_EPOCH_KEY}");
+                let epoch = self.epoch.to_string();
+                match driver
+                    .zookeeper()?
+                    .set_znode(consent, endpoint, &path, epoch.as_bytes(), deadline)
+                    .await
+                {
+                    Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(false),
+                    written => written.map(|()| true).map_err(error_text),
+                }
+            }
         }
     }
 }

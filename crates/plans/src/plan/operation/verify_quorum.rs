@@ -1,4 +1,4 @@
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{Trouble, TroubleKind};
 use crate::plan::prelude::*;
 use std::time::Duration;
 
@@ -46,7 +46,8 @@ impl Operation for VerifyQuorum {
 }
 
 fn is_committed_refusal(refused: &Trouble, driver: &LiveDriver) -> bool {
-    driver.backend().kind() == BackendKind::Zookeeper && refused.kind == TroubleKind::PermissionDenied
+    driver.backend().kind().profile().client.commits_denied_writes
+        && refused.kind == TroubleKind::PermissionDenied
 }
 
 pub(super) async fn write_once(

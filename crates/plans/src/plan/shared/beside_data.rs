@@ -8,6 +8,7 @@ use crate::host::{FileContent, FileKind, Host, HostError, Hosts};
 use crate::plan::Purpose;
 use crate::plan::driver::QUERY_TIMEOUT;
 use crate::plan::run_files::{RunFiles, find_all_beside, run_path};
+use crate::profile::RecoveryMethod;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -108,12 +109,8 @@ impl BesideData {
 impl Place {
     /// On the disk of the data, and never in a directory that a step renames.
     async fn choose_name(&self, backend: BackendKind, deadline: Deadline) -> Result<PathBuf, HostError> {
-        let inside = self.data_dir.join(match backend {
-            BackendKind::Etcd => "member",
-            BackendKind::Zookeeper => "version-2",
-            BackendKind::Consul => "raft",
-        });
-        if backend != BackendKind::Etcd {
+        let inside = self.data_dir.join(backend.profile().files.state_dir);
+        if backend.profile().recovery.method != RecoveryMethod::NewCluster {
             return Ok(inside);
         }
         let is_dir = self

@@ -7,6 +7,7 @@ use crate::facts::{
 };
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, SeenCopy};
+use crate::profile::Consensus;
 use crate::quorum::{assess_quorum, list_serving_voters};
 use crate::quote::shell_join;
 use crate::recover::lost_members::ADVISE_TO_REPLACE;
@@ -118,9 +119,9 @@ pub(super) fn check_quorum(
 
 /// etcd and Consul write their first member list in term 1.
 fn has_writes(backend: BackendKind, end: Position) -> bool {
-    match backend {
-        BackendKind::Zookeeper => end > Position::default(),
-        BackendKind::Etcd | BackendKind::Consul => end.term > 1,
+    match backend.profile().consensus {
+        Consensus::Zab => end > Position::default(),
+        Consensus::Raft => end.term > 1,
     }
 }
 
@@ -202,7 +203,8 @@ pub(super) fn are_heard(facts: &Facts, given_up: &[GivenUp]) -> bool {
 /// What was seen while the members that are given up still ran.
 pub(super) fn adjust_facts(facts: &mut Facts, given_up: &[GivenUp], sites: &BTreeMap<String, Site>) {
     let common = &mut facts.common;
-    if common.backend == BackendKind::Consul && common.voters().count() == sites.len() {
+    if common.backend.profile().recovery.forgets_members_at_restart && common.voters().count() == sites.len()
+    {
         // A server that has restarted knows the lost ones only by their ids. Any container can take the place of any of them.
         let mut free: Vec<&GivenUp> = given_up
             .iter()
@@ -219,13 +221,13 @@ pub(super) fn adjust_facts(facts: &mut Facts, given_up: &[GivenUp], sites: &BTre
         if given_up.iter().any(|one| one.member == member.name) {
             member.trouble = Some(Trouble::new(TroubleKind::ConnectionRefused, "it is stopped first"));
             // The next container to start may get that address.
-            if common.backend == BackendKind::Consul {
+            if common.backend.profile().recovery.lists_members_by_ip {
                 member.peer_urls.clear();
             }
         } else if ends_quorum && (sites.len() - given_up.len()) * 2 <= sites.len() {
             // ZooKeeper drops its connections each time that it refuses their leader.
             let runs = sites.get(&member.name).is_some_and(|site| site.running.known() == Some(&true));
-            if runs && common.backend == BackendKind::Zookeeper {
+            if runs && common.backend.profile().consensus == Consensus::Zab {
                 (member.reachable, member.trouble) = (true, None);
             }
             member.leader = Observed::Known(None);

@@ -13,13 +13,14 @@ use super::planning::{OperatorInput, PlanningError, QUERY_TIMEOUT, Surroundings,
 use super::situation::Situation;
 use crate::backend::consul::Consul;
 use crate::backend::{ObserveOptions, open_backend};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::host::volumes::{HoldObstacle, ObstacleKind};
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::LOCAL_HOST;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
+use crate::profile::{Consensus, RecoveryMethod};
 use crate::site::Site;
 use crate::site::gather::{self, FileReading};
 use crate::target::{Containers, Target};
@@ -60,8 +61,9 @@ pub(super) async fn observe_containers(
     let runtime = &containers.volumes.runtime;
     let backend = open_backend(target).map_err(Failure::from)?;
     // Empty servers of Consul hold a request for 7 s. The plan is made from a second look, without them.
-    let is_glance =
-        target.backend == BackendKind::Consul && operator.dead.is_empty() && operator.snapshot.is_none();
+    let is_glance = target.backend.profile().recovery.holds_requests_without_leader
+        && operator.dead.is_empty()
+        && operator.snapshot.is_none();
     let first =
         ObserveOptions { timeout: if is_glance { GLANCE_TIMEOUT } else { ask.timeout }, ..ask.clone() };
     let (facts, check) =
@@ -118,14 +120,16 @@ pub(super) async fn observe_containers(
         }
         false => facts,
     };
-    if target.backend == BackendKind::Consul && facts.common.unconfirmed_membership_reason().is_some() {
+    if target.backend.profile().recovery.forgets_members_at_restart
+        && facts.common.unconfirmed_membership_reason().is_some()
+    {
         facts = observe_stored_members(&target, &hosts, &sites, &ask, scratch.path()).await?.unwrap_or(facts);
     }
     given_up::adjust_facts(&mut facts, &given_up, &sites);
 
     let is_elsewhere = |name: &&String| given_up.iter().all(|one| !one.is_named(name));
     let dead: Vec<String> = operator.dead.iter().filter(is_elsewhere).cloned().collect();
-    let alone = target.backend == BackendKind::Consul && operator.snapshot.is_none();
+    let alone = target.backend.profile().recovery.lists_members_by_ip && operator.snapshot.is_none();
     let missing_dirs = find_missing_dirs(&hosts, &sites).await;
     let seen = SeenCluster { now, facts, sites, copies };
     let operator = OperatorInput { dead: &dead, alone, ..operator };
@@ -178,7 +182,7 @@ fn check_sites(target: &Target, sites: &BTreeMap<String, Site>) -> Result<(), Re
 
 /// A ZooKeeper server that refuses the leader of empty members answers nothing, and its files tell all.
 fn choose_timeout(target: &Target, given_up: &[GivenUp]) -> Duration {
-    match target.backend == BackendKind::Zookeeper && given_up.iter().any(|one| one.serves) {
+    match target.backend.profile().consensus == Consensus::Zab && given_up.iter().any(|one| one.serves) {
         true => Duration::from_secs(1),
         false => target.extend_timeout(QUERY_TIMEOUT),
     }
@@ -201,7 +205,8 @@ async fn observe_stored_members(
 /// etcd makes its own.
 async fn find_missing_dirs(hosts: &Hosts, sites: &BTreeMap<String, Site>) -> Vec<(String, PathBuf)> {
     let mut missing = Vec::new();
-    for site in sites.values().filter(|site| site.backend != BackendKind::Etcd) {
+    for site in sites.values().filter(|site| site.backend.profile().recovery.method == RecoveryMethod::Reseed)
+    {
         let Ok(host) = hosts.open(&site.spec) else { continue };
         for dir in
             std::iter::once(site.data_dir.as_path()).chain(site.wal_dir.as_ref().and_then(|log| log.parent()))

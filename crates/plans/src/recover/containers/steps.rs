@@ -2,13 +2,13 @@
 
 use super::HeldCluster;
 use super::given_up::GivenUp;
-use crate::facts::BackendKind;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
     AnyCondition, AnyOperation, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir, PLAN_SCHEMA, Phase, Plan,
     SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
+use crate::profile::{Consensus, RecoveryMethod};
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
@@ -30,14 +30,12 @@ impl HeldCluster {
         let (stuck, unchanged): (Vec<_>, Vec<_>) = first.into_iter().partition(is_about_quorum);
         let hold = self.plan_hold(situation);
         hold.add_hold(&mut steps, unchanged.clone());
+        let profile = situation.facts.common.backend.profile();
         // The first entry of a new raft leader shows in the survivor's log. A quorum without it is one of empty members, which are
         // stopped whatever they answer. Those of Consul take seconds to say that they have no leader.
         let asks_quorum = self.given_up.iter().all(|one| !one.serves)
-            && match situation.facts.common.backend {
-                BackendKind::Zookeeper => true,
-                BackendKind::Etcd => self.given_up.iter().any(|one| one.data.is_some()),
-                BackendKind::Consul => false,
-            };
+            && !profile.recovery.holds_requests_without_leader
+            && (profile.consensus == Consensus::Zab || self.given_up.iter().any(|one| one.data.is_some()));
         let pre = if asks_quorum { [unchanged, stuck.clone()].concat() } else { unchanged };
         add_stops(&mut steps, situation, &self.given_up, pre);
         // That stays so, unlike the loss of the quorum in a cluster that goes on as the same one.
@@ -141,8 +139,9 @@ impl HeldCluster {
     fn require_still_empty(&self, situation: &Situation) -> Option<AnyCondition> {
         let empty = self.given_up.iter().filter(|one| one.data.is_none() && !one.serves);
         let copies: Vec<SeenCopy> = empty.map(|one| one.seen.clone()).collect();
-        let can_serve =
-            situation.facts.common.backend == BackendKind::Etcd && copies.len() * 2 > situation.sites.len();
+        let can_serve = situation.facts.common.backend.profile().recovery.method
+            == RecoveryMethod::NewCluster
+            && copies.len() * 2 > situation.sites.len();
         can_serve.then(|| Unmoved { copies, own_term: None }.into())
     }
 
@@ -208,7 +207,8 @@ const NEW_EPOCH: &str =
 
 /// A survivor stays out of an ensemble only while that has a lower epoch.
 fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
-    situation.facts.common.backend == BackendKind::Zookeeper && given_up.iter().any(|one| one.serves)
+    situation.facts.common.backend.profile().members.can_adopt_empty_history
+        && given_up.iter().any(|one| one.serves)
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {

@@ -1,7 +1,6 @@
 //! All servers of ZooKeeper start at the same moment, the survivors too. A container gets a new address when it starts, and Java
 //! remembers the old one for 30 s, and a name that did not resolve for 10 s. Pure.
 
-use crate::facts::BackendKind;
 use crate::plan::{AnyOperation, LOCAL_HOST, MemberOutcome, Phase, Plan, StepList, SwitchContainers, Undo};
 use crate::recover::reseed::SURVIVORS_RUN;
 use crate::recover::situation::Situation;
@@ -11,7 +10,7 @@ use crate::site::steps::path_exists;
 pub(super) fn start_together(plan: &mut Plan, situation: &Situation) {
     let is_start = |action: &AnyOperation| matches!(action, AnyOperation::StartService(_));
     let first = plan.steps.iter().position(|step| is_start(&step.action));
-    let Some(first) = first.filter(|_| situation.facts.common.backend == BackendKind::Zookeeper) else {
+    let Some(first) = first.filter(|_| situation.facts.common.backend.profile().members.has_own_lists) else {
         return;
     };
     let count = plan.steps[first..].iter().take_while(|step| is_start(&step.action)).count();

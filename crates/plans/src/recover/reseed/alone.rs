@@ -2,12 +2,13 @@
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
 use crate::plan::{
     AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
 };
+use crate::profile::Joining;
 use crate::recover::lost_members::format_assume_dead;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
@@ -42,7 +43,7 @@ impl ReseedChoice<'_> {
         self.retired
             .iter()
             .copied()
-            .filter(|(_, site)| site.is_container() && site.backend == BackendKind::Consul)
+            .filter(|(_, site)| site.is_container() && site.backend.profile().recovery.lists_members_by_ip)
     }
 
     /// Whether a Consul server starts with the new epoch of fencing tokens in its log.
@@ -102,7 +103,7 @@ pub(super) fn choose_survivor<'a>(
         ));
     }
     site.check_identity(member)?;
-    if site.backend == BackendKind::Zookeeper {
+    if site.backend.profile().members.joining == Joining::ByNumber {
         chosen.retired.iter().try_for_each(|(lost, site)| site.check_identity(lost))?;
     }
     Ok(StoppedSurvivor { member, site })
@@ -113,7 +114,9 @@ impl ReseedSteps<'_> {
     /// would elect each other, but do not start without `myid`.
     pub(super) fn retire_lost_servers(&mut self) {
         for (member, site) in &self.chosen.retired {
-            if site.backend == BackendKind::Zookeeper && matches!(site.identity.known(), Some(Some(_))) {
+            if site.backend.profile().members.joining == Joining::ByNumber
+                && matches!(site.identity.known(), Some(Some(_)))
+            {
                 let path = site.data_dir.join("myid");
                 let aside = site.set_aside(&path, run_path(&path, &self.chosen.situation.run_id, ""));
                 self.change_name(&format!("aside-id-{}", member.label()), site, &path, aside);

@@ -5,6 +5,7 @@ use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
+use crate::profile::RestoreNeeds;
 use crate::recover::lost_members::ADVISE_TO_REPLACE;
 use crate::recover::situation::{GivenBackup, Situation};
 use crate::site::steps::path_exists;
@@ -72,8 +73,11 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
         }
         return Err(refuse_older_backup(&left.label(), chosen.common.backend));
     }
-    // The restored Consul cluster consists of the servers that start.
-    let needed = if chosen.common.backend == BackendKind::Consul { chosen.voters } else { chosen.needed };
+    let needed = match chosen.common.backend.profile().recovery.restore_needs {
+        RestoreNeeds::OneVoter => 1,
+        RestoreNeeds::Majority => chosen.needed,
+        RestoreNeeds::AllVoters => chosen.voters,
+    };
     let places = chosen.joiners.len();
     if places >= needed && places > 0 {
         return Ok(());
@@ -92,12 +96,7 @@ pub(super) fn check_backup(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
 
 /// A server without a vote has everything that was committed until the quorum was lost.
 fn refuse_older_backup(name: &str, backend: BackendKind) -> Refusal {
-    let instead = match backend {
-        BackendKind::Consul => {
-            "Save a snapshot of it: `consul snapshot save -stale FILE`, with its address. Stop it, and recover with that file."
-        }
-        BackendKind::Zookeeper | BackendKind::Etcd => "Recover from it: leave out --snapshot.",
-    };
+    let instead = backend.profile().words.use_survivor;
     Refusal::new(
         RefusalRule::OlderSnapshot,
         format!("{name} has no vote, but it is left, and may have newer data than a snapshot"),

@@ -3,10 +3,11 @@
 use super::ReseedChoice;
 use super::backup::is_backup_newest;
 use super::liveness::check_liveness_probes;
-use crate::facts::{BackendKind, CommonFacts, Member, Observed};
+use crate::facts::{CommonFacts, Member, Observed};
 use crate::plan::identify_cluster;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::{FINISHED, run_path};
+use crate::profile::JoinMethod;
 use crate::quorum;
 use crate::quote::shell_join;
 use crate::recover::earlier_runs::UnfinishedRun;
@@ -86,7 +87,7 @@ fn check_quorum_lost(
 /// Observers of ZooKeeper that are left: they have everything that was committed, and no vote.
 pub(super) fn find_observers(common: &CommonFacts) -> impl Iterator<Item = &Member> {
     let is_observer = |member: &&Member| member.reachable && !member.voter;
-    common.members.iter().filter(is_observer).filter(|_| common.backend == BackendKind::Zookeeper)
+    common.members.iter().filter(is_observer).filter(|_| common.backend.profile().recovery.can_use_observers)
 }
 
 /// A member that does not answer must be shown to be stopped. One whose data is left only has to be started.
@@ -171,11 +172,11 @@ fn advise_to_end_run(run: &UnfinishedRun, situation: &Situation) -> String {
 }
 
 fn refuse_running_majority(common: &CommonFacts, running: usize) -> Refusal {
-    let repair = match common.backend {
-        BackendKind::Consul => {
+    let repair = match common.backend.profile().members.joining {
+        JoinMethod::ByGossip => {
             "If their addresses have changed, run `consul join ADDRESS` on one of them for each other one."
         }
-        BackendKind::Zookeeper | BackendKind::Etcd => {
+        JoinMethod::ByNumber | JoinMethod::AsLearner => {
             "If their addresses have changed, correct the `server.N` lines on each of them, and restart it."
         }
     };

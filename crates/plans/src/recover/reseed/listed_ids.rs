@@ -1,7 +1,8 @@
 //! Which server of the ensemble each member is, where no server reported the member list: the survivors' own configuration
 //! has it, and without a survivor that of the new machines, else their `myid`, else the manifest of the backup.
 
-use crate::facts::{BackendKind, Member, ZookeeperConfig};
+use crate::facts::{Member, ZookeeperConfig};
+use crate::profile::JoinMethod;
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use std::collections::BTreeSet;
@@ -16,7 +17,7 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
     let members = &mut situation.facts.common.members;
     let sites = &situation.sites;
     let is_known = members.iter().all(|member| is_server_id(&member.id));
-    if situation.facts.common.backend != BackendKind::Zookeeper || is_known {
+    if situation.facts.common.backend.profile().members.joining != JoinMethod::ByNumber || is_known {
         return;
     }
     let config = |member: &Member| sites.get(&member.name)?.server_config.known()?.read_member_list();
@@ -69,6 +70,7 @@ fn find_listed_id(list: &ZookeeperConfig, member: &Member) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::facts::BackendKind;
     use crate::facts::Observed;
     use crate::plan::Ownership;
     use crate::recover::testing::sample_situation;

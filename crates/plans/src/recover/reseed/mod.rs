@@ -29,6 +29,7 @@ use super::token_risk::TokenRisk;
 use crate::facts::{BackendKind, CommonFacts, Member};
 use crate::plan::refusal::Refusal;
 use crate::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan, Position, RecoveryStart};
+use crate::profile::Consensus;
 use crate::site::Site;
 use alone::StoppedSurvivor;
 use choose::choose_members;
@@ -196,8 +197,8 @@ impl ReseedChoice<'_> {
 
     /// A server that has started on an empty disk has the id of a voter, but not the writes that this one acknowledged.
     fn count_survivors_with_data(&self) -> usize {
-        // Consul writes the first member list in term 1.
-        let first_term = u64::from(self.common.backend == BackendKind::Consul);
+        // Raft writes the first member list in term 1.
+        let first_term = u64::from(self.common.backend.profile().consensus == Consensus::Raft);
         let has_data = |member: &&&Member| {
             let on_disk = self.situation.copies.get(&member.name).and_then(|copy| copy.position);
             let native = self.situation.facts.native.consul().and_then(|facts| facts.find_member(&member.id));
@@ -304,13 +305,13 @@ impl ReseedChoice<'_> {
             notes.push(format!(
                 "Not recovered: {}. {}",
                 names.join(", "),
-                match (self.alone, self.common.backend) {
-                    (None, BackendKind::Consul) =>
+                match (self.alone, self.common.backend.profile().members.removes_dead_servers) {
+                    (None, true) =>
                         "When the cluster has a quorum, autopilot removes them. Then add each with `quorate member add`.",
-                    (None, _) => "Replace each with `quorate member replace` when the cluster has a quorum.",
-                    (Some(_), BackendKind::Consul) =>
+                    (None, false) => "Replace each with `quorate member replace` when the cluster has a quorum.",
+                    (Some(_), true) =>
                         "Start new servers with this one in their `retry_join`: they join by themselves.",
-                    (Some(_), _) =>
+                    (Some(_), false) =>
                         "Add new servers with `quorate member add`, one after the other: it prints how each has to start.",
                 }
             ));

@@ -2,12 +2,13 @@
 
 use super::steps::ReseedSteps;
 use super::{NewData, ReseedChoice};
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::plan::run_files::run_path;
 use crate::plan::{
     AnyCondition, KeepFiles, KeptDir, LOCAL_HOST, NoClientWrite, NotServing, Phase, PutFilesBack, QuorumLost,
     Undo,
 };
+use crate::profile::LogFormat;
 use crate::site::Site;
 use crate::site::steps::path_exists;
 
@@ -29,7 +30,8 @@ impl ReseedChoice<'_> {
             site.running.known() == Some(&true)
                 && site.service.standing.prevents_start().is_none()
                 && matches!(site.disk.known(), Some(Some(_)))
-                && (site.backend != BackendKind::Consul || site.consul.log_store().is_some())
+                && (site.backend.profile().files.log != LogFormat::RaftStore
+                    || site.consul.log_store().is_some())
         };
         let sites = &self.situation.sites;
         left.into_iter()

@@ -3,8 +3,9 @@
 use super::{Trial, TrialFiles};
 use crate::backend::open_backend;
 use crate::backend::snapshots::SnapshotSource;
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::profile::SnapshotFormat;
 use crate::snapshot::{
     HostDisk, ServerFiles, UnnamedSnapshot, copy_server_files, receive_archive, receive_snapshot,
 };
@@ -32,7 +33,7 @@ impl Trial<'_> {
     }
 
     async fn receive_from(&self, member: &Member, dir: &Path) -> Result<UnnamedSnapshot, Box<dyn Error>> {
-        if self.target.backend == BackendKind::Zookeeper {
+        if self.target.backend.profile().backups.format == SnapshotFormat::ServerFiles {
             let site = self.situation.sites.get(&member.name).ok_or("the host of the leader is not known")?;
             let volumes = self.target.containers.as_ref().map(|containers| containers.volumes.clone());
             let host = Hosts::new(HOST_TIMEOUT).with_volumes(volumes).open(&site.spec)?;
@@ -48,9 +49,9 @@ impl Trial<'_> {
         let stream =
             api.open_stream(endpoint, SnapshotSource::Member, Deadline::after(IDLE_TIMEOUT), IDLE_TIMEOUT);
         let mut stream = stream.await?;
-        Ok(match self.target.backend {
-            BackendKind::Etcd => receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await?.into(),
-            BackendKind::Consul | BackendKind::Zookeeper => {
+        Ok(match self.target.backend.profile().backups.format {
+            SnapshotFormat::Database => receive_snapshot(stream.as_mut(), dir, &mut |_, _| {}).await?.into(),
+            SnapshotFormat::RaftArchive | SnapshotFormat::ServerFiles => {
                 receive_archive(stream.as_mut(), dir, &mut |_, _| {}).await?
             }
         })

@@ -1,7 +1,6 @@
 //! What the trials of all systems do with their server.
 
 use super::{Trial, TrialFiles, TrialReport};
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::lab::find_server;
@@ -67,7 +66,8 @@ impl Trial<'_> {
             let version = found.version.ok()?;
             let is_same = wanted.is_some_and(|wanted| minor_version(wanted) == minor_version(&version));
             // A version of etcd does not start on the data of most others.
-            let is_usable = is_same || wanted.is_none() && self.target.backend != BackendKind::Etcd;
+            let is_usable =
+                is_same || wanted.is_none() && !self.target.backend.profile().files.are_tied_to_version;
             is_usable.then_some(TrialProgram { path: found.path, version, is_same })
         });
         installed.min_by_key(|found| Some(&found.version) != wanted).ok_or_else(|| {

@@ -4,13 +4,14 @@ use super::{
     FileReading, HOST_TIMEOUT, consul, find_lock_holder, inspect_disk, installed, layout, read_service_state,
     read_version, restore_tool_names, server,
 };
-use crate::facts::{BackendKind, Observed};
+use crate::facts::Observed;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::volumes::VolumeHost;
 use crate::host::{Host, HostSpec};
 use crate::plan::Ownership;
 use crate::plan::driver::free_space_near;
+use crate::profile::{LogFormat, RecoveryMethod};
 use crate::service::{MemberContainer, ServiceManager};
 use crate::site::{ServerConfig, Site};
 use crate::snapshot::server_disk::RunningConfig;
@@ -28,7 +29,7 @@ pub async fn declare_containers(
 ) -> BTreeMap<String, ServerConfig> {
     let platform = containers.platform.as_ref();
     let all = platform.describe().containers;
-    let has_config = target.backend == BackendKind::Zookeeper;
+    let has_config = target.backend.profile().members.has_own_lists;
     let reads = all.iter().map(async |one| match has_config {
         true => RunningConfig::read(platform, &one.name, Deadline::after(HOST_TIMEOUT)).await.ok(),
         false => None,
@@ -107,9 +108,9 @@ pub(super) async fn inspect_volumes(
     if !read_service_state(site, host, deadline).await {
         return;
     }
-    match site.backend {
-        BackendKind::Etcd => inspect_etcd(site, member, host, reading).await,
-        BackendKind::Zookeeper | BackendKind::Consul => inspect_files(site, member, host, deadline).await,
+    match site.backend.profile().recovery.method {
+        RecoveryMethod::NewCluster => inspect_etcd(site, member, host, reading).await,
+        RecoveryMethod::Reseed => inspect_files(site, member, host, deadline).await,
     }
     let data = site.data_part();
     let free = free_space_near(host, data.parent().unwrap_or(&data), Deadline::after(HOST_TIMEOUT)).await;
@@ -151,7 +152,7 @@ async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHos
 }
 
 async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHost, deadline: Deadline) {
-    site.part = installed::state_dir(site.backend).into();
+    site.part = site.backend.profile().files.state_dir.into();
     site.wal_dir = member.wal_dir.clone().filter(|dir| *dir != site.data_dir).map(|dir| dir.join(&site.part));
     site.disk =
         installed::inspect_data(site, host, deadline).await.map_or_else(Observed::unknown, Observed::Known);
@@ -159,9 +160,9 @@ async fn inspect_files(site: &mut Site, member: &DeclaredMember, host: &VolumeHo
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }
     site.identity = installed::read_identity(site, host, deadline).await;
-    if site.backend == BackendKind::Consul {
+    if site.backend.profile().files.log == LogFormat::RaftStore {
         consul::inspect_consul(site, member, host, deadline).await;
-        site.program = find_version(host, &["consul"], "version").await;
+        site.program = find_version(host, &[site.backend.profile().program], "version").await;
     }
 }
 

@@ -2,12 +2,13 @@
 
 use super::{HOST_TIMEOUT, boot, read_service_state, server};
 use crate::discovery::{self, InstalledServer};
-use crate::facts::{BackendKind, Observed};
+use crate::facts::Observed;
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
 use crate::host::launch::manifest::PodContainer;
 use crate::host::{FileKind, Host, HostError};
+use crate::profile::LogFormat;
 use crate::service::Launch;
 use crate::site::SaslAccounts;
 
@@ -24,15 +25,6 @@ use std::path::{Path, PathBuf};
 const IDENTITY_LIMIT: u64 = 4096;
 /// The same of a `zoo.cfg`.
 const CONFIG_LIMIT: u64 = 1 << 20;
-
-/// What of a data directory makes a server the member that it was. The rest stays: its `myid`, its `node-id`.
-pub(super) fn state_dir(backend: BackendKind) -> &'static str {
-    match backend {
-        BackendKind::Zookeeper => "version-2",
-        BackendKind::Consul => "raft",
-        BackendKind::Etcd => "member",
-    }
-}
 
 pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, host: &dyn Host) {
     let deadline = Deadline::after(HOST_TIMEOUT);
@@ -55,7 +47,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         return;
     }
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
-    site.part = state_dir(site.backend).into();
+    site.part = site.backend.profile().files.state_dir.into();
     if found.is_none() && member.wal_dir.is_none() {
         site.wal_unknown = Some("neither its process nor its unit shows it".to_owned());
     }
@@ -69,12 +61,14 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         site.wal_is_there = host.stat(log, deadline).await.map_or(true, |found| found.is_some());
     }
     site.identity = read_identity(site, host, deadline).await;
-    if let (BackendKind::Zookeeper, Some(found)) = (site.backend, &found) {
+    if site.backend.profile().members.has_own_lists
+        && let Some(found) = &found
+    {
         let config =
             read_server_config(found, pod.as_ref().map(|(_, container)| container), host, deadline).await;
         site.server_config = config.map_or_else(Observed::unknown, Observed::Known);
     }
-    if site.backend == BackendKind::Consul {
+    if site.backend.profile().files.log == LogFormat::RaftStore {
         super::consul::inspect_consul(site, member, host, deadline).await;
     }
     site.server_user = server::find_server_user(&site.service.manager, host, deadline).await;
@@ -162,10 +156,8 @@ pub(super) async fn read_identity(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Observed<Option<String>> {
-    let name = match site.backend {
-        BackendKind::Zookeeper => "myid",
-        BackendKind::Consul => "node-id",
-        BackendKind::Etcd => return Observed::unknown("etcd has its identity in its log"),
+    let Some(name) = site.backend.profile().files.identity else {
+        return Observed::unknown(format!("{} has its identity in its log", site.backend.name()));
     };
     match host.read_file(&site.data_dir.join(name), IDENTITY_LIMIT, deadline).await {
         Ok(text) => Observed::Known(Some(String::from_utf8_lossy(&text).trim().to_owned())),
@@ -225,7 +217,8 @@ async fn find_other_data_dir(
         return Some(own);
     }
     // A wrong path that is easily declared: the directory in which the server has its data.
-    let is_state = site.data_dir.file_name().is_some_and(|name| name == state_dir(site.backend));
+    let is_state =
+        site.data_dir.file_name().is_some_and(|name| name == site.backend.profile().files.state_dir);
     let is_there = is_state && matches!(host.stat(&site.data_dir, deadline).await, Ok(Some(_)));
     site.data_dir.parent().filter(|_| is_there).map(Path::to_owned)
 }

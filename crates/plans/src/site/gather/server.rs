@@ -4,7 +4,7 @@
 use super::launch::{self, ServerDirs};
 use super::{HOST_TIMEOUT, Hosts};
 use crate::discovery;
-use crate::facts::{BackendKind, Member, Observed};
+use crate::facts::{Member, Observed};
 use crate::host::cgroup::{ProcessOrigin, find_process_origin};
 use crate::host::launch::LaunchCommand;
 use crate::host::trusted::ServerProcesses;
@@ -181,7 +181,8 @@ async fn find_service_mismatch(
 /// The manifest of the static pod that starts etcd on this host.
 async fn find_manifest(host: &dyn Host, deadline: Deadline) -> Option<ServiceManager> {
     let found = discovery::find_servers(host, &HostSpec::Local, false, deadline).await.ok()?;
-    let mut of_etcd = found.servers.into_iter().filter(|server| server.backend == BackendKind::Etcd);
+    let mut of_etcd =
+        found.servers.into_iter().filter(|server| server.backend.profile().client.can_store_kubernetes);
     of_etcd.find_map(|server| {
         server.member.service.filter(|service| matches!(service, ServiceManager::StaticPod(_)))
     })

@@ -4,6 +4,7 @@ use crate::facts::{BackendKind, DiskState, FilesVerdict, Observed};
 use crate::host::{Host, HostSpec};
 use crate::offline::{ReadOptions, read_files};
 use crate::plan::driver::free_space_near;
+use crate::profile::LogFormat;
 use crate::service::run_script;
 use crate::target::DeclaredMember;
 use crate::transport::Deadline;
@@ -57,10 +58,9 @@ async fn is_log_dir_alias(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Option<bool> {
-    let logs = member
-        .wal_dir
-        .as_ref()
-        .filter(|_| backend == BackendKind::Zookeeper && member.wal_dir != member.data_dir)?;
+    let logs = member.wal_dir.as_ref().filter(|_| {
+        backend.profile().files.log == LogFormat::TransactionLog && member.wal_dir != member.data_dir
+    })?;
     let dirs = [member.data_dir.as_ref()?.to_str()?, logs.to_str()?];
     let answer =
         run_script(host, r#"[ ! "$1/version-2" -ef "$2/version-2" ] || echo same"#, &dirs, deadline).await;
@@ -73,11 +73,7 @@ async fn has_data(
     host: &dyn Host,
     deadline: Deadline,
 ) -> Result<bool, String> {
-    let data = match backend {
-        BackendKind::Etcd => "member/snap",
-        BackendKind::Zookeeper => "version-2",
-        BackendKind::Consul => "raft",
-    };
+    let data = backend.profile().files.data_sign;
     Ok(host.stat(&dir.join(data), deadline).await.map_err(|error| error.to_string())?.is_some())
 }
 

@@ -22,13 +22,6 @@ pub(super) struct ServerSettings {
     log_dir: Option<PathBuf>,
 }
 
-pub(in crate::site) fn name_program(backend: BackendKind) -> &'static str {
-    match backend {
-        BackendKind::Etcd | BackendKind::Consul => backend.name(),
-        BackendKind::Zookeeper => "java",
-    }
-}
-
 impl ServerSettings {
     pub(super) fn read(backend: BackendKind, launch: &Launch) -> ServerSettings {
         let on_host = PathMap::default();
