@@ -4,7 +4,6 @@ use super::observed::ObservedCluster;
 use super::runs::{UpkeepArgs, UpkeepRun, UpkeepWords};
 use super::settings::hide_argument;
 use super::{Context, TargetArgs, block_on};
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::maintain::defrag::{Defrag, DefragGuard, DefragOptions};
 use crate::maintain::observe::read_full_database;
@@ -63,12 +62,10 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
     args.how.format()?;
     let subject = ObservedCluster::observe_with_machines(&args.target, context)?;
     let name = &subject.target.name;
-    match subject.target.backend {
-        BackendKind::Etcd => {}
-        other @ (BackendKind::Zookeeper | BackendKind::Consul) => {
-            return Err(Failure::usage(format!("defrag is for etcd, and {name} is {}", other.name()))
-                .hint("for a disk that fills, see `quorate runbook show full-disk`"));
-        }
+    let backend = subject.target.backend;
+    if !backend.profile().client.has_quota {
+        return Err(Failure::usage(format!("defrag is for etcd, and {name} is {}", backend.name()))
+            .hint("for a disk that fills, see `quorate runbook show full-disk`"));
     }
     let limits = Timeouts { ready: args.how.timeout, ..Timeouts::default() };
     let run = UpkeepRun::begin(&subject, Purpose::Defrag, args.how.is_dry_run(), limits, context)?;

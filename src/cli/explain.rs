@@ -155,15 +155,10 @@ fn explain_backend(check: &Check, backend: BackendKind) -> BackendExplanation {
 /// Whose documentation or code a source is: it names the project in its address or its words.
 fn source_backend(source: &str) -> Option<BackendKind> {
     let source = source.to_lowercase();
-    let marks = [
-        (BackendKind::Consul, &["consul", "hashicorp"][..]),
-        (BackendKind::Zookeeper, &["zookeeper"]),
-        (BackendKind::Etcd, &["etcd", "k3s"]),
-    ];
-    marks
-        .iter()
-        .find(|(_, words)| words.iter().any(|word| source.contains(word)))
-        .map(|(backend, _)| *backend)
+    // A source about a later system may compare it with an earlier one.
+    BackendKind::ALL
+        .into_iter()
+        .rfind(|backend| backend.profile().source_words.iter().any(|word| source.contains(word)))
 }
 
 fn explain_threshold(threshold: &Threshold, policy: &Policy) -> ThresholdReport {

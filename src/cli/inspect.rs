@@ -205,7 +205,9 @@ pub(super) fn read_all_files(
     log_dir: Option<&Path>,
     now: jiff::Timestamp,
 ) -> Result<FileFacts, Failure> {
-    if log_dir.is_some() && offline::detect_backend(backup.path()) == Some(BackendKind::Consul) {
+    if log_dir.is_some()
+        && offline::detect_backend(backup.path()).is_some_and(|backend| !backend.profile().files.has_log_dir)
+    {
         return Err(reject_for_consul("--wal-dir"));
     }
     Ok(backup.relabel(backup.read_files(ReadOptions { log_dir, now })?))

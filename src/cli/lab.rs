@@ -4,7 +4,6 @@ mod progress;
 
 use super::{Context, OutputFormat, block_on};
 use crate::config::values::duration;
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::lab::state::{Lab, MemberState};
 use crate::lab::{self, ActionOutcome, LabControl, LabEntry, LabError, LabHome, TlsRequest, UpRequest};
@@ -266,7 +265,7 @@ pub(super) fn run(args: &LabArgs, context: &Context) -> Result<u8, Failure> {
 fn start_lab(args: &UpArgs, home: &LabHome<'_>, context: &Context) -> Result<u8, Failure> {
     let kind = super::settings::parse_backend(&args.backend)?;
     let server = lab::find_server(kind);
-    if args.with_apiserver && kind != BackendKind::Etcd {
+    if args.with_apiserver && !kind.profile().client.can_store_kubernetes {
         return Err(Failure::usage("--with-apiserver needs etcd: Kubernetes stores its objects there"));
     }
     if let Some(dir) = &args.dir {

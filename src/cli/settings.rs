@@ -354,11 +354,10 @@ fn choose_targets(args: &TargetArgs, config: &Config, context: &Context) -> Resu
     if let Some(only) = config.clusters.iter().next().filter(|_| config.clusters.len() == 1) {
         return Ok(vec![declared(only)?]);
     }
-    if let Some(endpoints) = context.var("ETCDCTL_ENDPOINTS") {
-        return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Etcd), endpoints, args, context)?]);
-    }
-    if let Some(endpoint) = credentials::consul_endpoint(context) {
-        return Ok(vec![ad_hoc::parse_endpoints(Some(BackendKind::Consul), &endpoint, args, context)?]);
+    for backend in BackendKind::ALL {
+        if let Some(endpoints) = credentials::find_endpoints(backend, context) {
+            return Ok(vec![ad_hoc::parse_endpoints(Some(backend), &endpoints, args, context)?]);
+        }
     }
     let names: Vec<&str> = config.clusters.keys().map(String::as_str).collect();
     let Some(first) = names.first() else {
@@ -378,13 +377,12 @@ fn no_target_hint() -> &'static str {
 }
 
 pub(super) fn parse_backend(text: &str) -> Result<BackendKind, Failure> {
-    match text.to_ascii_lowercase().as_str() {
-        "etcd" => Ok(BackendKind::Etcd),
-        "zk" | "zookeeper" => Ok(BackendKind::Zookeeper),
-        "consul" => Ok(BackendKind::Consul),
-        _ => Err(Failure::usage(format!("`{}` is not a backend", redact_credentials(text)))
-            .hint("write etcd, zookeeper or consul")),
-    }
+    let word = text.to_ascii_lowercase();
+    let is_named = |backend: &BackendKind| word == backend.name() || word == backend.profile().scheme;
+    BackendKind::ALL.into_iter().find(is_named).ok_or_else(|| {
+        Failure::usage(format!("`{}` is not a backend", redact_credentials(text)))
+            .hint(format!("write {}", BackendKind::list_names("")))
+    })
 }
 
 fn parse_target(

@@ -39,10 +39,6 @@ pub fn take_chroot(endpoint: &mut String, chroot: &mut Option<String>) -> Result
 pub fn guess_backend(list: &str) -> Option<BackendKind> {
     let first = split_list(list).next()?;
     let authority = first.rsplit("://").next()?.split('/').next()?;
-    match authority.rsplit_once(':')?.1 {
-        "2379" | "4001" => Some(BackendKind::Etcd),
-        "2181" | "2281" | "9181" => Some(BackendKind::Zookeeper),
-        "8500" | "8501" => Some(BackendKind::Consul),
-        _ => None,
-    }
+    let port = authority.rsplit_once(':')?.1.parse().ok()?;
+    BackendKind::ALL.into_iter().find(|backend| backend.profile().client.ports.contains(&port))
 }

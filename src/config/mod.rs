@@ -17,6 +17,7 @@ use crate::format::kubernetes;
 use crate::host::HostSpec;
 use crate::nearest::closest_match;
 use crate::policy::Policy;
+use crate::profile::ClientProtocol;
 use crate::quote::shell_join;
 use crate::repository::{Recipients, is_bucket};
 use crate::service::ServiceManager;
@@ -198,19 +199,14 @@ impl ConfigSource<'_> {
         raw: RawCluster,
         gate: ClusterGate,
     ) -> Result<ClusterConfig, Failure> {
-        let backend = match raw.backend.get_ref().as_str() {
-            "etcd" => BackendKind::Etcd,
-            "zookeeper" => BackendKind::Zookeeper,
-            "consul" => BackendKind::Consul,
-            other => {
-                return Err(self
-                    .failure_at(
-                        raw.backend.span(),
-                        format!("clusters.{name}.backend: `{other}` is not a backend"),
-                    )
-                    .hint("write \"etcd\", \"zookeeper\" or \"consul\""));
-            }
-        };
+        let given = raw.backend.get_ref();
+        let backend = BackendKind::from_name(given).ok_or_else(|| {
+            self.failure_at(
+                raw.backend.span(),
+                format!("clusters.{name}.backend: `{given}` is not a backend"),
+            )
+            .hint(format!("write {}", BackendKind::list_names("\"")))
+        })?;
         let containers = self.parse_containers(name, &raw)?;
         let (addresses, urls) =
             raw.endpoints.split_at(if containers.is_some() { 0 } else { raw.endpoints.len() });
@@ -225,7 +221,7 @@ impl ConfigSource<'_> {
         for (span, mut endpoint) in
             addresses.iter().flat_map(|list| std::iter::repeat(list.span()).zip(split(list.get_ref())))
         {
-            if backend == BackendKind::Zookeeper {
+            if backend.profile().client.has_key_tree {
                 endpoints::take_chroot(&mut endpoint, &mut chroot).map_err(|why| {
                     self.failure_at(span.clone(), format!("clusters.{name}.endpoints: {why}"))
                 })?;
@@ -252,8 +248,11 @@ impl ConfigSource<'_> {
             .into_iter()
             .map(|(member, raw)| Ok((member.clone(), self.parse_member(name, &member, backend, raw)?)))
             .collect::<Result<_, Failure>>()?;
-        if let Some(key) =
-            raw.namespace.as_ref().or(raw.partition.as_ref()).filter(|_| backend != BackendKind::Consul)
+        if let Some(key) = raw
+            .namespace
+            .as_ref()
+            .or(raw.partition.as_ref())
+            .filter(|_| !backend.profile().client.has_namespaces)
         {
             return Err(self.failure_at(
                 key.span(),
@@ -350,15 +349,19 @@ impl ConfigSource<'_> {
         };
         let service = raw.service.map(|service| self.parse_service(cluster, name, &service)).transpose()?;
         // Metrics pages are HTTP on every backend.
-        let endpoint = self.parse_member_url((cluster, name, "endpoint"), backend, raw.endpoint)?;
-        let metrics = self.parse_member_url((cluster, name, "metrics"), BackendKind::Etcd, raw.metrics)?;
+        let endpoint = self.parse_member_url(
+            (cluster, name, "endpoint"),
+            backend.profile().client.protocol,
+            raw.endpoint,
+        )?;
+        let metrics = self.parse_member_url((cluster, name, "metrics"), ClientProtocol::Http, raw.metrics)?;
         if metrics.is_some() && endpoint.is_none() {
             let message =
                 format!("clusters.{cluster}.members.{name}.metrics: the member of this address is unknown");
             return Err(Failure::usage(format!("{}: {message}", self.path.display()))
                 .hint("give the member's `endpoint` too"));
         }
-        let admin = self.parse_member_url((cluster, name, "admin"), BackendKind::Etcd, raw.admin)?;
+        let admin = self.parse_member_url((cluster, name, "admin"), ClientProtocol::Http, raw.admin)?;
         Ok(DeclaredMember {
             zone: raw.zone,
             endpoint,
@@ -405,13 +408,13 @@ impl ConfigSource<'_> {
     fn parse_member_url(
         &self,
         (cluster, name, key): (&str, &str, &str),
-        backend: BackendKind,
+        protocol: ClientProtocol,
         url: Option<Spanned<String>>,
     ) -> Result<Option<String>, Failure> {
         let Some(url) = url else { return Ok(None) };
         let span = url.span();
         let url = url.into_inner();
-        match values::parse_endpoint(backend, &url) {
+        match values::parse_address(protocol, &url) {
             Ok(_) => Ok(Some(url)),
             Err(reason) => {
                 let message = format!(
@@ -420,7 +423,7 @@ impl ConfigSource<'_> {
                 );
                 let failure = self.failure_at(span, message);
                 // ZooKeeper's reason says itself what to write.
-                Err(if backend == BackendKind::Zookeeper {
+                Err(if protocol == ClientProtocol::Session {
                     failure
                 } else {
                     failure.hint("write https://HOST:PORT")

@@ -7,6 +7,7 @@ use crate::failure::Failure;
 use crate::finding::Severity;
 use crate::nearest::closest_match;
 use crate::policy::Limit;
+use crate::profile::ClientProtocol;
 use crate::transport::four_letter;
 use crate::value::{Value, format_count};
 use clap::ValueEnum;
@@ -87,12 +88,16 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 
 /// Reads an endpoint as its backend's users write it; the error says what to write instead.
 pub fn parse_endpoint(backend: BackendKind, endpoint: &str) -> Result<Address, String> {
+    parse_address(backend.profile().client.protocol, endpoint)
+}
+
+pub(super) fn parse_address(protocol: ClientProtocol, endpoint: &str) -> Result<Address, String> {
     if endpoint.contains('?') {
         return Err("a URL must not have a query; give a token with --token-file FILE".to_owned());
     }
-    match backend {
-        BackendKind::Zookeeper => four_letter::parse_server_address(endpoint, false),
-        BackendKind::Etcd | BackendKind::Consul => Address::parse_endpoint(endpoint, false, 1),
+    match protocol {
+        ClientProtocol::Session => four_letter::parse_server_address(endpoint, false),
+        ClientProtocol::Http => Address::parse_endpoint(endpoint, false, 1),
     }
 }
 

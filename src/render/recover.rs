@@ -10,6 +10,7 @@ use crate::plan::journal::{
 };
 use crate::plan::rehearse::{RehearsalResult, StepRehearsal};
 use crate::plan::{AnyCondition, AnyOperation, EtcdOperation, MemberOutcome, Phase, Plan, Undo};
+use crate::profile::{Consensus, find_profile};
 use crate::quote::shell_join;
 use crate::report::upkeep::progress_name;
 use crate::value::format_count;
@@ -65,7 +66,8 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
 
 /// Those of ZooKeeper are only the end of its log; those of etcd are not applied yet.
 fn write_kept_entries(plan: &Plan, page: &mut Page) {
-    let limit = if plan.backend == "zookeeper" { 0 } else { REPEATED_ENTRIES };
+    let are_applied = find_profile(&plan.backend).is_some_and(|profile| profile.consensus == Consensus::Zab);
+    let limit = if are_applied { 0 } else { REPEATED_ENTRIES };
     let shown = page.visible_rows(plan.kept.len(), limit);
     for entry in &plan.kept[..shown] {
         write_line(page, "  ", &format!("kept: {entry}"));

@@ -98,7 +98,7 @@ fn help_text(check: &Check, backends: &[BackendKind]) -> String {
         }
     }
     match remedies.as_slice() {
-        [] => check.remedy(BackendKind::Etcd).to_owned(),
+        [] => check.remedy(BackendKind::DEFAULT).to_owned(),
         [(_, remedy)] => (*remedy).to_owned(),
         several => {
             let each = several.iter().map(|(backend, remedy)| format!("{}: {remedy}", backend.name()));

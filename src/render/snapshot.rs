@@ -2,8 +2,8 @@
 
 use super::Page;
 use super::text::escape;
-use crate::facts::BackendKind;
 use crate::offline::{SnapshotContent, SnapshotManifest};
+use crate::profile::SnapshotFormat;
 use crate::snapshot::{KeyDifferenceKind, KeyDifferences, StoredSnapshot};
 use crate::value::{format_bytes, format_count};
 
@@ -23,10 +23,10 @@ pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
         behind => format!("{position}; {} behind the newest member", format_count(behind, "entry")),
     };
     page.field("holds", &holds);
-    let checked = match content.backend {
-        BackendKind::Etcd => "digest, pages, records",
-        BackendKind::Zookeeper => "checksums, nodes, transactions",
-        BackendKind::Consul => "checksums, records",
+    let checked = match content.backend.profile().backups.format {
+        SnapshotFormat::Database => "digest, pages, records",
+        SnapshotFormat::ServerFiles => "checksums, nodes, transactions",
+        SnapshotFormat::RaftArchive => "checksums, records",
     };
     page.field("verified", &format!("{checked}; sha256 {}", content.sha256));
     if let Some(stored) = &manifest.stored {
@@ -47,13 +47,15 @@ pub fn write_content(manifest: &SnapshotManifest, page: &mut Page) {
 fn describe_position(content: &SnapshotContent) -> String {
     let position = content.position();
     let keys = content.keys;
-    match content.backend {
-        BackendKind::Etcd => {
+    match content.backend.profile().backups.format {
+        SnapshotFormat::Database => {
             let index = content.raft_index.map_or_else(|| "unknown".to_owned(), |index| index.to_string());
             format!("revision {position}, raft index {index}, {}", format_count(keys, "key"))
         }
-        BackendKind::Zookeeper => format!("zxid {position}, {} before its logs", format_count(keys, "node")),
-        BackendKind::Consul => format!("raft index {position}, {}", format_count(keys, "key")),
+        SnapshotFormat::ServerFiles => {
+            format!("zxid {position}, {} before its logs", format_count(keys, "node"))
+        }
+        SnapshotFormat::RaftArchive => format!("raft index {position}, {}", format_count(keys, "key")),
     }
 }
 

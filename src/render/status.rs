@@ -5,6 +5,7 @@ use super::layout::{member_label, write_headline, write_unlisted_note, write_unr
 use super::table::format_bounds;
 use super::text::escape;
 use crate::finding::format_bytes;
+use crate::profile::find_profile;
 use crate::report::MemberReport;
 use crate::report::status::{ClusterStatus, StatusReport};
 
@@ -29,15 +30,15 @@ const HEADER: [&str; 10] =
 /// Columns that other systems do not have. They are hidden there, because a dash means unknown.
 const ETCD_COLUMNS: [&str; 2] = ["REVISION", "DB USED"];
 
-fn is_etcd(cluster: &ClusterStatus) -> bool {
-    cluster.backend == crate::facts::BackendKind::Etcd.name()
+fn has_database(cluster: &ClusterStatus) -> bool {
+    find_profile(cluster.backend).is_some_and(|profile| profile.client.has_quota)
 }
 
 fn write_members(cluster: &ClusterStatus, page: &mut Page) {
     if cluster.members.is_empty() {
         return;
     }
-    let applies = |column: &&str| is_etcd(cluster) || !ETCD_COLUMNS.contains(column);
+    let applies = |column: &&str| has_database(cluster) || !ETCD_COLUMNS.contains(column);
     let shown: Vec<usize> = (0..HEADER.len()).filter(|at| applies(&HEADER[*at])).collect();
     let header: Vec<&str> = shown.iter().map(|at| HEADER[*at]).collect();
     let of_shown = |row: Vec<String>| shown.iter().filter_map(|at| row.get(*at).cloned()).collect();
@@ -102,7 +103,7 @@ fn column_legend(cluster: &ClusterStatus) -> String {
         cluster.members.iter().filter_map(|m| m.fsync_p99_ms.as_ref()).map(|l| l.window).collect();
     windows.dedup();
     let window = if windows.is_empty() { String::new() } else { format!(" ({})", windows.join(", ")) };
-    let database = if is_etcd(cluster) { " · DB USED: in use/file size" } else { "" };
+    let database = if has_database(cluster) { " · DB USED: in use/file size" } else { "" };
     format!(
         "LAG: entries not applied yet{database} · FSYNC P99: bounds{window} · CERT: days until the first expires · \
          CLOCK: difference from this machine · -: unknown"

@@ -300,7 +300,8 @@ fn prepare_drill(
     let rebuilt = fetched.and_then(|fetched| fetched.rebuilt.clone());
     let snapshot = snapshot.map(|given| given.path.clone());
     let given = args.backend.as_deref().map(parse_backend).transpose()?;
-    let saved = snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::Etcd));
+    let saved =
+        snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::DEFAULT));
     if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
         let given = given.name();
         let saved = saved.name();
@@ -308,7 +309,7 @@ fn prepare_drill(
             Failure::usage(format!("the snapshot is of {saved}, not of {given}")).hint("leave out --backend")
         );
     }
-    let backend = given.or(saved).unwrap_or(BackendKind::Etcd);
+    let backend = given.or(saved).unwrap_or(BackendKind::DEFAULT);
     let nodes = args.nodes.map_or(scenario.nodes, usize::from);
     if nodes < scenario.nodes {
         return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));

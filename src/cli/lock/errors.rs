@@ -61,7 +61,7 @@ pub(in crate::cli) fn describe_error(error: LockError, cluster: &LockCluster) ->
         TroubleKind::PermissionDenied if cluster.system == "kubernetes" => {
             failure.hint("the user must be allowed to get, list, create and update leases (coordination.k8s.io) in this namespace")
         }
-        TroubleKind::PermissionDenied if cluster.system == "zookeeper" => failure
+        TroubleKind::PermissionDenied if cluster.client().is_some_and(|client| client.denies_wrong_password_late) => failure
             .hint("check the password: ZooKeeper reports a wrong one of the scheme digest in the same way. For SASL, give --jaas-file")
             .hint("the user must be allowed to read and write below NAME/ and to read below quorate.lock/, for `quorate elect` also to write there"),
         TroubleKind::PermissionDenied => failure.hint(

@@ -110,7 +110,7 @@ async fn report_holder(cluster: &LockCluster, request: &LockRequest, context: &C
     let name = &request.name;
     let show = format!("see who: `{}`", cluster.suggest_show(name));
     let failure = match queue.as_deref() {
-        Ok([]) if cluster.system == "consul" => Failure::failed(format!("the lock {name} was not available in time"))
+        Ok([]) if cluster.client().is_some_and(|client| client.has_lock_delay) => Failure::failed(format!("the lock {name} was not available in time"))
             .hint("after a holder has died, Consul refuses its lock for one more TTL (lock-delay): try again, or raise --wait"),
         Ok([first, ..]) if !first.holder.is_empty() => {
             Failure::failed(format!("another client holds the lock {name} ({})", first.holder)).hint(show)

@@ -13,6 +13,7 @@ use super::{Context, TargetArgs};
 use crate::failure::Failure;
 use crate::lock::kubernetes::KubernetesLocks;
 use crate::lock::{LockName, LockService};
+use crate::profile::ClientProfile;
 use crate::quote;
 use crate::suggest::{check_hint, suggest_command};
 use crate::target::Target;
@@ -71,7 +72,12 @@ pub(super) struct LockCluster {
 impl LockCluster {
     /// Whether the system knows who waits for a lock.
     pub(super) fn has_queue(&self) -> bool {
-        matches!(self.system, "etcd" | "zookeeper")
+        self.client().is_some_and(|client| client.has_lock_queue)
+    }
+
+    /// `None` for Leases.
+    fn client(&self) -> Option<&'static ClientProfile> {
+        Some(&self.target.as_ref()?.backend.profile().client)
     }
 
     /// Adds what to type to see the state of the cluster.

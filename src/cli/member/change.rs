@@ -11,6 +11,7 @@ use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::membership::MembershipChange;
 use crate::plan::member_change::RETRY_INTERVAL;
+use crate::profile::JoinMethod;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
 use clap::Args;
@@ -243,10 +244,10 @@ fn change_member(
 
 /// As the system writes the addresses of its members.
 pub(super) fn check_peer_urls(backend: BackendKind, urls: &[String]) -> Result<(), Failure> {
-    let (form, valid, least): (_, fn(&str) -> bool, _) = match backend {
-        BackendKind::Etcd => ("http://HOST:PORT or https://HOST:PORT", is_peer_url, 1),
-        BackendKind::Zookeeper => ("HOST:2888,HOST:3888", is_host_port, 2),
-        BackendKind::Consul => return Ok(()),
+    let (form, valid, least): (_, fn(&str) -> bool, _) = match backend.profile().members.joining {
+        JoinMethod::AsLearner => ("http://HOST:PORT or https://HOST:PORT", is_peer_url, 1),
+        JoinMethod::ByNumber => ("HOST:2888,HOST:3888", is_host_port, 2),
+        JoinMethod::ByGossip => return Ok(()),
     };
     let enough = urls.len() >= least;
     match urls.iter().find(|url| !valid(url)) {

@@ -5,7 +5,7 @@ use super::change::ChangeOptions;
 use super::machine::{MachineOptions, NewServer, change_with_machine};
 use super::{ObservedCluster, split_member};
 use crate::cli::{Context, TargetArgs, block_on};
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::maintain::observe::{find_sites, read_member_files};
@@ -13,6 +13,7 @@ use crate::membership::{MembershipChange, has_same_urls};
 use crate::plan::journal::{self, JOURNAL_FILE, JournalRecord};
 use crate::plan::runs::RunDirs;
 use crate::plan::{AnyOperation, Plan, Purpose};
+use crate::profile::find_profile;
 use crate::site::Site;
 use crate::site::gather::FileReading;
 use jiff::SignedDuration;
@@ -85,8 +86,9 @@ fn list_recent_joins(context: &Context) -> Vec<Plan> {
         let (plan, end) = journal::recorded_plan(&lines).zip(journal::find_end(&lines))?;
         let is_recent =
             end.record == JournalRecord::Finished && context.now().duration_since(end.time) < SCRIPT_DURATION;
-        let is_join =
-            plan.purpose == Purpose::Members && plan.is_shared() && plan.backend == BackendKind::Etcd.name();
+        let is_join = plan.purpose == Purpose::Members
+            && plan.is_shared()
+            && find_profile(&plan.backend).is_some_and(|profile| !profile.members.can_rejoin_empty);
         (is_recent && is_join).then(|| plan.clone())
     };
     run_dirs.list_runs().unwrap_or_default().into_iter().filter_map(read).collect()

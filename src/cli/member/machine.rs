@@ -5,7 +5,7 @@ use super::change::ChangeOptions;
 use super::execute::{ChangeRequest, change_list, forecast_changes, list_requests, record_results};
 use crate::cli::runs::{HelperGuard, MachineArgs, RunMode, RunSession, UpkeepRun, open_driver};
 use crate::cli::{Context, OutputFormat, block_on};
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::host::volumes::ContainerHold;
@@ -14,6 +14,7 @@ use crate::maintain::observe::{check_hold, find_sites, inspect_machine};
 use crate::membership::{ChangeOutcome, MembershipChange, has_same_urls};
 use crate::plan::driver::Timeouts;
 use crate::plan::{Plan, Purpose};
+use crate::profile::JoinMethod;
 use crate::render;
 use crate::report::membership::ChangeReport;
 use crate::report::upkeep::RunProgress;
@@ -185,7 +186,9 @@ fn advise_to_empty_by_hand(
     order: &ChangeRequest<'_>,
     context: &Context,
 ) -> Result<(), Failure> {
-    let Some(old) = new.find_same_member().filter(|_| subject.target.backend == BackendKind::Zookeeper)
+    let Some(old) = new
+        .find_same_member()
+        .filter(|_| subject.target.backend.profile().members.joining == JoinMethod::ByNumber)
     else {
         return Ok(());
     };
@@ -240,9 +243,9 @@ async fn find_machines(
             new.name
         ));
     }
-    let server_id = match target.backend {
-        BackendKind::Etcd | BackendKind::Consul => None,
-        BackendKind::Zookeeper => {
+    let server_id = match target.backend.profile().members.joining {
+        JoinMethod::AsLearner | JoinMethod::ByGossip => None,
+        JoinMethod::ByNumber => {
             let same = new.find_same_member().map(|old| old.id.clone());
             let id = same.or_else(|| machine.find_server_id(new.peer_urls.first()?));
             // Where only a start command names the zoo.cfg, the `myid` tells.

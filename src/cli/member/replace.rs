@@ -6,8 +6,9 @@ use super::machine::{MachineOptions, NewServer, change_with_machine, declare_con
 use super::{ObservedCluster, member_operand, split_member};
 use crate::cli::settings::{allow_endpoints_with_operand, hide_argument};
 use crate::cli::{Context, TargetArgs};
-use crate::facts::{BackendKind, Member};
+use crate::facts::Member;
 use crate::failure::Failure;
+use crate::profile::JoinMethod;
 use crate::suggest::suggest_command;
 use clap::Args;
 
@@ -62,10 +63,10 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     if member.reachable {
         subject.refuse_stop_obstacle()?;
     }
-    let own_name = match subject.target.backend {
+    let own_name = match subject.target.backend.profile().members.joining {
         // Its number is its identity, and goes to the server that takes its place.
-        BackendKind::Zookeeper => format!("server.{}", member.id),
-        BackendKind::Etcd | BackendKind::Consul => member.name.clone(),
+        JoinMethod::ByNumber => format!("server.{}", member.id),
+        JoinMethod::AsLearner | JoinMethod::ByGossip => member.name.clone(),
     };
     let Some(name) = args.name.clone().or_else(|| Some(own_name).filter(|n| !n.is_empty())) else {
         return Err(Failure::usage(format!("{} has no name", member.label())).hint(format!(
@@ -89,7 +90,10 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
 
 /// A ZooKeeper server is added with its client address too.
 fn own_addresses(member: &Member, subject: &ObservedCluster) -> Vec<String> {
-    let client = member.client_urls.first().filter(|_| subject.target.backend == BackendKind::Zookeeper);
+    let client = member
+        .client_urls
+        .first()
+        .filter(|_| subject.target.backend.profile().members.joining == JoinMethod::ByNumber);
     member.peer_urls.iter().chain(client).cloned().collect()
 }
 

@@ -6,11 +6,12 @@ use crate::cli::settings::{hide_argument, load_settings};
 use crate::cli::{Context, OutputFormat, TargetArgs, block_on};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
-use crate::facts::{BackendKind, Facts, Member, Trouble, TroubleKind};
+use crate::facts::{Facts, Member, Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
 use crate::finding::format_millis;
 use crate::interrupt;
 use crate::probe::commit::{self, CommitPlan, CommitReport, CommitStopReason, VALUE_BYTES};
+use crate::profile::Login;
 use crate::quorum::{self, QuorumState};
 use crate::render::{self, Page, escape};
 use crate::report::format_rfc3339;
@@ -196,7 +197,7 @@ fn scratch_failure(held_by: &str, target: &Target, trouble: Trouble) -> Failure 
     let failure = Failure::failed(format!("cannot create the {held_by}: {trouble}"));
     match trouble.kind {
         TroubleKind::Unauthenticated | TroubleKind::PermissionDenied
-            if target.backend == BackendKind::Consul =>
+            if target.backend.profile().client.login == Login::Token =>
         {
             failure.hint(
                 "give a token with write permission for session and key_prefix \"quorate.probe/\": --token-file FILE",

@@ -13,6 +13,7 @@ use crate::failure::Failure;
 use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
+use crate::profile::RecoveryMethod;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution, plan_recovery,
 };
@@ -229,21 +230,21 @@ fn refuse_newer_files(target: &Target, snapshot: Option<&Path>, context: &Contex
 
 /// Refuses options that the recovery of this system does not have.
 fn check_options(args: &PlanningArgs, backend: BackendKind) -> Result<(), Failure> {
-    match backend {
-        BackendKind::Etcd if args.alone => Err(Failure::usage("--alone is not supported for etcd")
+    match backend.profile().recovery.method {
+        RecoveryMethod::NewCluster if args.alone => Err(Failure::usage("--alone is not supported for etcd")
             .hint("its recovery always begins with one member, and leaves out members without a `host`")),
-        BackendKind::Zookeeper | BackendKind::Consul if !args.replace.is_empty() => {
+        RecoveryMethod::Reseed if !args.replace.is_empty() => {
             Err(Failure::usage(format!("--replace is not supported for {}", backend.name())).hint(
                 "give the new machine the address and the configuration of the lost one, and declare its `host`, \
                  `data_dir` and `service` in the config file; or recover with --alone, then use `quorate member add`",
             ))
         }
-        BackendKind::Etcd | BackendKind::Zookeeper if args.restart_survivor.is_some() => {
+        _ if args.restart_survivor.is_some() && !backend.profile().recovery.can_repeat_tokens => {
             Err(Failure::usage("--restart-survivor is only for Consul")
                 .hint("leave it out: fencing tokens of this system grow without it"))
         }
-        BackendKind::Etcd | BackendKind::Zookeeper | BackendKind::Consul => Ok(()),
-}
+        RecoveryMethod::NewCluster | RecoveryMethod::Reseed => Ok(()),
+    }
 }
 
 fn check_container_options(args: &PlanningArgs, purpose: PlanPurpose) -> Result<(), Failure> {

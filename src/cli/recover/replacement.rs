@@ -4,6 +4,7 @@ use crate::discovery;
 use crate::facts::Member;
 use crate::failure::Failure;
 use crate::host::{HostSpec, open_host};
+use crate::profile::RecoveryMethod;
 use crate::recover::situation;
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
@@ -85,7 +86,10 @@ impl Replacement {
         let host = open_host(at).map_err(|error| refused(error.to_string()))?;
         let search = discovery::find_servers(host.as_ref(), at, true, Deadline::after(MACHINE_TIMEOUT));
         let found = search.await.map_err(|error| refused(error.to_string()))?;
-        let servers = found.servers.into_iter().filter(|server| server.backend.name() == "etcd");
+        let servers = found
+            .servers
+            .into_iter()
+            .filter(|server| server.backend.profile().recovery.method == RecoveryMethod::NewCluster);
         let servers: Vec<_> = servers.collect();
         let own = servers.iter().find(|server| server.name == self.name);
         let names = || servers.iter().map(|server| server.name.as_str()).collect::<Vec<_>>().join(", ");

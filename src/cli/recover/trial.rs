@@ -7,12 +7,13 @@ use crate::checks::{self, Selection};
 use crate::cli::settings::{TargetArgs, load_config, read_secret, token_auth};
 use crate::cli::{Context, block_on};
 use crate::consent::{Consent, ConsentRequest};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::finding::{Severity, Status};
 use crate::input::InputPurpose;
 use crate::lab::servers::ServerSearch;
 use crate::private;
+use crate::profile::Login;
 use crate::quote::shell_join;
 use crate::recover::situation::Situation;
 use crate::recover::trial::{Trial, TrialReport};
@@ -68,20 +69,21 @@ impl BackupLoginArgs {
     }
 
     pub(super) fn read_login(&self, target: &Target) -> Result<Option<Auth>, Failure> {
-        match (&self.backup_password_file, &self.backup_token_file, target.backend, &target.auth) {
+        let profile = target.backend.profile();
+        match (&self.backup_password_file, &self.backup_token_file, &target.auth) {
             (None, None, ..) => Ok(None),
-            (Some(file), _, BackendKind::Etcd, Some(Auth::Password { user, .. })) => {
+            (Some(file), _, Some(Auth::Password { user, .. })) if profile.backups.has_passwords => {
                 Ok(Some(Auth::Password {
                     user: self.backup_user.as_ref().unwrap_or(user).clone(),
                     password: read_secret(file, InputPurpose::Password)?,
                     file: Some(file.clone()),
                 }))
             }
-            (Some(_), _, BackendKind::Etcd, _) => Err(Failure::usage(
+            (Some(_), _, _) if profile.backups.has_passwords => Err(Failure::usage(
                 "--backup-password-file is for a second password, but no first one was given",
             )
             .hint("use --user and --password-file")),
-            (None, Some(file), BackendKind::Consul, _) => token_auth(file).map(Some),
+            (None, Some(file), _) if profile.client.login == Login::Token => token_auth(file).map(Some),
             (Some(_), ..) => {
                 Err(Failure::usage("--backup-password-file is only for etcd").hint("leave it out"))
             }

@@ -11,7 +11,7 @@ use crate::cli::recover::build_etcdctl_call;
 use crate::cli::{Context, OutputFormat, block_on};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::guards::RestartObstacle;
 use crate::maintain::Upkeep;
@@ -291,7 +291,10 @@ impl<'a> UpkeepRun<'a> {
 /// servers by itself.
 fn check_still_listed(plan: &Plan, after: &Facts) -> Result<(), Failure> {
     let common = &after.common;
-    if common.backend == BackendKind::Consul || common.members.len() != 1 || plan.members.len() == 1 {
+    if common.backend.profile().members.removes_dead_servers
+        || common.members.len() != 1
+        || plan.members.len() == 1
+    {
         return Ok(());
     }
     let name = common.members[0].label();

@@ -7,6 +7,7 @@ use crate::config::endpoints::{guess_backend, split_list, take_chroot};
 use crate::config::values::parse_endpoint;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
+use crate::profile::ClientProtocol;
 use crate::suggest::ad_hoc_name;
 use crate::target::{LockScope, Target};
 
@@ -68,11 +69,13 @@ fn parse_entries(list: &str) -> Result<Vec<Entry>, Failure> {
     if entries.iter().all(|entry| entry.address.trim_matches('/').is_empty()) {
         let scheme =
             list.split_once("://").map_or(String::new(), |(scheme, _)| format!("{}://", scheme.trim()));
-        let port = match entries.first().and_then(|entry| entry.backend) {
-            Some(BackendKind::Zookeeper) => 2181,
-            Some(BackendKind::Consul) => 8500,
-            Some(BackendKind::Etcd) | None => 2379,
-        };
+        let port = entries
+            .first()
+            .and_then(|entry| entry.backend)
+            .unwrap_or(BackendKind::DEFAULT)
+            .profile()
+            .client
+            .ports[0];
         return Err(Failure::usage(format!("`{list}` names no endpoint"))
             .hint(format!("write {scheme}HOST:{port} or {scheme}HOST:{port},HOST:{port}")));
     }
@@ -111,10 +114,10 @@ pub(super) fn parse_target(text: &str, args: &TargetArgs, context: &Context) -> 
             .hint(format!("write etcd{rest}, or the same with zk or consul")));
     };
     // A CA or a client certificate means TLS, as it does for etcdctl. For ZooKeeper, its own settings decide.
-    let wants_tls = args.cacert.is_some()
-        || args.cert.is_some()
-        || backend == BackendKind::Consul && credentials::consul_uses_tls(context);
-    let first = entries[0].tls.or((backend != BackendKind::Zookeeper).then_some(wants_tls));
+    let wants_tls =
+        args.cacert.is_some() || args.cert.is_some() || credentials::is_tls_asked_for(backend, context);
+    let first =
+        entries[0].tls.or((backend.profile().client.protocol == ClientProtocol::Http).then_some(wants_tls));
     for entry in &mut entries {
         entry.tls = entry.tls.or(first);
     }
@@ -129,9 +132,11 @@ pub(super) fn parse_endpoints(
     context: &Context,
 ) -> Result<Target, Failure> {
     let mut entries = parse_entries(list)?;
-    let backend = choose_backend(given, &entries)?.unwrap_or(BackendKind::Etcd);
+    let backend = choose_backend(given, &entries)?.unwrap_or(BackendKind::DEFAULT);
     let files = credentials::ad_hoc_tls(backend, args, context);
-    if backend != BackendKind::Zookeeper && (files.ca.is_some() || files.cert.is_some()) {
+    if backend.profile().client.protocol == ClientProtocol::Http
+        && (files.ca.is_some() || files.cert.is_some())
+    {
         entries.iter_mut().for_each(|entry| entry.tls = entry.tls.or(Some(true)));
     }
     make_target(backend, entries, args, context)
@@ -146,19 +151,19 @@ fn make_target(
     let mut endpoints: Vec<String> = Vec::new();
     let mut chroot = None;
     for Entry { tls, address, .. } in entries {
-        let scheme = match (tls, backend) {
+        let scheme = match (tls, backend.profile().client.protocol) {
             _ if address.contains("://") => "",
             (None, _) => "",
-            (Some(true), BackendKind::Zookeeper) => "zk+tls://",
-            (Some(false), BackendKind::Zookeeper) => "zk://",
-            (Some(true), _) => "https://",
-            (Some(false), _) => "http://",
+            (Some(true), ClientProtocol::Session) => "zk+tls://",
+            (Some(false), ClientProtocol::Session) => "zk://",
+            (Some(true), ClientProtocol::Http) => "https://",
+            (Some(false), ClientProtocol::Http) => "http://",
         };
         let mut endpoint = format!(
             "{scheme}{}",
             address.strip_suffix('/').filter(|_| !scheme.is_empty()).unwrap_or(&address)
         );
-        if backend == BackendKind::Zookeeper {
+        if backend.profile().client.has_key_tree {
             take_chroot(&mut endpoint, &mut chroot).map_err(Failure::usage)?;
         }
         if endpoints.contains(&endpoint) {

@@ -8,57 +8,51 @@ use crate::config::ClusterConfig;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::input::{self, InputPurpose};
+use crate::profile::{ClientVariables, Login};
 use crate::target::{Auth, LockScope, Secret, Target, TlsFiles};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 /// TLS files of a target that no config file declares. The variables are those of the system's own client.
 pub(super) fn ad_hoc_tls(backend: BackendKind, args: &TargetArgs, context: &Context) -> TlsFiles {
-    let file = |name: &str| context.var(name).map(PathBuf::from);
-    let from_environment = match backend {
-        BackendKind::Etcd => TlsFiles {
-            ca: file("ETCDCTL_CACERT"),
-            cert: file("ETCDCTL_CERT"),
-            key: file("ETCDCTL_KEY"),
-            ..TlsFiles::default()
-        },
-        BackendKind::Consul => TlsFiles {
-            ca: file("CONSUL_CACERT").or_else(|| file("CONSUL_CAPATH")),
-            cert: file("CONSUL_CLIENT_CERT"),
-            key: file("CONSUL_CLIENT_KEY"),
-            server_name: context.var("CONSUL_TLS_SERVER_NAME").map(str::to_owned),
-            insecure_skip_verify: is_env_flag(context, "CONSUL_HTTP_SSL_VERIFY", false),
-            ..TlsFiles::default()
-        },
-        BackendKind::Zookeeper => TlsFiles::default(),
+    let names = &backend.profile().variables;
+    let file = |name: Option<&str>| context.var(name?).map(PathBuf::from);
+    let from_environment = TlsFiles {
+        ca: file(names.ca_file).or_else(|| file(names.ca_dir)),
+        cert: file(names.cert),
+        key: file(names.key),
+        server_name: names.server_name.and_then(|name| context.var(name)).map(str::to_owned),
+        insecure_skip_verify: names.verifies_tls.is_some_and(|name| is_env_flag(context, name, false)),
+        ..TlsFiles::default()
     };
     args.list_tls_files().or(&from_environment)
 }
 
 pub(super) fn ad_hoc_proxy_login(backend: BackendKind, context: &Context) -> Option<Secret> {
-    let login = context.var("CONSUL_HTTP_AUTH").filter(|_| backend == BackendKind::Consul)?;
+    let login = context.var(backend.profile().variables.proxy_login?)?;
     Some(Secret::new(if login.contains(':') { login.to_owned() } else { format!("{login}:") }))
 }
 
 pub(super) fn ad_hoc_scope(backend: BackendKind, context: &Context) -> LockScope {
-    let consul = |name: &str| context.var(name).filter(|_| backend == BackendKind::Consul).map(str::to_owned);
-    LockScope { chroot: None, namespace: consul("CONSUL_NAMESPACE"), partition: consul("CONSUL_PARTITION") }
+    let names = &backend.profile().variables;
+    let read = |name: Option<&str>| context.var(name?).map(str::to_owned);
+    LockScope { chroot: None, namespace: read(names.namespace), partition: read(names.partition) }
 }
 
 /// `None` if no JAAS file is given.
 fn jaas_auth(backend: BackendKind, file: Option<&PathBuf>) -> Option<Result<Option<Auth>, Failure>> {
     let file = file?;
-    Some(match backend {
-        BackendKind::Zookeeper => super::jaas::read_login(file),
-        other => Err(Failure::usage(format!("a JAAS file is for ZooKeeper, not for {}", other.name()))),
+    Some(match backend.profile().client.takes_jaas_file {
+        true => super::jaas::read_login(file),
+        false => Err(Failure::usage(format!("a JAAS file is for ZooKeeper, not for {}", backend.name()))),
     })
 }
 
 /// In the order of Consul's client: the file, unless it is empty, then the token. Releases have ignored a missing file beside a token.
-fn consul_token_from_environment(context: &Context) -> Result<Option<Auth>, Failure> {
-    let token =
-        context.var("CONSUL_HTTP_TOKEN").map(|text| Auth::Token { token: Secret::new(text), file: None });
-    let Some(file) = context.var("CONSUL_HTTP_TOKEN_FILE").map(Path::new) else { return Ok(token) };
+fn token_from_environment(names: &ClientVariables, context: &Context) -> Result<Option<Auth>, Failure> {
+    let read = |name: Option<&str>| context.var(name?);
+    let token = read(names.token).map(|text| Auth::Token { token: Secret::new(text), file: None });
+    let Some(file) = read(names.token_file).map(Path::new) else { return Ok(token) };
     let is_empty =
         input::read_input(file, InputPurpose::Token).map_or(true, |bytes| bytes.trim_ascii().is_empty());
     if is_empty && token.is_some() { Ok(token) } else { token_auth(file).map(Some) }
@@ -73,25 +67,26 @@ pub(super) fn ad_hoc_auth(
     if let Some(auth) = jaas_auth(backend, args.jaas_file.as_ref()) {
         return auth;
     }
-    match backend {
-        BackendKind::Consul => {
+    let names = &backend.profile().variables;
+    match backend.profile().client.login {
+        Login::Token => {
             refuse_password(args)?;
             match &args.token_file {
                 Some(file) => token_auth(file).map(Some),
-                None => consul_token_from_environment(context),
+                None => token_from_environment(names, context),
             }
         }
-        BackendKind::Etcd | BackendKind::Zookeeper => {
+        Login::Password => {
             refuse_token(args, backend)?;
-            let etcd = |name: &str| (backend == BackendKind::Etcd).then(|| context.var(name)).flatten();
-            let (user, secret) = match etcd("ETCDCTL_USER") {
+            let read = |name: Option<&str>| context.var(name?);
+            let (user, secret) = match read(names.user) {
                 None => (None, None),
                 Some(text) => match text.split_once(':') {
                     Some((user, password)) => (Some(user.to_owned()), Some(Secret::new(password))),
                     None => (Some(text.to_owned()), None),
                 },
             };
-            let secret = etcd("ETCDCTL_PASSWORD").map(Secret::new).or(secret);
+            let secret = read(names.password).map(Secret::new).or(secret);
             password_auth(args.user.clone().or(user), args.password_file.as_deref(), secret)
         }
     }
@@ -115,15 +110,14 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
             .map_or(auth, |_| both())
             .map_err(|failure| blame(Some("auth.jaas_file"), failure));
     }
-    let takes_token = match cluster.backend {
-        BackendKind::Consul => true,
-        BackendKind::Etcd | BackendKind::Zookeeper => false,
-    };
-    if takes_token {
+    if cluster.backend.profile().client.login == Login::Token {
         refuse_password(args)?;
         if let Some(place) = cluster.places.get("auth.user").or(cluster.places.get("auth.password_file")) {
-            return Err(Failure::usage(format!("{place}: Consul takes a token, not a user and a password"))
-                .hint("write auth = { token_file = \"…\" }"));
+            return Err(Failure::usage(format!(
+                "{place}: {} takes a token, not a user and a password",
+                cluster.backend.profile().title
+            ))
+            .hint("write auth = { token_file = \"…\" }"));
         }
         let (file, place) = match &args.token_file {
             Some(file) => (Some(file), None),
@@ -147,17 +141,23 @@ pub(super) fn declared_auth(cluster: &ClusterConfig, args: &TargetArgs) -> Resul
     password_auth(user, file.as_deref(), None).map_err(|failure| blame(place, failure))
 }
 
-/// Where Consul's own client would connect; `None` when the environment does not say.
-pub(super) fn consul_endpoint(context: &Context) -> Option<String> {
-    let text = context.var("CONSUL_HTTP_ADDR").map(str::trim).filter(|text| !text.is_empty())?;
+/// Where the system's own client would connect; `None` when the environment does not say.
+pub(super) fn find_endpoints(backend: BackendKind, context: &Context) -> Option<String> {
+    let names = &backend.profile().variables;
+    let text = context.var(names.endpoints?)?;
+    // Without a variable for the scheme, the TLS files decide it later.
+    if names.uses_tls.is_none() {
+        return Some(text.to_owned());
+    }
+    let text = Some(text.trim()).filter(|text| !text.is_empty())?;
     let address = text.strip_prefix("tcp://").unwrap_or(text);
-    let scheme = if consul_uses_tls(context) { "https" } else { "http" };
+    let scheme = if is_tls_asked_for(backend, context) { "https" } else { "http" };
     Some(if address.contains("://") { address.to_owned() } else { format!("{scheme}://{address}") })
 }
 
-/// Whether the environment makes Consul's own client use TLS.
-pub(super) fn consul_uses_tls(context: &Context) -> bool {
-    is_env_flag(context, "CONSUL_HTTP_SSL", true)
+/// Whether the environment makes the system's own client use TLS.
+pub(super) fn is_tls_asked_for(backend: BackendKind, context: &Context) -> bool {
+    backend.profile().variables.uses_tls.is_some_and(|name| is_env_flag(context, name, true))
 }
 
 /// Says on stderr that others can read a token's file.

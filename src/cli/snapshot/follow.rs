@@ -5,7 +5,6 @@ use crate::cli::lock::{parse_name, session::make_holder};
 use crate::cli::settings::{hide_argument, load_config, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::config::values::duration;
-use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::file_stamps::WatchedFiles;
 use crate::interrupt;
@@ -98,7 +97,7 @@ pub(super) fn run_follow(args: &FollowArgs, context: &Context) -> Result<u8, Fai
     warn_about_clear_text(&place, &recipients, context);
     // A standby learns of a wrong bucket now, and not on the day that it is needed.
     repository.check_access()?;
-    let usual = Duration::from_secs(if target.backend == BackendKind::Consul { 300 } else { 3600 });
+    let usual = Duration::from_secs(target.backend.profile().backups.interval_s);
     let clock = context.clone();
     let (keys, name, own) = (args.recipients.clone(), target.name.clone(), context.clone());
     let files = Mutex::new(WatchedFiles::new(target.list_credential_files()));

@@ -7,13 +7,13 @@ use crate::drill::oracle::{ClientWrite, WriteOperation};
 use crate::drill::system::SnapshotKeys;
 use crate::drill::writer::PREFIX;
 use crate::facts::{
-    BackendKind, ConsulFilesKind, EtcdFilesKind, FileFacts, FilesVerdict, Trouble, TroubleKind,
-    ZookeeperFilesKind,
+    ConsulFilesKind, EtcdFilesKind, FileFacts, FilesVerdict, Trouble, TroubleKind, ZookeeperFilesKind,
 };
 use crate::files::FileSource;
 use crate::format::source::Damage;
 use crate::lab::state::LabMember;
 use crate::offline::{ReadOptions, SnapshotContent, SnapshotManifest, read_manifest};
+use crate::profile::Login;
 use crate::quote;
 use crate::snapshot::{
     ConsulKeys, EtcdKeys, KeyDifferences, KeySource, OpenError, OpenedBackup, ZookeeperNodes, compare_keys,
@@ -213,7 +213,10 @@ impl DrillContext<'_> {
             let ended_ms = clock.elapsed_ms();
             let (answered, found) = match &answer {
                 Ok(position) => (true, format!("a write is acknowledged at position {position}")),
-                Err(trouble) if self.request.backend != BackendKind::Consul && asks_for_login(trouble) => {
+                Err(trouble)
+                    if self.request.backend.profile().client.login == Login::Password
+                        && asks_for_login(trouble) =>
+                {
                     (true, format!("it asks for a user of the backup: {trouble}"))
                 }
                 Err(trouble) => (false, trouble.to_string()),

@@ -24,9 +24,6 @@ const SLOW_WINDOW: Duration = Duration::from_secs(30);
 
 const RECHECK_WINDOW: Duration = Duration::from_secs(10);
 
-/// For which Consul adds up its metrics.
-const CONSUL_INTERVAL: Duration = Duration::from_secs(10);
-
 /// The check that must report the slow disk.
 const CHECK: &str = "wal-fsync";
 
@@ -89,17 +86,17 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
 
 /// What is measured begins now. Consul publishes no totals, but what happened in the last whole interval.
 async fn observe_from_now(drill: &DrillContext<'_>, window: Duration) -> Facts {
-    if drill.request.backend == BackendKind::Consul {
-        tokio::time::sleep(2 * CONSUL_INTERVAL + Duration::from_secs(1)).await;
+    if let Some(interval) = drill.request.backend.profile().client.metrics_interval_s {
+        tokio::time::sleep(Duration::from_secs(2 * interval + 1)).await;
     }
     drill.observe(Some(window)).await
 }
 
 /// Only etcd publishes a percentile. A mean is never critical.
 fn expected_severity(backend: BackendKind) -> Severity {
-    match backend {
-        BackendKind::Etcd => Severity::Critical,
-        BackendKind::Zookeeper | BackendKind::Consul => Severity::Warning,
+    match backend.profile().client.reports_fsync_percentiles {
+        true => Severity::Critical,
+        false => Severity::Warning,
     }
 }
 
