@@ -16,3 +16,9 @@ pub mod discovery;
 pub mod containers;
 pub mod lab;
 pub mod probe;
+
+// One folder for each system. They use the modules above, which reach them through `system`.
+mod system;
+mod etcd;
+mod zookeeper;
+mod consul;

@@ -16,13 +16,13 @@ use std::sync::Arc;
 
 /// A target with its addresses parsed and its TLS files read.
 #[derive(Debug)]
-pub(super) struct Connection {
-    pub(super) target: Target,
+pub(crate) struct Connection {
+    pub(crate) target: Target,
     /// Addresses of the endpoints, in the order given.
-    pub(super) addresses: Vec<Address>,
-    pub(super) credentials: Credentials,
+    pub(crate) addresses: Vec<Address>,
+    pub(crate) credentials: Credentials,
     /// Set if it keeps its state between observations.
-    pub(super) memory: Option<Arc<RunMemory>>,
+    pub(crate) memory: Option<Arc<RunMemory>>,
     http: Kept<(), HttpClient>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) const DECLARED_PREFIX: &str = "declared:";
 
 impl Connection {
     /// `parse` reads an address as the target's system writes it.
-    pub(super) fn open(
+    pub(crate) fn open(
         mut target: Target,
         parse: impl Fn(&str) -> Result<Address, String>,
     ) -> Result<Connection, OpenError> {
@@ -44,7 +44,7 @@ impl Connection {
     }
 
     /// The client for one observation.
-    pub(super) fn open_http(&self) -> Result<HttpClient, Trouble> {
+    pub(crate) fn open_http(&self) -> Result<HttpClient, Trouble> {
         if self.memory.is_none() {
             return HttpClient::for_one_observation(&self.credentials);
         }
@@ -56,12 +56,12 @@ impl Connection {
         Ok(client.with_new_budget())
     }
 
-    pub(super) fn close_http(&self) {
+    pub(crate) fn close_http(&self) {
         self.http.clear();
     }
 
     /// What was kept, else the result of `work`. That is kept if this backend keeps its state, and if `is_lasting`.
-    pub(super) async fn reuse<K: Ord, V: Clone, F: Future<Output = V>>(
+    pub(crate) async fn reuse<K: Ord, V: Clone, F: Future<Output = V>>(
         &self,
         kept: &Kept<K, V>,
         key: K,
@@ -78,12 +78,12 @@ impl Connection {
         value
     }
 
-    pub(super) fn sends_credentials_to(&self, address: Result<Address, String>) -> bool {
+    pub(crate) fn sends_credentials_to(&self, address: Result<Address, String>) -> bool {
         address.is_ok_and(|address| self.credentials.withheld_reason(&address).is_none())
     }
 
     /// Replaces what a client library reports vaguely by what the port itself answers.
-    pub(super) async fn refine_trouble(
+    pub(crate) async fn refine_trouble(
         &self,
         trouble: Trouble,
         address: &Address,
@@ -123,12 +123,12 @@ impl Connection {
     }
 
     /// The addresses with which a discovery starts.
-    pub(super) fn given_addresses(&self) -> Vec<(Address, EndpointOrigin)> {
+    pub(crate) fn given_addresses(&self) -> Vec<(Address, EndpointOrigin)> {
         self.addresses.iter().map(|address| (address.clone(), EndpointOrigin::Given)).collect()
     }
 
     /// Addresses to try when no endpoint answers: those in the config file, of the last run, and on this machine.
-    pub(super) fn fallback_addresses(
+    pub(crate) fn fallback_addresses(
         &self,
         last: Option<&LastRun>,
         parse: impl Fn(&str) -> Result<Address, String>,
@@ -143,21 +143,21 @@ impl Connection {
     }
 
     /// The way that the config file gives to a member. It outranks what the member advertises, which may work only in its own network.
-    pub(super) fn find_declared_endpoint(&self, name: &str) -> Option<&str> {
+    pub(crate) fn find_declared_endpoint(&self, name: &str) -> Option<&str> {
         self.target.members.get(name)?.endpoint.as_deref()
     }
 
-    pub(super) fn list_known_peers(&self) -> impl Iterator<Item = &KnownPeers> {
+    pub(crate) fn list_known_peers(&self) -> impl Iterator<Item = &KnownPeers> {
         self.target.members.values().map(|member| &member.peers)
     }
 
     /// Sort key that puts given addresses first, in the order given.
-    pub(super) fn address_order(&self, address: &Address) -> (usize, Address) {
+    pub(crate) fn address_order(&self, address: &Address) -> (usize, Address) {
         let position = self.addresses.iter().position(|given| given == address);
         (position.unwrap_or(usize::MAX), address.clone())
     }
 
-    pub(super) fn load_last_run(&self, options: &ObserveOptions) -> Option<LastRun> {
+    pub(crate) fn load_last_run(&self, options: &ObserveOptions) -> Option<LastRun> {
         match &self.memory {
             Some(memory) => memory.load_run(),
             None => last_run::load_last_run(options.state_dir.as_deref()?, &self.state_key()),
@@ -165,7 +165,7 @@ impl Connection {
     }
 
     /// Best effort: without this file, the next run has no earlier sample and no remembered members.
-    pub(super) fn save_last_run(&self, options: &ObserveOptions, run: LastRun) {
+    pub(crate) fn save_last_run(&self, options: &ObserveOptions, run: LastRun) {
         if let Some(memory) = &self.memory {
             memory.save_run(run);
         } else if let Some(dir) = &options.state_dir {
@@ -179,7 +179,7 @@ impl Connection {
 
     /// The members when no member reports them: those of the last run or of this machine's server, else those in the config file. Of
     /// the first two, the longer list counts: with too few voters, a quorum would be called lost that is not.
-    pub(super) fn fallback_membership(
+    pub(crate) fn fallback_membership(
         &self,
         last: Option<&LastRun>,
     ) -> Option<(ListedMembers, Observed<MembershipSource>)> {
@@ -209,7 +209,7 @@ impl Connection {
     }
 
     /// The common facts that follow from the target; the backend adds what it observed.
-    pub(super) fn common_facts(&self, membership: Observed<MembershipSource>) -> CommonFacts {
+    pub(crate) fn common_facts(&self, membership: Observed<MembershipSource>) -> CommonFacts {
         CommonFacts {
             backend: self.target.backend,
             endpoints: Vec::new(),
@@ -234,7 +234,7 @@ impl Connection {
     }
 
     /// The zone that the config file declares for a member.
-    pub(super) fn member_zone(&self, name: &str) -> Option<String> {
+    pub(crate) fn member_zone(&self, name: &str) -> Option<String> {
         self.target.members.get(name)?.zone.clone()
     }
 
@@ -245,7 +245,7 @@ impl Connection {
         Some(OwnCertificate { path, certificate })
     }
 
-    pub(super) fn assemble_facts(
+    pub(crate) fn assemble_facts(
         &self,
         options: &ObserveOptions,
         duration_ms: f64,
@@ -270,17 +270,17 @@ impl Connection {
 }
 
 /// Whether a probe has learnt what it asks of a listener.
-pub(super) fn is_settled(listener: &Listener) -> bool {
+pub(crate) fn is_settled(listener: &Listener) -> bool {
     listener.plaintext.known().is_some() && listener.anonymous.known().is_some()
 }
 
 /// The id of a listed member; empty if only the config file lists it.
-pub(super) fn published_id(id: &str) -> String {
+pub(crate) fn published_id(id: &str) -> String {
     if id.starts_with(DECLARED_PREFIX) { String::new() } else { id.to_owned() }
 }
 
 /// Each id once, the most frequent first.
-pub(super) fn rank_cluster_ids(reported: impl Iterator<Item = String>) -> Vec<String> {
+pub(crate) fn rank_cluster_ids(reported: impl Iterator<Item = String>) -> Vec<String> {
     let mut counts: Vec<(String, usize)> = Vec::new();
     for id in reported {
         match counts.iter_mut().find(|(known, _)| *known == id) {

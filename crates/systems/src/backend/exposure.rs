@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 /// Whether every user can read the file, and pass every directory above it.
-pub(super) fn is_world_readable(path: &Path) -> bool {
+pub(crate) fn is_world_readable(path: &Path) -> bool {
     let mode = |path: &Path| std::fs::metadata(path).map_or(0, |metadata| metadata.permissions().mode());
     let mut dirs = path.ancestors().skip(1).filter(|dir| !dir.as_os_str().is_empty());
     mode(path) & 0o004 != 0 && dirs.all(|dir| mode(dir) & 0o001 != 0)

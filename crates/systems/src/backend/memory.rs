@@ -71,7 +71,7 @@ fn add_missing<T: Clone>(known: &mut BTreeMap<String, T>, read: &BTreeMap<String
 }
 
 /// Connections, or answers that are costly or make a server write to its log. They last as long as their backend.
-pub(super) struct Kept<K, V>(Mutex<BTreeMap<K, V>>);
+pub(crate) struct Kept<K, V>(Mutex<BTreeMap<K, V>>);
 
 impl<K, V> Default for Kept<K, V> {
     fn default() -> Self {
@@ -86,19 +86,19 @@ impl<K, V> std::fmt::Debug for Kept<K, V> {
 }
 
 impl<K: Ord, V: Clone> Kept<K, V> {
-    pub(super) fn get(&self, key: &K) -> Option<V> {
+    pub(crate) fn get(&self, key: &K) -> Option<V> {
         lock(&self.0).get(key).cloned()
     }
 
-    pub(super) fn insert(&self, key: K, value: V) {
+    pub(crate) fn insert(&self, key: K, value: V) {
         lock(&self.0).insert(key, value);
     }
 
-    pub(super) fn clear(&self) {
+    pub(crate) fn clear(&self) {
         lock(&self.0).clear();
     }
 
-    pub(super) fn remove(&self, key: &K) {
+    pub(crate) fn remove(&self, key: &K) {
         lock(&self.0).remove(key);
     }
 }

@@ -1,27 +1,28 @@
 //! One adapter for each system. A capability that only some systems have returns `None` for the others.
 
-mod clock;
+pub(crate) mod clock;
 pub mod commit_probe;
-mod connection;
-pub mod consul;
-pub mod etcd;
-mod exposure;
+pub(crate) mod connection;
+pub(crate) mod exposure;
 pub mod fleet;
 pub mod last_run;
 pub mod membership;
-mod memory;
-mod quorum_read;
-mod refused_connection;
+pub(crate) mod memory;
+pub(crate) mod quorum_read;
+pub(crate) mod refused_connection;
 pub mod snapshots;
 pub mod upkeep_mark;
 mod workload;
-pub mod zookeeper;
 
+pub use crate::consul::client as consul;
+pub use crate::etcd::client as etcd;
+pub use crate::zookeeper::client as zookeeper;
 pub(crate) use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
 
 use crate::facts::{BackendKind, Facts, Member, Role};
 use crate::failure::Failure;
+use crate::system::find_system;
 use crate::target::Target;
 use crate::transport::tls::TlsFileError;
 use async_trait::async_trait;
@@ -109,11 +110,7 @@ pub fn choose_voter<'f>(backend: &dyn Backend, facts: &'f Facts, by_leader: bool
 
 /// Reads the TLS files of the target; does not connect.
 pub fn open_backend(target: &Target) -> Result<Box<dyn Backend>, OpenError> {
-    match target.backend {
-        BackendKind::Etcd => Ok(Box::new(etcd::Etcd::open(target.clone())?)),
-        BackendKind::Zookeeper => Ok(Box::new(zookeeper::Zookeeper::open(target.clone())?)),
-        BackendKind::Consul => Ok(Box::new(consul::Consul::open(target.clone())?)),
-    }
+    find_system(target.backend).open(target)
 }
 
 #[derive(Debug, thiserror::Error)]

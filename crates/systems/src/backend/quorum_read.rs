@@ -5,13 +5,13 @@ use crate::transport::Deadline;
 use std::time::Duration;
 
 /// How soon a refused quorum read is tried again.
-pub(super) const RETRY_AFTER: Duration = Duration::from_millis(50);
+pub(crate) const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// How much longer a quorum read may take once it is clear that too few voters answer.
 const NO_QUORUM_GRACE: Duration = Duration::from_millis(250);
 
 /// Awaits `read`, which started at `began`. `lacks_quorum` resolves to true when too few voters answer.
-pub(super) async fn await_quorum_read(
+pub(crate) async fn await_quorum_read(
     read: impl Future<Output = Observed<QuorumRead>>,
     began: Deadline,
     lacks_quorum: impl Future<Output = bool>,

@@ -14,11 +14,11 @@ const RETRY_PAUSES: [Duration; 4] = [
 ];
 
 /// Whether the server may have refused the connection because of its limit.
-pub(super) fn is_closed_without_answer(trouble: &Trouble) -> bool {
+pub(crate) fn is_closed_without_answer(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::EmptyReply | TroubleKind::ConnectionReset)
 }
 
-pub(super) async fn retry_if_refused<T, F: Future<Output = Result<T, Trouble>>>(
+pub(crate) async fn retry_if_refused<T, F: Future<Output = Result<T, Trouble>>>(
     deadline: Deadline,
     is_refused: impl Fn(&Result<T, Trouble>) -> bool,
     attempt: impl Fn() -> F,

@@ -1,8 +1,8 @@
 //! Settings of a Consul server, from its arguments and its files, JSON or HCL.
 
-use super::InstalledServer;
-use super::launched::LaunchedServer;
 use crate::address::Address;
+use crate::discovery::InstalledServer;
+use crate::discovery::launched::LaunchedServer;
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::parse_settings;
 use crate::host::Host;
@@ -174,7 +174,7 @@ pub(super) async fn read_start_settings(
         serves_alone: server.command.has_switch("dev"),
         bootstraps_alone: bootstraps_alone(&server.command, &settings),
         refusal: None,
-        peer_files: super::start::read_pem_files(server, tls, host, deadline).await,
+        peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     })
 }
 

@@ -1,10 +1,10 @@
 //! A Consul server with the settings recommended for production, without calls to the internet. Dead servers stay in the
 //! membership until they are removed.
 
-use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram};
 use crate::facts::BackendKind;
 use crate::format::base64::encode_base64;
+use crate::lab::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
+use crate::lab::servers::{ProgramForm, ServerProgram};
 use crate::value::{format_hex, version_numbers};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -4,17 +4,17 @@ mod outage;
 mod queue;
 mod requests;
 
-use super::clock::boot_time;
-use super::deadline::Renewal;
-use super::failover::Failover;
-use super::repeat::repeat_until_answered;
-use super::{
-    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
-};
-use crate::backend::consul::Consul;
+use super::client::Consul;
 use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, OpenError};
 use crate::consent::Consent;
 use crate::format::base64::{decode_base64, encode_base64};
+use crate::lock::clock::boot_time;
+use crate::lock::deadline::Renewal;
+use crate::lock::failover::Failover;
+use crate::lock::repeat::repeat_until_answered;
+use crate::lock::{
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
+};
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;

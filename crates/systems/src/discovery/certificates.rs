@@ -13,17 +13,17 @@ use std::path::{Path, PathBuf};
 const FILE_LIMIT: u64 = 256 << 10;
 
 /// Files that a server is started with.
-pub(super) struct ServerFiles {
-    pub(super) certificate: PathBuf,
+pub(crate) struct ServerFiles {
+    pub(crate) certificate: PathBuf,
     /// CA of the clients' certificates, if it asks for one.
-    pub(super) client_ca: Option<PathBuf>,
+    pub(crate) client_ca: Option<PathBuf>,
     /// Who runs the server.
-    pub(super) user: Option<u32>,
+    pub(crate) user: Option<u32>,
 }
 
 /// kubeadm, k3s and most guides keep a client's certificate in the directory of the server's. One that is for clients only
 /// is preferred: it has the fewest rights. Files that another user could have changed are left out.
-pub(super) async fn find_client_files(host: &dyn Host, server: &ServerFiles, deadline: Deadline) -> TlsFiles {
+pub(crate) async fn find_client_files(host: &dyn Host, server: &ServerFiles, deadline: Deadline) -> TlsFiles {
     let Some(own) = read_certificate(host, &server.certificate, server.user, deadline).await else {
         return TlsFiles { ca: server.client_ca.clone(), ..TlsFiles::default() };
     };

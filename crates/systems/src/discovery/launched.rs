@@ -13,16 +13,16 @@ use std::path::{Path, PathBuf};
 const FILE_LIMIT: u64 = 1 << 20;
 
 #[derive(Debug, Clone)]
-pub(super) struct LaunchedServer {
-    pub(super) backend: BackendKind,
-    pub(super) command: LaunchCommand,
+pub(crate) struct LaunchedServer {
+    pub(crate) backend: BackendKind,
+    pub(crate) command: LaunchCommand,
     /// Where the host has the files that the server names.
-    pub(super) paths: PathMap,
+    pub(crate) paths: PathMap,
     /// `None` if nothing is known that can stop it and start it again.
-    pub(super) service: Option<ServiceManager>,
-    pub(super) pid: Option<u32>,
+    pub(crate) service: Option<ServiceManager>,
+    pub(crate) pid: Option<u32>,
     /// Who runs it, if it runs.
-    pub(super) user: Option<u32>,
+    pub(crate) user: Option<u32>,
 }
 
 impl LaunchedServer {
@@ -49,7 +49,7 @@ impl LaunchedServer {
         }
     }
 
-    pub(super) fn found_as(&self) -> String {
+    pub(crate) fn found_as(&self) -> String {
         match (&self.service, self.pid) {
             (Some(service), _) => service.kind().describe(),
             (None, Some(pid)) => format!("process {pid}"),
@@ -57,17 +57,17 @@ impl LaunchedServer {
         }
     }
 
-    pub(super) fn name_start(&self) -> String {
+    pub(crate) fn name_start(&self) -> String {
         self.service.as_ref().map_or_else(|| self.found_as(), super::start::name_service)
     }
 
     /// A path that the server names, as its host has it.
-    pub(super) fn on_host(&self, path: &str) -> Result<PathBuf, String> {
+    pub(crate) fn on_host(&self, path: &str) -> Result<PathBuf, String> {
         let path = self.command.resolve(path);
         self.paths.to_host(&path).ok_or_else(|| format!("{} is only in its container", path.display()))
     }
 
-    pub(super) async fn read_file(
+    pub(crate) async fn read_file(
         &self,
         host: &dyn Host,
         path: &Path,
@@ -77,7 +77,7 @@ impl LaunchedServer {
             .map_err(|_| format!("{} is not a text file", path.display()))
     }
 
-    pub(super) async fn read_properties(
+    pub(crate) async fn read_properties(
         &self,
         host: &dyn Host,
         path: &Path,

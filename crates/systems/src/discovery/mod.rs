@@ -4,35 +4,35 @@
 //! Any user can start a process that looks like a server, and so can a pod. Therefore a process counts only if root or
 //! quorate's own user runs it, or a unit that starts this very program; a pod counts only by its manifest.
 
-mod certificates;
-mod consul;
+pub(crate) mod certificates;
 pub mod contained;
 pub mod environment;
 pub mod data_dir;
 mod disk_writers;
-mod etcd;
 mod kubelet;
-mod launched;
+pub(crate) mod launched;
 mod memory;
 mod origin;
 mod pods;
-mod rancher;
+pub(crate) mod rancher;
 mod running;
 pub mod start;
-mod units;
-mod zookeeper;
+pub(crate) mod units;
 
-pub use consul::ConsulSetup;
+pub use crate::consul::discovery::ConsulSetup;
 
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, StartSettings};
 use crate::host::launch::LaunchCommand;
 use crate::host::path_map::PathMap;
 use crate::host::{Host, HostError, HostSpec};
+use crate::system::find_system;
 use crate::target::{DeclaredMember, TlsFiles};
 use crate::transport::Deadline;
+use async_trait::async_trait;
+use contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
 use launched::LaunchedServer;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A server, as it can be declared in the config file.
 #[derive(Debug, Clone, PartialEq)]
@@ -56,6 +56,38 @@ pub struct InstalledServer {
     pub consul: Option<ConsulSetup>,
     /// How it was found, such as `the unit etcd`.
     pub found_as: String,
+}
+
+/// How the servers of one system are recognised and read. Errors are phrases.
+#[async_trait(?Send)]
+pub(crate) trait Discovery {
+    fn is_server(&self, command: &LaunchCommand) -> bool;
+
+    async fn describe_server(
+        &self,
+        server: &LaunchedServer,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<InstalledServer, String>;
+
+    /// With the directory of its log, if that decides whether it has data.
+    async fn read_start_settings(
+        &self,
+        server: &LaunchedServer,
+        data_dir: &Path,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<(StartSettings, Option<PathBuf>), String>;
+
+    /// The words before the path in a command that starts a server with a file, or a directory, of settings.
+    fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]>;
+
+    /// For a container whose command does not show the server. `image` has no registry and no tag.
+    fn is_server_image(&self, image: &str, spec: &ContainerSpec) -> bool;
+
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String>;
+
+    fn find_container_login(&self, reader: &ServerReader<'_>, server: &ContainedServer) -> ServerLogin;
 }
 
 /// What was found on one machine.
@@ -131,7 +163,8 @@ impl Inventory {
         host: &dyn Host,
         deadline: Deadline,
     ) -> Option<InstalledServer> {
-        let why = match describe_server(server, host, deadline).await {
+        let why = match find_system(server.backend).discovery().describe_server(server, host, deadline).await
+        {
             Ok(server) => return Some(server),
             Err(why) => format!("{} ({}): {why}", server.backend.name(), server.found_as()),
         };
@@ -163,32 +196,12 @@ async fn has_data(server: &InstalledServer, host: &dyn Host, deadline: Deadline)
 }
 
 /// The server that a unit or a pod starts, possibly behind a shell or a program such as `nice`.
-fn find_server_command(command: &LaunchCommand) -> Option<(BackendKind, LaunchCommand)> {
+pub(crate) fn find_server_command(command: &LaunchCommand) -> Option<(BackendKind, LaunchCommand)> {
     let mut started = command.started_commands().into_iter();
     started.find_map(|command| Some((recognise_server(&command)?, command)))
 }
 
 /// Which system a command starts a server of.
 fn recognise_server(command: &LaunchCommand) -> Option<BackendKind> {
-    if etcd::is_server(command) {
-        Some(BackendKind::Etcd)
-    } else if consul::is_server(command) {
-        Some(BackendKind::Consul)
-    } else if zookeeper::is_server(command) {
-        Some(BackendKind::Zookeeper)
-    } else {
-        None
-    }
-}
-
-async fn describe_server(
-    server: &LaunchedServer,
-    host: &dyn Host,
-    deadline: Deadline,
-) -> Result<InstalledServer, String> {
-    match server.backend {
-        BackendKind::Etcd => etcd::describe_server(server, host, deadline).await,
-        BackendKind::Zookeeper => zookeeper::describe_server(server, host, deadline).await,
-        BackendKind::Consul => consul::describe_server(server, host, deadline).await,
-    }
+    BackendKind::ALL.into_iter().find(|kind| find_system(*kind).discovery().is_server(command))
 }

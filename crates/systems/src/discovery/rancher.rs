@@ -10,7 +10,7 @@ const FILE_LIMIT: u64 = 1 << 20;
 
 /// `product`: `k3s` or `rke2`. Its files of settings count as arguments before its own, and those before a variable
 /// (pkg/configfilearg of k3s).
-pub(super) async fn find_data_dir(
+pub(crate) async fn find_data_dir(
     host: &dyn Host,
     product: &str,
     command: &LaunchCommand,

@@ -1,14 +1,15 @@
 //! Reads what a member would start with: its service and its files as they are now, not as its process has read them.
 
+use super::find_server_command;
 use super::launched::LaunchedServer;
-use super::{consul, etcd, find_server_command, zookeeper};
-use crate::backend::zookeeper::parse::SERVER_CLASSES;
 use crate::facts::{BackendKind, Observed, PeerFiles, StartFacts, StartSettings};
 use crate::host::launch::{LaunchCommand, UnitLaunch};
 use crate::host::path_map::PathMap;
 use crate::host::{FileKind, Host, HostError};
 use crate::port_probe::peer_files::read_peer_files;
+use crate::profile::LogFormat;
 use crate::service::{Launch, ServiceManager};
+use crate::system::find_system;
 use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::tls::TlsFileError;
@@ -42,16 +43,16 @@ pub async fn read_start(place: StartPlace<'_>, host: &dyn Host, deadline: Deadli
         names.map(|names| names.iter().any(|name| is_data(name)))
     };
     let mut has_peers_file = false;
-    let has_data = match place.backend {
+    let has_data = match place.backend.profile().files.log {
         // etcd decides by its log. Where the place of that is unknown, the database stands for it.
-        BackendKind::Etcd => match read.as_ref().ok().and_then(|(_, log)| log.as_deref()).or(place.wal_dir) {
+        LogFormat::Wal => match read.as_ref().ok().and_then(|(_, log)| log.as_deref()).or(place.wal_dir) {
             Some(log) => has(list(log).await, |name| name.ends_with(".wal")),
             None => has(list(&data_dir.join("member/snap")).await, |name| name == "db"),
         },
-        BackendKind::Zookeeper => has(list(&data_dir.join("version-2")).await, |name| {
+        LogFormat::TransactionLog => has(list(&data_dir.join("version-2")).await, |name| {
             name.starts_with("snapshot.") || name.starts_with("log.")
         }),
-        BackendKind::Consul => {
+        LogFormat::RaftStore => {
             let names = list(&data_dir.join("raft")).await;
             has_peers_file = names.iter().flatten().any(|name| name == "peers.json");
             has(names, |name| name == "raft.db" || name == "wal")
@@ -79,13 +80,7 @@ async fn read_settings(
     };
     let service = Some(service.clone());
     let server = LaunchedServer { backend: place.backend, command, paths, service, pid: None, user: None };
-    match place.backend {
-        BackendKind::Etcd => etcd::read_start_settings(&server, place.data_dir, host, deadline).await,
-        BackendKind::Zookeeper => {
-            Ok((zookeeper::read_start_settings(&server, place.data_dir, host, deadline).await?, None))
-        }
-        BackendKind::Consul => Ok((consul::read_start_settings(&server, host, deadline).await?, None)),
-    }
+    find_system(place.backend).discovery().read_start_settings(&server, place.data_dir, host, deadline).await
 }
 
 async fn find_command(
@@ -126,13 +121,7 @@ pub(super) fn name_service(service: &ServiceManager) -> String {
 async fn guess_command(place: StartPlace<'_>, host: &dyn Host, deadline: Deadline) -> Option<LaunchCommand> {
     let path = place.seen_settings.filter(|path| path.is_absolute() && *path != place.data_dir)?;
     let is_file = host.stat(path, deadline).await.ok()??.kind != FileKind::Directory;
-    let words: &[&str] = match (place.backend, is_file) {
-        (BackendKind::Etcd, true) => &["etcd", "--config-file"],
-        (BackendKind::Zookeeper, true) => &["java", SERVER_CLASSES[0]],
-        (BackendKind::Consul, true) => &["consul", "agent", "-config-file"],
-        (BackendKind::Consul, false) => &["consul", "agent", "-config-dir"],
-        (BackendKind::Etcd | BackendKind::Zookeeper, false) => return None,
-    };
+    let words = find_system(place.backend).discovery().guess_command(is_file)?;
     let argv = words.iter().map(|word| (*word).to_owned()).chain([path.display().to_string()]).collect();
     Some(LaunchCommand { argv, ..LaunchCommand::default() })
 }
@@ -162,7 +151,7 @@ async fn read_shell_line(line: &str, host: &dyn Host, deadline: Deadline) -> Res
 }
 
 /// No key leaves its machine. A relative path is left out: the directory of a start command is not known.
-pub(super) async fn read_pem_files(
+pub(crate) async fn read_pem_files(
     server: &LaunchedServer,
     [cert, ca]: [Option<String>; 2],
     host: &dyn Host,

@@ -56,7 +56,7 @@ pub(super) async fn find_unit_servers(
     Ok(found)
 }
 
-pub(super) async fn read_unit_command(
+pub(crate) async fn read_unit_command(
     host: &dyn Host,
     unit: &str,
     deadline: Deadline,

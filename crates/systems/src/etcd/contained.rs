@@ -1,7 +1,7 @@
-use super::credentials::{ServerLogin, ServerTls, find_client_files};
-use super::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
+use super::discovery::{PAGE_ADDRESSES, Settings};
 use crate::address::Address;
-use crate::discovery::etcd::{PAGE_ADDRESSES, Settings};
+use crate::discovery::contained::credentials::{ServerLogin, ServerTls, find_client_files};
+use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
 use crate::target::{Auth, Secret};
 use std::path::PathBuf;
 

@@ -1,13 +1,13 @@
 //! Settings of an etcd server, from its arguments and variables, or from its file of settings. k3s runs etcd inside its own
 //! process and writes such a file.
 
-use super::certificates::{ServerFiles, find_client_files};
-use super::launched::LaunchedServer;
-use super::rancher::find_data_dir;
-use super::units::read_unit_command;
-use super::{InstalledServer, find_server_command};
 use crate::address::Address;
 use crate::backend::DECLARED_PREFIX;
+use crate::discovery::certificates::{ServerFiles, find_client_files};
+use crate::discovery::launched::LaunchedServer;
+use crate::discovery::rancher::find_data_dir;
+use crate::discovery::units::read_unit_command;
+use crate::discovery::{InstalledServer, find_server_command};
 use crate::facts::{BackendKind, ListedMember, StartSettings};
 use crate::format::yaml::describe_yaml_error;
 use crate::host::Host;
@@ -190,7 +190,7 @@ pub(super) async fn read_start_settings(
         serves_alone: settings.is_on("force-new-cluster"),
         bootstraps_alone: is_new && !finds_others && names.len() <= 1,
         refusal: None,
-        peer_files: super::start::read_pem_files(server, tls, host, deadline).await,
+        peer_files: crate::discovery::start::read_pem_files(server, tls, host, deadline).await,
     };
     Ok((found, log))
 }

@@ -1,8 +1,8 @@
 //! An etcd member with the settings of kubeadm, periodic compaction and the corruption check at start.
 
-use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram};
 use crate::facts::BackendKind;
+use crate::lab::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
+use crate::lab::servers::{ProgramForm, ServerProgram};
 use crate::value::version_numbers;
 use std::collections::BTreeMap;
 

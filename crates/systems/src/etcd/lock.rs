@@ -3,17 +3,17 @@
 mod join;
 mod requests;
 
-use super::clock::boot_time;
-use super::deadline::Renewal;
-use super::failover::Failover;
-use super::repeat::repeat_until_answered;
-use super::{
-    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
-};
-use crate::backend::etcd::{Etcd, EtcdError, await_response, list_lock_keys};
+use super::client::{Etcd, EtcdError, await_response, list_lock_keys};
 use crate::backend::{LOCK_EPOCH_KEY, OpenError};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
+use crate::lock::clock::boot_time;
+use crate::lock::deadline::Renewal;
+use crate::lock::failover::Failover;
+use crate::lock::repeat::repeat_until_answered;
+use crate::lock::{
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
+};
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;

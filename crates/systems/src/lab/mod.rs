@@ -6,9 +6,7 @@
 mod api_server;
 mod certificates;
 mod config;
-pub mod consul;
 mod control;
-pub mod etcd;
 mod home;
 pub mod member;
 mod network;
@@ -19,8 +17,10 @@ pub mod servers;
 pub mod state;
 pub mod trial;
 mod up;
-pub mod zookeeper;
 
+pub use crate::consul::lab as consul;
+pub use crate::etcd::lab as etcd;
+pub use crate::zookeeper::lab as zookeeper;
 pub use control::{ActionEffect, ActionOutcome, KILL, LabControl, parse_signal};
 pub use home::{LabEntry, LabHome};
 pub use sandbox::{Sandbox, run_sandbox_stage};
@@ -30,6 +30,7 @@ use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::quote;
 use crate::stored::NewerFormat;
+use crate::system::find_system;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -38,11 +39,7 @@ pub const SERVER_PROGRAMS: &[&servers::ServerProgram] =
     &[&etcd::PROGRAM, &zookeeper::PROGRAM, &consul::PROGRAM];
 
 pub fn find_server(backend: BackendKind) -> &'static dyn member::LabServer {
-    match backend {
-        BackendKind::Etcd => &etcd::EtcdServer,
-        BackendKind::Zookeeper => &zookeeper::ZookeeperServer,
-        BackendKind::Consul => &consul::ConsulServer,
-    }
+    find_system(backend).lab()
 }
 
 #[derive(Debug, thiserror::Error)]

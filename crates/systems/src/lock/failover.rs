@@ -8,20 +8,20 @@ use tokio::sync::Notify;
 
 /// Begins with the endpoint that answered last.
 #[derive(Debug)]
-pub(super) struct Failover {
+pub(crate) struct Failover {
     count: usize,
     current: Cell<usize>,
     moved: Notify,
 }
 
 impl Failover {
-    pub(super) fn new(count: usize) -> Failover {
+    pub(crate) fn new(count: usize) -> Failover {
         Failover { count, current: Cell::new(0), moved: Notify::new() }
     }
 
     /// Ends a watch when a request has given up the current endpoint. A frozen or partitioned server keeps a watch open, and
     /// reports nothing.
-    pub(super) async fn until_moved<T>(
+    pub(crate) async fn until_moved<T>(
         &self,
         watch: impl Future<Output = Result<T, LockError>>,
     ) -> Result<T, LockError> {
@@ -33,7 +33,7 @@ impl Failover {
     }
 
     /// `attempt` receives the position of an endpoint and its share of the time. What it asks for may happen twice.
-    pub(super) async fn run<T>(
+    pub(crate) async fn run<T>(
         &self,
         deadline: Deadline,
         attempt: impl AsyncFn(usize, Deadline) -> Result<T, LockError>,

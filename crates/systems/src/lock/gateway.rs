@@ -12,14 +12,14 @@ const MAX_SHOWN_CHARS: usize = 200;
 const FROM_GATEWAY: &str = "a gateway or proxy answers";
 
 /// `system`: whose answer was expected.
-pub(super) fn describe_gateway_answer(answer: &HttpResponse, system: &str) -> Trouble {
+pub(crate) fn describe_gateway_answer(answer: &HttpResponse, system: &str) -> Trouble {
     let text = shorten(&String::from_utf8_lossy(&answer.body));
     let detail = format!("{FROM_GATEWAY} instead of {system}, with HTTP status {}{text}", answer.status);
     Trouble::new(TroubleKind::WrongService, detail)
 }
 
 /// For HTTP status 429.
-pub(super) fn describe_rate_limit(message: &str) -> Trouble {
+pub(crate) fn describe_rate_limit(message: &str) -> Trouble {
     let detail =
         format!("the server or its gateway limits requests, with HTTP status 429{}", shorten(message));
     Trouble::new(TroubleKind::ServerError, detail)
@@ -36,26 +36,26 @@ fn shorten(text: &str) -> String {
 
 /// The pause that the last answer to a request has asked for.
 #[derive(Default)]
-pub(super) struct RetryAfter(Cell<Duration>);
+pub(crate) struct RetryAfter(Cell<Duration>);
 
 impl RetryAfter {
-    pub(super) fn note(&self, answer: &HttpResponse) {
+    pub(crate) fn note(&self, answer: &HttpResponse) {
         let seconds = answer.header("retry-after").and_then(|seconds| seconds.trim().parse().ok());
         self.0.set(Duration::from_secs(seconds.unwrap_or(0)));
     }
 
     /// `None` if the trouble is in the settings or the network: its cause is reported at once.
-    pub(super) fn pause_after(&self, trouble: &Trouble) -> Option<Duration> {
+    pub(crate) fn pause_after(&self, trouble: &Trouble) -> Option<Duration> {
         let may_pass = trouble.kind == TroubleKind::ServerError || trouble.detail.starts_with(FROM_GATEWAY);
         may_pass.then(|| self.0.take().max(REPEAT_PAUSE))
     }
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    pub(in crate::lock) fn answer(status: u16, headers: &[(&'static str, &str)], body: &str) -> HttpResponse {
+    pub(crate) fn answer(status: u16, headers: &[(&'static str, &str)], body: &str) -> HttpResponse {
         let mut answer = HttpResponse { status, headers: Default::default(), body: body.into() };
         for (name, value) in headers {
             answer.headers.insert(*name, value.parse().expect("a header"));

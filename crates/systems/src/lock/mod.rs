@@ -5,25 +5,23 @@
 
 pub mod acquire;
 pub mod clock;
-mod consul;
 pub mod deadline;
-mod etcd;
-mod failover;
-mod gateway;
+pub(crate) mod failover;
+pub(crate) mod gateway;
 pub mod guard;
 pub mod held;
 pub mod kubernetes;
 mod name;
 mod renew;
-mod repeat;
+pub(crate) mod repeat;
 pub mod signals;
-mod zookeeper;
 
 pub use name::{LockName, LockNameError};
 
 use crate::backend::{LocalBoxFuture, OpenError};
 use crate::consent::Consent;
-use crate::facts::{BackendKind, Trouble, TroubleKind};
+use crate::facts::{Trouble, TroubleKind};
+use crate::system::find_system;
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -58,7 +56,7 @@ impl LockError {
     }
 
     /// Whether a client that waits can try again with the same session.
-    fn is_temporary(&self) -> bool {
+    pub(crate) fn is_temporary(&self) -> bool {
         matches!(self, LockError::Trouble(_)) && !self.is_final()
     }
 }
@@ -179,17 +177,13 @@ pub struct QueueEntry {
 
 /// Reads the TLS files of the target; does not connect.
 pub fn open_locks(target: &Target) -> Result<Box<dyn LockService>, OpenError> {
-    match target.backend {
-        BackendKind::Etcd => Ok(Box::new(etcd::EtcdLocks::open(target)?)),
-        BackendKind::Zookeeper => Ok(Box::new(zookeeper::ZookeeperLocks::open(target)?)),
-        BackendKind::Consul => Ok(Box::new(consul::ConsulLocks::open(target)?)),
-    }
+    find_system(target.backend).open_locks(target)
 }
 
 /// Keys of quorate's own, in etcd and Consul; a znode in ZooKeeper.
-const OWN_PREFIX: &str = "quorate.lock";
+pub(crate) const OWN_PREFIX: &str = "quorate.lock";
 
-fn parse_epoch(text: &[u8]) -> Result<u64, LockError> {
+pub(crate) fn parse_epoch(text: &[u8]) -> Result<u64, LockError> {
     let text = String::from_utf8_lossy(text);
     text.trim().parse().map_err(|_| {
         LockError::Refused(format!(

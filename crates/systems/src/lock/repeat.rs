@@ -6,13 +6,13 @@ use crate::facts::Trouble;
 use crate::transport::Deadline;
 use std::time::Duration;
 
-pub(super) const REPEAT_PAUSE: Duration = Duration::from_millis(250);
+pub(crate) const REPEAT_PAUSE: Duration = Duration::from_millis(250);
 
 /// A request to a frozen leader never ends, and must leave time for one to the next leader.
 pub(super) const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// `pause_after` returns `None` for a trouble that another attempt does not cure.
-pub(super) async fn repeat<T>(
+pub(crate) async fn repeat<T>(
     deadline: Deadline,
     pause_after: impl Fn(&Trouble) -> Option<Duration>,
     attempt: impl AsyncFn() -> Result<T, LockError>,
@@ -34,7 +34,7 @@ pub(super) async fn repeat<T>(
 }
 
 /// Outlasts an election: also repeats a request that found no server, or got no answer.
-pub(super) async fn repeat_until_answered<T>(
+pub(crate) async fn repeat_until_answered<T>(
     deadline: Deadline,
     attempt: impl AsyncFn(Deadline) -> Result<T, LockError>,
 ) -> Result<T, LockError> {

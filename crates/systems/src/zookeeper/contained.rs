@@ -1,8 +1,10 @@
-use super::credentials::{ServerLogin, ServerTls, choose_server_name, find_client_files};
-use super::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
+use super::client::parse::{parse_member_list, parse_settings};
+use super::discovery::{config_paths, is_server, read_properties};
 use crate::address::Address;
-use crate::backend::zookeeper::parse::{parse_member_list, parse_settings};
-use crate::discovery::zookeeper::{config_paths, is_server, read_properties};
+use crate::discovery::contained::credentials::{
+    ServerLogin, ServerTls, choose_server_name, find_client_files,
+};
+use crate::discovery::contained::{ContainedServer, ServerReader, keep_literal, listens_on_loopback};
 use crate::format::java::jaas::parse_jaas;
 use crate::format::java::properties::decode_properties;
 use crate::port_probe::certificate::parse_certificate;

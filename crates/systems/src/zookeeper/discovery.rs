@@ -1,10 +1,10 @@
 //! Settings of a ZooKeeper server, from the `zoo.cfg` that it was started with.
 
-use super::InstalledServer;
-use super::launched::LaunchedServer;
+use super::client::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
+use super::client::read_quorum_stores;
 use crate::address::Address;
-use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_member_list, parse_settings};
-use crate::backend::zookeeper::read_quorum_stores;
+use crate::discovery::InstalledServer;
+use crate::discovery::launched::LaunchedServer;
 use crate::facts::{BackendKind, StartSettings, ZookeeperConfig, ZookeeperServer, ZookeeperStartFiles};
 use crate::format::zookeeper::settings::parse_start_settings;
 use crate::host::launch::LaunchCommand;

@@ -1,10 +1,10 @@
 //! A ZooKeeper server with the timing of the sample configuration, automatic purging, the AdminServer on the member's own
 //! address only, and a member list with client ports.
 
-use super::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
-use super::servers::{ProgramForm, ServerProgram};
-use super::state::TlsPaths;
 use crate::facts::BackendKind;
+use crate::lab::member::{ClusterSetup, LabServer, MemberLocation, MemberSpec, PortRole, Readiness};
+use crate::lab::servers::{ProgramForm, ServerProgram};
+use crate::lab::state::TlsPaths;
 use crate::value::version_numbers;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -5,16 +5,16 @@ mod names;
 mod paths;
 mod search;
 
-use super::clock::boot_time;
-use super::deadline::Renewal;
-use super::repeat::repeat_until_answered;
-use super::{
-    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
-};
+use super::client::{EnsembleSession, Zookeeper};
 use crate::backend::OpenError;
-use crate::backend::zookeeper::{EnsembleSession, Zookeeper};
 use crate::consent::Consent;
 use crate::facts::{Trouble, TroubleKind};
+use crate::lock::clock::boot_time;
+use crate::lock::deadline::Renewal;
+use crate::lock::repeat::repeat_until_answered;
+use crate::lock::{
+    LockError, LockName, LockRequest, LockService, LockSession, OWN_PREFIX, QueueEntry, parse_epoch,
+};
 use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;

@@ -1,7 +1,7 @@
 //! Requests to Consul. An answer counts only in the shape that Consul gives it: a gateway can answer with any status.
 
 use super::{ConsulLocks, LockError, REQUEST_TIMEOUT, StoredKey, WATCH_TIME};
-use crate::backend::consul::{
+use crate::consul::client::{
     ServerConnection, is_consul_response, is_missing_key, parse_json, require_success,
 };
 use crate::facts::{Trouble, TroubleKind};

@@ -18,16 +18,16 @@ pub struct ServerLogin {
 
 /// Paths in the settings of a server.
 #[derive(Default)]
-pub(super) struct ServerTls {
-    pub(super) certificate: Option<String>,
+pub(crate) struct ServerTls {
+    pub(crate) certificate: Option<String>,
     /// CA of the clients' certificates, if it asks for one.
-    pub(super) client_ca: Option<String>,
-    pub(super) other_files: Vec<String>,
+    pub(crate) client_ca: Option<String>,
+    pub(crate) other_files: Vec<String>,
 }
 
 impl ServerReader<'_> {
     /// What errors and reports call a file of the container.
-    pub(super) fn name_file(&self, path: impl AsRef<Path>) -> PathBuf {
+    pub(crate) fn name_file(&self, path: impl AsRef<Path>) -> PathBuf {
         format!("{}:{}", self.spec.hostname, path.as_ref().display()).into()
     }
 }
@@ -38,7 +38,7 @@ fn parse_certificates(pem: &[u8]) -> Vec<Certificate> {
 
 /// The CA is the file with the issuer of the server's certificate. Of the certificates that the server accepts, one that is for clients
 /// only is preferred.
-pub(super) fn find_client_files(reader: &ServerReader<'_>, server: &ServerTls, endpoint: &str) -> TlsFiles {
+pub(crate) fn find_client_files(reader: &ServerReader<'_>, server: &ServerTls, endpoint: &str) -> TlsFiles {
     let mut files = TlsFiles::default();
     // Consul can have TLS on ports beside the one that is used.
     if server.certificate.is_none() && !endpoint.starts_with("https://") && !endpoint.starts_with("zk+tls://")
@@ -86,7 +86,7 @@ pub(super) fn find_client_files(reader: &ServerReader<'_>, server: &ServerTls, e
 }
 
 /// The name of a pod may be in no certificate, because clients use that of a Service. `None` if the certificate has the endpoint's.
-pub(super) fn choose_server_name(certificate: &Certificate, endpoint: &str) -> Option<String> {
+pub(crate) fn choose_server_name(certificate: &Certificate, endpoint: &str) -> Option<String> {
     let host = Address::parse(endpoint.rsplit("://").next()?, false, 1).ok()?.host;
     let wildcard = host.split_once('.').map(|(_, domain)| format!("*.{domain}"));
     if certificate.names.iter().any(|name| *name == host || Some(name) == wildcard.as_ref()) {

@@ -1,12 +1,9 @@
 //! Settings of a server in a pod or a container, from what its platform tells: its image, command, variables and files. Most images
 //! start the server through a script of their own, so its usual variables count too. Nothing is read from this machine.
 
-mod consul;
-mod credentials;
-mod etcd;
+pub(crate) mod credentials;
 #[cfg(test)]
 mod tests;
-mod zookeeper;
 
 pub use credentials::ServerLogin;
 
@@ -14,6 +11,7 @@ use super::recognise_server;
 use crate::address::Address;
 use crate::facts::BackendKind;
 use crate::host::launch::LaunchCommand;
+use crate::system::find_system;
 use crate::target::MemoryFiles;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +31,24 @@ pub struct ContainerSpec {
     pub mount_points: Vec<PathBuf>,
     /// Those that are known, by their path in the container.
     pub files: MemoryFiles,
+}
+
+impl ContainerSpec {
+    pub(crate) fn has_port(&self, wanted: u16) -> bool {
+        self.ports.iter().any(|(_, port)| *port == wanted)
+    }
+
+    pub(crate) fn has_variable(&self, names: &[&str]) -> bool {
+        names.iter().any(|name| self.command.env.contains_key(*name))
+    }
+
+    pub(crate) fn has_word(&self, words: &[&str]) -> bool {
+        self.command.argv.iter().flat_map(|text| text.split_whitespace()).any(|word| words.contains(&word))
+    }
+
+    pub(crate) fn runs_own_program(&self) -> bool {
+        self.command.argv.first().is_none_or(|word| word.starts_with('-'))
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -57,9 +73,9 @@ pub struct ContainedServer {
 /// One container, read for one system.
 pub struct ServerReader<'a> {
     backend: BackendKind,
-    spec: &'a ContainerSpec,
+    pub(crate) spec: &'a ContainerSpec,
     /// That of the server, as far as it shows.
-    command: LaunchCommand,
+    pub(crate) command: LaunchCommand,
     missed: RefCell<BTreeSet<PathBuf>>,
 }
 
@@ -87,20 +103,12 @@ impl<'a> ServerReader<'a> {
 
     /// The error says why it is no member.
     pub fn describe(&self) -> Result<ContainedServer, String> {
-        match self.backend {
-            BackendKind::Etcd => Ok(etcd::describe_server(self)),
-            BackendKind::Zookeeper => Ok(zookeeper::describe_server(self)),
-            BackendKind::Consul => consul::describe_server(self),
-        }
+        find_system(self.backend).discovery().describe_container(self)
     }
 
     /// What a client can connect with.
     pub fn find_login(&self, server: &ContainedServer) -> ServerLogin {
-        match self.backend {
-            BackendKind::Etcd => etcd::find_login(self, server),
-            BackendKind::Zookeeper => zookeeper::find_login(self, server),
-            BackendKind::Consul => consul::find_login(self, server),
-        }
+        find_system(self.backend).discovery().find_container_login(self, server)
     }
 
     /// The files and directories that were looked for, and are not among the known ones.
@@ -108,7 +116,7 @@ impl<'a> ServerReader<'a> {
         self.missed.into_inner()
     }
 
-    fn read_file(&self, path: impl AsRef<Path>) -> Option<&'a [u8]> {
+    pub(crate) fn read_file(&self, path: impl AsRef<Path>) -> Option<&'a [u8]> {
         let path = self.command.cwd.join(path);
         let content = self.spec.files.get(&path);
         if content.is_none() {
@@ -117,12 +125,12 @@ impl<'a> ServerReader<'a> {
         content
     }
 
-    fn read_text(&self, path: impl AsRef<Path>) -> Option<String> {
+    pub(crate) fn read_text(&self, path: impl AsRef<Path>) -> Option<String> {
         Some(String::from_utf8_lossy(self.read_file(path)?).into_owned())
     }
 
     /// The files directly in it, by name.
-    fn list_dir(&self, dir: impl AsRef<Path>) -> Vec<&'a Path> {
+    pub(crate) fn list_dir(&self, dir: impl AsRef<Path>) -> Vec<&'a Path> {
         let dir = self.command.cwd.join(dir);
         let paths = self.spec.files.iter().map(|(path, _)| path);
         let found: Vec<&Path> = paths.filter(|path| path.parent() == Some(&dir)).collect();
@@ -132,12 +140,12 @@ impl<'a> ServerReader<'a> {
         found
     }
 
-    fn var(&self, name: &str) -> Option<&str> {
+    pub(crate) fn var(&self, name: &str) -> Option<&str> {
         self.command.env.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }
 
     /// Images take a secret from `NAME`, or from the file in `NAME_FILE`.
-    fn find_secret(&self, name: &str) -> Option<String> {
+    pub(crate) fn find_secret(&self, name: &str) -> Option<String> {
         let in_file = || {
             Some(
                 self.read_text(self.var(&format!("{name}_FILE"))?)?.trim_end_matches(['\r', '\n']).to_owned(),
@@ -146,25 +154,25 @@ impl<'a> ServerReader<'a> {
         self.var(name).map(str::to_owned).or_else(in_file).filter(|secret| !secret.is_empty())
     }
 
-    fn find_port(&self, names: &[&str]) -> Option<u16> {
+    pub(crate) fn find_port(&self, names: &[&str]) -> Option<u16> {
         self.spec.ports.iter().find(|(name, _)| names.contains(&name.as_str())).map(|(_, port)| *port)
     }
 
-    fn is_mounted(&self, dir: &str) -> bool {
+    pub(crate) fn is_mounted(&self, dir: &str) -> bool {
         self.spec.mount_points.iter().any(|point| point == Path::new(dir))
     }
 
-    fn own_address(&self, tls: bool, port: u16) -> Address {
+    pub(crate) fn own_address(&self, tls: bool, port: u16) -> Address {
         Address { tls, host: self.spec.hosts.first().unwrap_or(&self.spec.hostname).clone(), port }
     }
 }
 
 /// A value that only a shell could complete is not known.
-fn keep_literal<T: AsRef<str>>(value: T) -> Option<T> {
+pub(crate) fn keep_literal<T: AsRef<str>>(value: T) -> Option<T> {
     (!value.as_ref().contains(['$', '`', '{'])).then_some(value)
 }
 
-fn listens_on_loopback(address: &Address) -> bool {
+pub(crate) fn listens_on_loopback(address: &Address) -> bool {
     address.is_unspecified() || address.is_loopback()
 }
 
@@ -188,32 +196,9 @@ fn list_commands(command: &LaunchCommand) -> Vec<LaunchCommand> {
 fn recognise_image(spec: &ContainerSpec) -> Option<BackendKind> {
     let image = spec.image.split('@').next().unwrap_or_default();
     let image = image.rsplit('/').next().unwrap_or_default().split(':').next().unwrap_or_default();
-    let has_port = |wanted: u16| spec.ports.iter().any(|(_, port)| *port == wanted);
-    let has_var = |names: &[&str]| names.iter().any(|name| spec.command.env.contains_key(*name));
-    let has_word = |words: &[&str]| {
-        spec.command.argv.iter().flat_map(|text| text.split_whitespace()).any(|word| words.contains(&word))
-    };
     let is_helper = ["operator", "exporter", "backup", "browser"].iter().any(|word| image.contains(word));
-    let runs_own_program = spec.command.argv.first().is_none_or(|word| word.starts_with('-'));
-    if is_helper || has_word(&["grpc-proxy", "gateway"]) {
-        None
-    } else if image.contains("etcd")
-        && (runs_own_program
-            || has_var(&["ETCD_DATA_DIR", "ETCD_LISTEN_CLIENT_URLS"])
-            || has_port(2380) && !has_word(&["etcdctl", "sleep"]))
-    {
-        Some(BackendKind::Etcd)
-    } else if image.contains("zookeeper")
-        && !has_word(&["zkCli.sh"])
-        && (runs_own_program || has_port(2181) || has_port(3888))
-        || has_port(2888) && has_port(3888)
-    {
-        Some(BackendKind::Zookeeper)
-    } else if image.contains("consul")
-        && (has_word(&["agent"]) || has_var(&["CONSUL_AGENT_MODE", "CONSUL_BOOTSTRAP_EXPECT"]))
-    {
-        Some(BackendKind::Consul)
-    } else {
-        None
+    if is_helper || spec.has_word(&["grpc-proxy", "gateway"]) {
+        return None;
     }
+    BackendKind::ALL.into_iter().find(|kind| find_system(*kind).discovery().is_server_image(image, spec))
 }

@@ -33,12 +33,12 @@ pub use connect::{await_response, is_login_expired};
 pub use errors::EtcdError;
 pub use leases::list_lock_keys;
 
-use super::commit_probe::CommitProbe;
-use super::connection::Connection;
-use super::membership::Membership;
-use super::snapshots::{Snapshots, StoreHashes};
-use super::upkeep_mark::MarkStore;
-use super::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
+use crate::backend::commit_probe::CommitProbe;
+use crate::backend::connection::Connection;
+use crate::backend::membership::Membership;
+use crate::backend::snapshots::{Snapshots, StoreHashes};
+use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
 use crate::transport::address::Address;

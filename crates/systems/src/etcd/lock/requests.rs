@@ -1,7 +1,7 @@
 //! Sends a request to a member that answers, with a login that is valid.
 
 use super::{EtcdLocks, LockError};
-use crate::backend::etcd::is_login_expired;
+use crate::etcd::client::is_login_expired;
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::repeat::{REPEAT_PAUSE, repeat};
 use crate::transport::Deadline;

@@ -35,13 +35,13 @@ pub use znodes::ZnodeClient;
 
 pub(crate) use local::read_quorum_stores;
 
-use super::commit_probe::CommitProbe;
-use super::connection::Connection;
-use super::membership::Membership;
-use super::memory::Kept;
-use super::snapshots::Snapshots;
-use super::upkeep_mark::MarkStore;
-use super::{Backend, ObserveOptions, OpenError, RunMemory};
+use crate::backend::commit_probe::CommitProbe;
+use crate::backend::connection::Connection;
+use crate::backend::membership::Membership;
+use crate::backend::memory::Kept;
+use crate::backend::snapshots::Snapshots;
+use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::target::Target;
 use crate::transport::address::Address;

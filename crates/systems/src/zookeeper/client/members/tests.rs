@@ -3,9 +3,9 @@ use super::super::outdated_list::replace_outdated_lists;
 use super::super::parse::parse_member_list;
 use super::super::wildcard_line::replace_wildcard_lines;
 use super::*;
-use crate::backend::zookeeper::response::ServingState;
 use crate::facts::EndpointOrigin::{Discovered, Given};
 use crate::target::{Target, TlsFiles};
+use crate::zookeeper::client::response::ServingState;
 
 /// `server.N` on one host, with the client ports unknown.
 const ONE_HOST: &str = "server.1=127.0.0.1:2881:3881:participant\nserver.2=127.0.0.1:2882:3882:participant\n\

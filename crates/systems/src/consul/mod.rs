@@ -1,0 +1,86 @@
+//! Consul: its client, its servers on machines and in containers, its locks and its labs.
+
+pub mod client;
+mod contained;
+pub(crate) mod discovery;
+pub mod lab;
+mod lock;
+
+use crate::backend::{Backend, OpenError};
+use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
+use crate::discovery::launched::LaunchedServer;
+use crate::discovery::{Discovery, InstalledServer};
+use crate::facts::StartSettings;
+use crate::host::Host;
+use crate::host::launch::LaunchCommand;
+use crate::lab::member::LabServer;
+use crate::lock::LockService;
+use crate::system::System;
+use crate::target::Target;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use std::path::{Path, PathBuf};
+
+pub(crate) struct ConsulSystem;
+
+impl System for ConsulSystem {
+    fn open(&self, target: &Target) -> Result<Box<dyn Backend>, OpenError> {
+        Ok(Box::new(client::Consul::open(target.clone())?))
+    }
+
+    fn open_locks(&self, target: &Target) -> Result<Box<dyn LockService>, OpenError> {
+        Ok(Box::new(lock::ConsulLocks::open(target)?))
+    }
+
+    fn discovery(&self) -> &dyn Discovery {
+        self
+    }
+
+    fn lab(&self) -> &dyn LabServer {
+        &lab::ConsulServer
+    }
+}
+
+#[async_trait(?Send)]
+impl Discovery for ConsulSystem {
+    fn is_server(&self, command: &LaunchCommand) -> bool {
+        discovery::is_server(command)
+    }
+
+    async fn describe_server(
+        &self,
+        server: &LaunchedServer,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<InstalledServer, String> {
+        discovery::describe_server(server, host, deadline).await
+    }
+
+    async fn read_start_settings(
+        &self,
+        server: &LaunchedServer,
+        _: &Path,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<(StartSettings, Option<PathBuf>), String> {
+        Ok((discovery::read_start_settings(server, host, deadline).await?, None))
+    }
+
+    fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]> {
+        Some(if is_file { &["consul", "agent", "-config-file"] } else { &["consul", "agent", "-config-dir"] })
+    }
+
+    fn is_server_image(&self, image: &str, spec: &ContainerSpec) -> bool {
+        image.contains("consul")
+            && (spec.has_word(&["agent"])
+                || spec.has_variable(&["CONSUL_AGENT_MODE", "CONSUL_BOOTSTRAP_EXPECT"]))
+    }
+
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+        contained::describe_server(reader)
+    }
+
+    fn find_container_login(&self, reader: &ServerReader<'_>, server: &ContainedServer) -> ServerLogin {
+        contained::find_login(reader, server)
+    }
+}

@@ -1,0 +1,87 @@
+//! etcd: its client, its servers on machines and in containers, its locks and its labs.
+
+pub mod client;
+mod contained;
+mod discovery;
+pub mod lab;
+mod lock;
+
+use crate::backend::{Backend, OpenError};
+use crate::discovery::contained::{ContainedServer, ContainerSpec, ServerLogin, ServerReader};
+use crate::discovery::launched::LaunchedServer;
+use crate::discovery::{Discovery, InstalledServer};
+use crate::facts::StartSettings;
+use crate::host::Host;
+use crate::host::launch::LaunchCommand;
+use crate::lab::member::LabServer;
+use crate::lock::LockService;
+use crate::system::System;
+use crate::target::Target;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use std::path::{Path, PathBuf};
+
+pub(crate) struct EtcdSystem;
+
+impl System for EtcdSystem {
+    fn open(&self, target: &Target) -> Result<Box<dyn Backend>, OpenError> {
+        Ok(Box::new(client::Etcd::open(target.clone())?))
+    }
+
+    fn open_locks(&self, target: &Target) -> Result<Box<dyn LockService>, OpenError> {
+        Ok(Box::new(lock::EtcdLocks::open(target)?))
+    }
+
+    fn discovery(&self) -> &dyn Discovery {
+        self
+    }
+
+    fn lab(&self) -> &dyn LabServer {
+        &lab::EtcdServer
+    }
+}
+
+#[async_trait(?Send)]
+impl Discovery for EtcdSystem {
+    fn is_server(&self, command: &LaunchCommand) -> bool {
+        discovery::is_server(command)
+    }
+
+    async fn describe_server(
+        &self,
+        server: &LaunchedServer,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<InstalledServer, String> {
+        discovery::describe_server(server, host, deadline).await
+    }
+
+    async fn read_start_settings(
+        &self,
+        server: &LaunchedServer,
+        data_dir: &Path,
+        host: &dyn Host,
+        deadline: Deadline,
+    ) -> Result<(StartSettings, Option<PathBuf>), String> {
+        discovery::read_start_settings(server, data_dir, host, deadline).await
+    }
+
+    fn guess_command(&self, is_file: bool) -> Option<&'static [&'static str]> {
+        is_file.then_some(&["etcd", "--config-file"])
+    }
+
+    fn is_server_image(&self, image: &str, spec: &ContainerSpec) -> bool {
+        image.contains("etcd")
+            && (spec.runs_own_program()
+                || spec.has_variable(&["ETCD_DATA_DIR", "ETCD_LISTEN_CLIENT_URLS"])
+                || spec.has_port(2380) && !spec.has_word(&["etcdctl", "sleep"]))
+    }
+
+    fn describe_container(&self, reader: &ServerReader<'_>) -> Result<ContainedServer, String> {
+        Ok(contained::describe_server(reader))
+    }
+
+    fn find_container_login(&self, reader: &ServerReader<'_>, server: &ContainedServer) -> ServerLogin {
+        contained::find_login(reader, server)
+    }
+}
