@@ -1,14 +1,12 @@
 //! No lost server has a place: the survivor goes on as the only voter.
 
 use super::steps::ReseedSteps;
-use super::{NewData, ReseedChoice};
+use super::{Reseed, ReseedChoice};
 use crate::facts::Member;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::run_files::run_path;
-use crate::plan::{
-    AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed, StartAlone,
-};
-use crate::profile::Joining;
+use crate::plan::{AnyCondition, AnyOperation, CopyRaftDir, CopyTree, LogReplayable, Phase, PortsClosed};
+use crate::profile::JoinMethod;
 use crate::recover::lost_members::format_assume_dead;
 use crate::site::Site;
 use crate::site::steps::{free_space, path_absent, path_exists};
@@ -103,7 +101,7 @@ pub(super) fn choose_survivor<'a>(
         ));
     }
     site.check_identity(member)?;
-    if site.backend.profile().members.joining == Joining::ByNumber {
+    if site.backend.profile().members.joining == JoinMethod::ByNumber {
         chosen.retired.iter().try_for_each(|(lost, site)| site.check_identity(lost))?;
     }
     Ok(StoppedSurvivor { member, site })
@@ -114,7 +112,7 @@ impl ReseedSteps<'_> {
     /// would elect each other, but do not start without `myid`.
     pub(super) fn retire_lost_servers(&mut self) {
         for (member, site) in &self.chosen.retired {
-            if site.backend.profile().members.joining == Joining::ByNumber
+            if site.backend.profile().members.joining == JoinMethod::ByNumber
                 && matches!(site.identity.known(), Some(Some(_)))
             {
                 let path = site.data_dir.join("myid");
@@ -138,49 +136,23 @@ impl ReseedSteps<'_> {
     }
 
     /// The next step waits for the election.
-    pub(super) fn start_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+    pub(super) fn start_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &dyn Reseed<'_>) {
         let StoppedSurvivor { member, site } = survivor;
         let name = member.label();
         let host = site.host.as_str();
-        let raft = site.data_part();
-        let start: AnyOperation = match data {
-            NewData::Zookeeper(_) => site.start_service().into(),
-            NewData::Consul(_) => StartAlone {
-                host: host.into(),
-                service: site.service.clone(),
-                raft_dir: raft.clone(),
-                node_id: member.id.clone(),
-                address: member.peer_urls.concat(),
-                owner: self.chosen.owner_at(site),
-            }
-            .into(),
-        };
+        let start = data.start_alone(self.chosen, survivor);
         let can_roll_back = self.rollback_condition(data);
         self.steps.add(&format!("start-{name}"), Phase::Start, host, start, |step| {
             step.what = format!("Start {name} as the only voter");
             step.why = "A cluster with one voter has a quorum.".into();
             step.effect = vec![site.running_condition()];
-            if matches!(data, NewData::Consul(_)) {
-                step.what += &format!(", with {}", raft.join("peers.json").display());
-                step.why += " The server deletes the file when it has read it.";
-                step.pre = vec![path_exists(host, &raft.join("peers.info")), site.stopped_condition()];
-                step.effect.push(path_absent(host, &raft.join("peers.json")));
-            }
+            data.complete_start_alone(step, site);
             step.settle_s = site.start_limit(super::steps::SERVE_TIMEOUT_S);
             step.undo = site.undo_start(Vec::new());
             step.undo_pre = vec![can_roll_back];
             step.danger = Some("Once a client has written to it, this cannot be rolled back.".into());
         });
         self.require(self.chosen.lost_ports_closed());
-    }
-
-    pub(super) fn start_empty_server(&mut self, member: &Member, site: &Site, data: &NewData<'_>) {
-        let NewData::Consul(sent) = data else { return };
-        self.make_consul_dir(member, site, sent);
-        self.start_member(member, site, data, None);
-        if let Some(step) = self.steps.0.last_mut() {
-            step.why = "It joins by its `retry_join`, and the leader sends it all data.".into();
-        }
     }
 
     fn copy_back(&mut self, name: &str, site: &Site, kept: &std::path::Path, term: u64) {

@@ -1,7 +1,7 @@
 //! All data is lost, or older, or to be replaced: every server starts with that of a backup.
 
+use super::ReseedChoice;
 use super::steps::ReseedSteps;
-use super::{NewData, ReseedChoice};
 use crate::facts::{BackendKind, ConsulSnapshot, FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{AnyOperation, CopyTree, LOCAL_HOST, MemberDirs, Phase, SaveBackup};
@@ -183,23 +183,6 @@ impl ReseedSteps<'_> {
             step.why = "The backup itself is only read.".into();
             step.effect = vec![path_exists(LOCAL_HOST, &to)];
         });
-    }
-}
-
-impl NewData<'_> {
-    /// The index after which a restored Consul cluster continues.
-    pub(super) fn restored_index(&self) -> Option<u64> {
-        match self {
-            NewData::Zookeeper(_) => None,
-            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.index),
-        }
-    }
-
-    pub(super) fn backup(&self) -> Option<&GivenBackup> {
-        match self {
-            NewData::Zookeeper(data) => data.backup,
-            NewData::Consul(data) => data.restored.as_ref().map(|restored| restored.backup),
-        }
     }
 }
 

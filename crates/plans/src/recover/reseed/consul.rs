@@ -3,12 +3,16 @@
 
 use super::consul_backup::{RestoredData, choose_restored_data};
 use super::steps::{ReseedSteps, quorum_serves};
-use super::{NewData, ReseedChoice};
+use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulFacts, Member};
 use crate::format::consul::{LAST_SEEN_FILE, format_last_seen};
 use crate::plan::refusal::{Refusal, RefusalRule};
-use crate::plan::{InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, Phase, Position, SaveBackup, WriteFile};
+use crate::plan::{
+    AnyCondition, AnyOperation, InGossip, JoinGossip, LOCAL_HOST, MakeServerDir, MemberDirs, Phase, Position,
+    SaveBackup, StartAlone, Step, WriteFile,
+};
 use crate::recover::lost_members::refuse_undecided;
+use crate::recover::situation::GivenBackup;
 use crate::site::Site;
 use crate::site::joining::is_node_id;
 use crate::site::steps::{free_space, path_absent, path_exists};
@@ -32,7 +36,7 @@ pub(super) struct SentData<'a> {
     pub(super) restored: Option<RestoredData<'a>>,
 }
 
-pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, Refusal> {
+pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<SentData<'a>, Refusal> {
     let facts = chosen.situation.facts.native.consul();
     let facts = facts.ok_or_else(|| refuse_undecided("these facts are not from Consul"))?;
     super::consul_guards::check_servers(chosen, facts)?;
@@ -40,7 +44,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
         let source = chosen.joiners[0].0;
         let position = backup.position();
         let restored = choose_restored_data(chosen, backup)?;
-        return Ok(NewData::Consul(SentData {
+        return Ok(SentData {
             source,
             position,
             end: Some(Position { term: restored.term, index: restored.index }),
@@ -48,7 +52,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
             facts,
             sends_snapshot: false,
             restored: Some(restored),
-        }));
+        });
     }
     let log_end = |member: &Member| {
         let native = facts.members.iter().find(|native| native.id == member.id)?;
@@ -78,7 +82,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
     let terms = facts.members.iter().filter_map(|native| Some(native.raft.known()?.term));
     let seen = terms.chain(copies.values().filter_map(|copy| Some(copy.position?.term))).max();
     let term = chosen.situation.plan_term(seen.unwrap_or_default());
-    Ok(NewData::Consul(SentData { source, position, end, term, facts, sends_snapshot, restored: None }))
+    Ok(SentData { source, position, end, term, facts, sends_snapshot, restored: None })
 }
 
 impl SentData<'_> {
@@ -148,6 +152,150 @@ impl SentData<'_> {
         let lists = self.facts.members.iter().filter_map(|native| native.gossip.known());
         let server = lists.flatten().find(|server| server.id == member.id || server.name == member.name)?;
         Some(server.gossip_address.clone()).filter(|address| address.contains(':'))
+    }
+}
+
+impl<'a> Reseed<'a> for SentData<'a> {
+    fn source(&self) -> &'a Member {
+        self.source
+    }
+
+    fn backup(&self) -> Option<&GivenBackup> {
+        self.restored.as_ref().map(|restored| restored.backup)
+    }
+
+    fn position(&self) -> &str {
+        &self.position
+    }
+
+    fn end(&self) -> Option<Position> {
+        self.end
+    }
+
+    fn find_original_end(&self) -> Option<Position> {
+        let Some(restored) = &self.restored else { return self.end };
+        Some(Position { term: restored.snapshot.term?, index: restored.snapshot.index? })
+    }
+
+    fn first_term(&self) -> u64 {
+        self.term
+    }
+
+    fn restored_index(&self) -> Option<u64> {
+        self.restored.as_ref().map(|restored| restored.index)
+    }
+
+    fn find_write_floor(&self) -> u64 {
+        self.restored_index().unwrap_or_default()
+    }
+
+    fn copied_files(&self) -> Option<MemberDirs> {
+        None
+    }
+
+    fn list_kept_entries(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn is_clock_behind(&self) -> bool {
+        self.restored.as_ref().is_some_and(|restored| restored.is_clock_behind)
+    }
+
+    fn list_notes(&self, chosen: &ReseedChoice<'_>) -> Vec<String> {
+        self.notes(chosen.alone.is_some(), chosen.list_returning().count() < chosen.left_out.len())
+    }
+
+    fn check_alone(&self, _: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> Result<(), Refusal> {
+        super::consul_guards::check_peers_info(&survivor)
+    }
+
+    fn needs_log_replay(&self) -> bool {
+        !self.sends_snapshot
+    }
+
+    fn keep_data(&self, list: &mut ReseedSteps<'_>) {
+        match &self.restored {
+            Some(restored) => list.unpack_backup(restored),
+            None => list.save_stale_snapshot(self),
+        }
+    }
+
+    fn prepare_server(&self, list: &mut ReseedSteps<'_>, member: &Member, site: &Site) {
+        list.prepare_consul_server(member, site, self);
+    }
+
+    fn prepare_alone(&self, list: &mut ReseedSteps<'_>, survivor: StoppedSurvivor<'_>) {
+        list.prepare_consul_survivor(survivor, self.term);
+    }
+
+    fn start_alone(&self, chosen: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> AnyOperation {
+        let StoppedSurvivor { member, site } = survivor;
+        StartAlone {
+            host: site.host.clone(),
+            service: site.service.clone(),
+            raft_dir: site.data_part(),
+            node_id: member.id.clone(),
+            address: member.peer_urls.concat(),
+            owner: chosen.owner_at(site),
+        }
+        .into()
+    }
+
+    fn complete_start_alone(&self, step: &mut Step, site: &Site) {
+        let raft = site.data_part();
+        step.what += &format!(", with {}", raft.join("peers.json").display());
+        step.why += " The server deletes the file when it has read it.";
+        step.pre = vec![path_exists(&site.host, &raft.join("peers.info")), site.stopped_condition()];
+        step.effect.push(path_absent(&site.host, &raft.join("peers.json")));
+    }
+
+    fn start_empty_server(&self, list: &mut ReseedSteps<'_>, member: &Member, site: &Site) {
+        list.make_consul_dir(member, site, self);
+        list.start_member(member, site, self, None);
+        if let Some(step) = list.steps.0.last_mut() {
+            step.why = "It joins by its `retry_join`, and the leader sends it all data.".into();
+        }
+    }
+
+    fn count_first_joiners(&self, chosen: &ReseedChoice<'_>) -> usize {
+        // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
+        if self.restored.is_none() { chosen.first_joiners() } else { chosen.joiners.len() }
+    }
+
+    fn joins_in_own_step(&self, member: &Member) -> bool {
+        self.gossip_address(member).is_some()
+    }
+
+    fn join(&self, list: &mut ReseedSteps<'_>, member: &Member, voters: Option<usize>) {
+        if list.chosen.alone.is_some() {
+            return;
+        }
+        if voters.is_none() && self.restored.is_none() {
+            list.require(list.chosen.only_survivors_can_lead());
+        }
+        list.join_server(member, self, voters);
+    }
+
+    fn prove_same_data(&self, _: usize) -> Option<AnyCondition> {
+        None
+    }
+
+    fn describe_lock_step(&self, chosen: &ReseedChoice<'_>) -> Option<(&'static str, &'static str)> {
+        match self.restored {
+            None if chosen.appends_lock_epoch() => Some((
+                "Wait for a leader, and end the locks of quorate",
+                "Their holders have the old epoch of fencing tokens.",
+            )),
+            None if !chosen.is_lossless() => Some((
+                "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
+                "The lost servers may have given higher indexes as tokens than the survivor has.",
+            )),
+            None => None,
+            Some(_) => Some((
+                "Wait for a leader, and end the sessions and locks that the backup contains",
+                "Locks in the snapshot are stale.",
+            )),
+        }
     }
 }
 

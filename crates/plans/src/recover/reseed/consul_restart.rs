@@ -4,7 +4,7 @@
 
 use super::alone::StoppedSurvivor;
 use super::steps::{ReseedSteps, SERVE_TIMEOUT_S};
-use super::{NewData, ReseedChoice};
+use super::{Reseed, ReseedChoice};
 use crate::facts::Member;
 use crate::plan::Phase;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -12,7 +12,10 @@ use crate::recover::token_risk::TokenRisk;
 
 impl<'a> ReseedChoice<'a> {
     /// The survivor to restart. One that cannot restart is left to [`Self::find_survivor_risk`], unless the operator asked for it.
-    pub(super) fn choose_restart(&self, data: &NewData<'a>) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
+    pub(super) fn choose_restart(
+        &self,
+        data: &dyn Reseed<'a>,
+    ) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
         let asked = self.situation.restart_survivor;
         let is_wanted = asked.unwrap_or(self.situation.can_repeat_tokens != Some(false));
         if !is_wanted || !self.sets_tokens_back(data) || self.alone.is_some() {
@@ -28,7 +31,7 @@ impl<'a> ReseedChoice<'a> {
         }
     }
 
-    pub(super) fn find_survivor_risk(&self, data: &NewData<'a>) -> Option<TokenRisk> {
+    pub(super) fn find_survivor_risk(&self, data: &dyn Reseed<'_>) -> Option<TokenRisk> {
         let is_safe = self.situation.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
         if is_safe || !self.sets_tokens_back(data) {
             return None;
@@ -43,8 +46,10 @@ impl<'a> ReseedChoice<'a> {
         Some(TokenRisk { why, remedy: None })
     }
 
-    fn sets_tokens_back(&self, data: &NewData<'_>) -> bool {
-        matches!(data, NewData::Consul(_)) && data.backup().is_none() && !self.is_lossless()
+    fn sets_tokens_back(&self, data: &dyn Reseed<'_>) -> bool {
+        self.common.backend.profile().recovery.can_repeat_tokens
+            && data.backup().is_none()
+            && !self.is_lossless()
     }
 
     fn find_restartable(&self, member: &'a Member) -> Result<StoppedSurvivor<'a>, &'static str> {
@@ -82,7 +87,7 @@ fn describe_no_restart(member: &Member, why: &str) -> String {
 }
 
 impl ReseedSteps<'_> {
-    pub(super) fn start_survivor(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+    pub(super) fn start_survivor(&mut self, survivor: StoppedSurvivor<'_>, data: &dyn Reseed<'_>) {
         let StoppedSurvivor { member, site } = survivor;
         let name = member.label();
         let can_roll_back = self.rollback_condition(data);

@@ -14,6 +14,7 @@ mod listed_ids;
 mod liveness;
 mod rollback;
 mod steps;
+mod system;
 #[cfg(test)]
 mod tests;
 mod zookeeper;
@@ -26,14 +27,15 @@ pub(super) use rollback::ROLLBACK_NOTES;
 use super::lost_members::{describe_assumed_dead, describe_unusable_hosts};
 use super::situation::Situation;
 use super::token_risk::TokenRisk;
-use crate::facts::{BackendKind, CommonFacts, Member};
+use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::Refusal;
-use crate::plan::{DataLoss, MemberDirs, MemberOutcome, MemberPlan, Plan, Position, RecoveryStart};
+use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
 use crate::profile::Consensus;
 use crate::site::Site;
 use alone::StoppedSurvivor;
 use choose::choose_members;
 pub use listed_ids::adopt_listed_ids;
+use system::Reseed;
 
 /// Plans the recovery of a cluster that lost its quorum, or says why there is none to be made.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
@@ -46,40 +48,32 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
         chosen.retired = std::mem::take(&mut chosen.joiners);
         chosen.left_out.extend(chosen.retired.iter().map(|(member, _)| *member));
     }
-    let data = match chosen.common.backend {
-        BackendKind::Consul => consul::choose_data(&chosen)?,
-        BackendKind::Zookeeper | BackendKind::Etcd => zookeeper::choose_data(&chosen)?,
-    };
+    let data = system::choose_data(&chosen)?;
+    let data = data.as_ref();
     if goes_alone {
         let survivor = alone::choose_survivor(&chosen, data.source())?;
-        match &data {
-            NewData::Zookeeper(_) => zookeeper_alone::check_config(&chosen, &survivor)?,
-            NewData::Consul(_) => consul_guards::check_peers_info(&survivor)?,
-        }
+        data.check_alone(&chosen, survivor)?;
         chosen.alone = Some(survivor);
     }
     crate::site::startable::check_startable(chosen.joiners.iter().copied(), chosen.common)?;
     zookeeper_login::check_login(situation)?;
-    chosen.restarted = chosen.choose_restart(&data)?;
+    chosen.restarted = chosen.choose_restart(data)?;
     let id = &chosen.cluster_id;
-    let steps = steps::build_steps(&chosen, &data);
-    let loss = situation.name_newer_copies(chosen.expected_loss(&data), data.find_original_end());
+    let steps = steps::build_steps(&chosen, data);
+    let loss = situation.name_newer_copies(chosen.expected_loss(data), data.find_original_end());
     let mut plan = situation.new_plan(id, id, loss, steps);
     plan.source = Some(data.describe_source());
-    plan.rollback_limit = Some(chosen.describe_rollback(&data).into());
+    plan.rollback_limit = Some(chosen.describe_rollback(data).into());
     let members = chosen.common.members.iter().map(|member| chosen.member_plan(member)).collect();
     let statements = describe_assumed_dead(&chosen.assumed);
-    let kept = match &data {
-        NewData::Zookeeper(data) => data.last_transactions.clone(),
-        NewData::Consul(_) => Vec::new(),
-    };
-    let mut plan = Plan { kept, statements, members, notes: chosen.notes(&data), ..plan };
+    let kept = data.list_kept_entries();
+    let mut plan = Plan { kept, statements, members, notes: chosen.notes(data), ..plan };
     if chosen.involves_wal() {
         plan.schema = crate::plan::PACKED_SCHEMA.to_owned();
     }
     situation.describe_replacement(&mut plan, chosen.common, data.position());
     situation.confirm_backup_origin(&mut plan)?;
-    situation.confirm_token_risk(&mut plan, chosen.find_token_risk(&data))?;
+    situation.confirm_token_risk(&mut plan, chosen.find_token_risk(data))?;
     Ok(plan.with_hash())
 }
 
@@ -109,81 +103,6 @@ struct ReseedChoice<'a> {
     restarted: Option<StoppedSurvivor<'a>>,
 }
 
-/// The data that the lost members get.
-enum NewData<'a> {
-    Zookeeper(zookeeper::CopiedData<'a>),
-    Consul(consul::SentData<'a>),
-}
-
-impl<'a> NewData<'a> {
-    fn source(&self) -> &'a Member {
-        match self {
-            NewData::Zookeeper(data) => data.source,
-            NewData::Consul(data) => data.source,
-        }
-    }
-
-    /// The recovered cluster has this term or epoch, or a higher one.
-    fn first_term(&self) -> u64 {
-        match self {
-            NewData::Zookeeper(data) => data.accepted_epoch + 1,
-            NewData::Consul(data) => data.term,
-        }
-    }
-
-    /// `None` if it is not known where the data ends.
-    fn find_start(&self) -> Option<RecoveryStart> {
-        let source = match self {
-            NewData::Zookeeper(data) => data.end,
-            NewData::Consul(data) => data.end?,
-        };
-        Some(RecoveryStart { source, term: self.first_term() })
-    }
-
-    /// Where the data ends in the numbers of the old cluster: a restore of Consul raises them.
-    fn find_original_end(&self) -> Option<Position> {
-        match self {
-            NewData::Consul(consul::SentData { restored: Some(restored), .. }) => {
-                Some(Position { term: restored.snapshot.term?, index: restored.snapshot.index? })
-            }
-            NewData::Consul(_) | NewData::Zookeeper(_) => self.find_start().map(|start| start.source),
-        }
-    }
-
-    fn describe_source(&self) -> String {
-        match self.backup() {
-            Some(backup) => {
-                format!("The data is the backup {}, up to {}.", backup.path.display(), self.position())
-            }
-            None => format!("The data is that of {}, up to {}.", self.source().label(), self.position()),
-        }
-    }
-
-    /// Where its files are, if they are copied.
-    fn files(&self) -> Option<MemberDirs> {
-        match self {
-            NewData::Zookeeper(data) => Some(data.files()),
-            NewData::Consul(_) => None,
-        }
-    }
-
-    /// Where a Consul server can be told to look for this member.
-    fn gossip_address(&self, member: &Member) -> Option<String> {
-        match self {
-            NewData::Zookeeper(_) => None,
-            NewData::Consul(data) => data.gossip_address(member),
-        }
-    }
-
-    /// How far the data of the source goes, as a phrase.
-    fn position(&self) -> &str {
-        match self {
-            NewData::Zookeeper(data) => &data.position,
-            NewData::Consul(data) => &data.position,
-        }
-    }
-}
-
 impl ReseedChoice<'_> {
     /// How many joiners are needed before there is a quorum.
     fn first_joiners(&self) -> usize {
@@ -208,19 +127,15 @@ impl ReseedChoice<'_> {
         self.survivors.iter().filter(has_data).count()
     }
 
-    fn find_token_risk(&self, data: &NewData<'_>) -> Option<TokenRisk> {
-        let is_clock_behind = match data {
-            NewData::Zookeeper(data) => data.needs_lock_epoch,
-            NewData::Consul(data) => data.restored.as_ref().is_some_and(|restored| restored.is_clock_behind),
-        };
-        if is_clock_behind {
+    fn find_token_risk(&self, data: &dyn Reseed<'_>) -> Option<TokenRisk> {
+        if data.is_clock_behind() {
             Some(self.situation.describe_clock_risk())
         } else {
             self.find_survivor_risk(data)
         }
     }
 
-    fn expected_loss(&self, data: &NewData<'_>) -> DataLoss {
+    fn expected_loss(&self, data: &dyn Reseed<'_>) -> DataLoss {
         let left = self.count_survivors_with_data();
         let voters = self.voters;
         let source = data.source().label();
@@ -272,13 +187,8 @@ impl ReseedChoice<'_> {
         }
     }
 
-    fn notes(&self, data: &NewData<'_>) -> Vec<String> {
-        let mut notes = match data {
-            NewData::Zookeeper(data) => data.notes(self.alone.is_some()),
-            NewData::Consul(data) => {
-                data.notes(self.alone.is_some(), self.list_returning().count() < self.left_out.len())
-            }
-        };
+    fn notes(&self, data: &dyn Reseed<'_>) -> Vec<String> {
+        let mut notes = data.list_notes(self);
         notes.extend(match self.alone {
             None if self.survivors.is_empty() || self.restarted.is_some() => None,
             None => Some(SURVIVORS_RUN.into()),

@@ -1,7 +1,7 @@
 //! What lets a recovery be rolled back after the cluster has a quorum again, until a client writes.
 
 use super::steps::ReseedSteps;
-use super::{NewData, ReseedChoice};
+use super::{Reseed, ReseedChoice};
 use crate::facts::Member;
 use crate::plan::run_files::run_path;
 use crate::plan::{
@@ -18,7 +18,7 @@ pub(in crate::recover) const ROLLBACK_NOTES: [&str; 2] = [UNTIL_QUORUM, UNTIL_WR
 
 impl ReseedChoice<'_> {
     /// The servers that are left, the source first. `None` if quorate cannot give one of them its old files back.
-    pub(super) fn list_restorable_servers(&self, data: &NewData<'_>) -> Option<Vec<(&Member, &Site)>> {
+    pub(super) fn list_restorable_servers(&self, data: &dyn Reseed<'_>) -> Option<Vec<(&Member, &Site)>> {
         let keeps_data =
             |member: &&Member| member.reachable && self.joiners.iter().all(|(joiner, _)| joiner != member);
         let mut left: Vec<&Member> = self.common.members.iter().filter(keeps_data).collect();
@@ -39,7 +39,7 @@ impl ReseedChoice<'_> {
             .collect()
     }
 
-    pub(super) fn describe_rollback(&self, data: &NewData<'_>) -> &'static str {
+    pub(super) fn describe_rollback(&self, data: &dyn Reseed<'_>) -> &'static str {
         match self.list_restorable_servers(data) {
             None => UNTIL_QUORUM,
             Some(_) => UNTIL_WRITE,
@@ -49,7 +49,7 @@ impl ReseedChoice<'_> {
 
 impl ReseedSteps<'_> {
     /// What must be so before a server that the recovery has started is stopped again.
-    pub(super) fn rollback_condition(&self, data: &NewData<'_>) -> AnyCondition {
+    pub(super) fn rollback_condition(&self, data: &dyn Reseed<'_>) -> AnyCondition {
         let c = self.chosen;
         let Some(left) = c.list_restorable_servers(data) else {
             return match c.alone {
@@ -61,7 +61,7 @@ impl ReseedSteps<'_> {
     }
 
     /// `left`: the survivors that can get their old files back.
-    fn no_client_write(&self, data: &NewData<'_>, left: &[(&Member, &Site)]) -> AnyCondition {
+    fn no_client_write(&self, data: &dyn Reseed<'_>, left: &[(&Member, &Site)]) -> AnyCondition {
         let c = self.chosen;
         let stopped = c.stopped_survivor().map(|survivor| survivor.site);
         let seeded = c.joiners.iter().map(|(_, site)| *site).chain(stopped);
@@ -69,10 +69,7 @@ impl ReseedSteps<'_> {
             servers: left.iter().chain(&c.joiners).map(|(_, site)| site.copy_dirs()).collect(),
             members: self.list_member_names(),
             kept: left.iter().flat_map(|(member, site)| self.list_kept_dirs(member, site)).collect(),
-            after: match data {
-                NewData::Zookeeper(_) => data.first_term() << 32,
-                NewData::Consul(_) => data.restored_index().unwrap_or_default(),
-            },
+            after: data.find_write_floor(),
             own_entries: u64::from(c.appends_lock_epoch()),
             served: self.record_path("serving"),
             start: data.find_start(),
@@ -82,7 +79,7 @@ impl ReseedSteps<'_> {
     }
 
     /// For the last step, which has given a server new data: an operator can start it before the run does.
-    pub(super) fn protect_new_data(&mut self, data: &NewData<'_>) {
+    pub(super) fn protect_new_data(&mut self, data: &dyn Reseed<'_>) {
         if data.find_start().is_none() {
             return;
         }
@@ -116,7 +113,7 @@ impl ReseedSteps<'_> {
 
     /// The last steps before a server starts. A rollback comes to them when those servers are stopped again, and checks once more:
     /// a client may have written until then.
-    pub(super) fn prepare_rollback(&mut self, data: &NewData<'_>) {
+    pub(super) fn prepare_rollback(&mut self, data: &dyn Reseed<'_>) {
         let Some(left) = self.chosen.list_restorable_servers(data) else { return };
         for (member, site) in left {
             if !self.chosen.is_stopped(member) {
@@ -126,7 +123,7 @@ impl ReseedSteps<'_> {
         self.require_for_undo(self.rollback_condition(data));
     }
 
-    fn keep_files(&mut self, member: &Member, site: &Site, data: &NewData<'_>) {
+    fn keep_files(&mut self, member: &Member, site: &Site, data: &dyn Reseed<'_>) {
         let name = member.label();
         let dirs = self.list_kept_dirs(member, site);
         let [kept, restored] = ["kept", "put-back"].map(|what| self.record_path(&format!("{what}-{name}")));

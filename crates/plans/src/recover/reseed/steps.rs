@@ -1,12 +1,11 @@
 //! The steps, in order. Each names what must be so before it, and an effect that stays so to the end of the plan.
 
-use super::consul::SentData;
-use super::{NewData, ReseedChoice, StoppedSurvivor};
+use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{ConsulLogStore, Member};
 use crate::plan::run_files::{FINISHED, GIVEN_UP, REJOINED, run_path};
 use crate::plan::{
     AnyCondition, LOCAL_HOST, MembersAnswer, Ownership, Phase, QuorumLost, QuorumServes, RaiseLockEpoch,
-    SameNodeCount, SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
+    SaveBackup, Step, StepList, Undo, VerifyQuorum, WalOpened,
 };
 use crate::recover::earlier_runs::{StartMarker, no_other_run_condition};
 use crate::recover::marks::{EndMarker, add_begun_mark, add_over_mark};
@@ -18,21 +17,19 @@ use std::path::{Path, PathBuf};
 /// Seconds that a server may take until it serves: it fetches everything first.
 pub(super) const SERVE_TIMEOUT_S: u32 = 300;
 
-pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &NewData<'_>) -> Vec<Step> {
+pub(super) fn build_steps(chosen: &ReseedChoice<'_>, data: &dyn Reseed<'_>) -> Vec<Step> {
     let mut list = ReseedSteps { chosen, steps: StepList::default() };
     list.steps.keep_evidence(&list.evidence_dir(), "copies and records", chosen.still_as_planned());
-    if let (Some(survivor), NewData::Consul(SentData { sends_snapshot: false, .. })) = (chosen.alone, data) {
+    if let Some(survivor) = chosen.alone
+        && data.needs_log_replay()
+    {
         list.require(survivor.log_replayable());
     }
     if chosen.stopped_survivor().is_some() {
         list.require(chosen.lost_ports_closed());
     }
     list.mark_begun();
-    match data {
-        NewData::Zookeeper(data) => list.copy_server_files(data),
-        NewData::Consul(SentData { restored: Some(restored), .. }) => list.unpack_backup(restored),
-        NewData::Consul(data) => list.save_stale_snapshot(data),
-    }
+    data.keep_data(&mut list);
     match chosen.alone {
         Some(survivor) => list.recover_alone(survivor, data),
         None => {
@@ -74,7 +71,7 @@ impl ReseedChoice<'_> {
     }
 
     /// An empty Consul server votes for any log, also for the older one of a lost server that has come back.
-    fn only_survivors_can_lead(&self) -> Vec<AnyCondition> {
+    pub(super) fn only_survivors_can_lead(&self) -> Vec<AnyCondition> {
         if self.left_out.is_empty() {
             return Vec::new();
         }
@@ -102,21 +99,18 @@ impl ReseedChoice<'_> {
 }
 
 impl ReseedSteps<'_> {
-    fn recover_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &NewData<'_>) {
+    fn recover_alone(&mut self, survivor: StoppedSurvivor<'_>, data: &dyn Reseed<'_>) {
         self.retire_lost_servers();
-        match data {
-            NewData::Zookeeper(data) => self.prepare_lone_zookeeper(survivor, data),
-            NewData::Consul(data) => self.prepare_consul_survivor(survivor, data.term),
-        }
+        data.prepare_alone(self, survivor);
         self.prepare_rollback(data);
         self.start_alone(survivor, data);
         self.verify_quorum(data, 1);
         for (member, site) in self.chosen.list_returning() {
-            self.start_empty_server(member, site, data);
+            data.start_empty_server(self, member, site);
         }
     }
 
-    fn prepare_servers(&mut self, data: &NewData<'_>) {
+    fn prepare_servers(&mut self, data: &dyn Reseed<'_>) {
         let chosen = self.chosen;
         let why = "It must not start with old data, or with none, while its data is exchanged.";
         // While one of them serves, no directory is renamed.
@@ -133,10 +127,7 @@ impl ReseedSteps<'_> {
             self.set_old_data_aside(member, site);
         }
         for (member, site) in &chosen.joiners {
-            match data {
-                NewData::Zookeeper(data) => self.seed_server(member, site, data),
-                NewData::Consul(data) => self.prepare_consul_server(member, site, data),
-            }
+            data.prepare_server(self, member, site);
             self.protect_new_data(data);
         }
         if let Some(survivor) = chosen.restarted {
@@ -145,17 +136,12 @@ impl ReseedSteps<'_> {
         self.prepare_rollback(data);
     }
 
-    fn start_servers(&mut self, data: &NewData<'_>) {
+    fn start_servers(&mut self, data: &dyn Reseed<'_>) {
         let chosen = self.chosen;
         if let Some(survivor) = chosen.restarted {
             self.start_survivor(survivor, data);
         }
-        let (first, later) = chosen.joiners.split_at(match data {
-            // Empty servers would vote for a survivor with less data, if they were more than a quorum needs.
-            NewData::Consul(SentData { restored: None, .. }) => chosen.first_joiners(),
-            // With equal data, any of them can lead: all start at once.
-            NewData::Zookeeper(_) | NewData::Consul(_) => chosen.joiners.len(),
-        });
+        let (first, later) = chosen.joiners.split_at(data.count_first_joiners(chosen));
         for (member, site) in first {
             self.start_member(member, site, data, None);
         }
@@ -256,7 +242,7 @@ impl ReseedSteps<'_> {
         &mut self,
         member: &Member,
         site: &Site,
-        data: &NewData<'_>,
+        data: &dyn Reseed<'_>,
         voters: Option<usize>,
     ) {
         let can_roll_back = self.rollback_condition(data);
@@ -273,24 +259,17 @@ impl ReseedSteps<'_> {
                 step.effect.push(WalOpened { host: site.host.clone(), raft_dir: site.data_part() }.into());
             }
             // A member that joins in a step of its own serves after that step.
-            if data.gossip_address(member).is_none() {
+            if !data.joins_in_own_step(member) {
                 step.effect.extend(voters.map(quorum_serves));
             }
             step.settle_s = site.start_limit(SERVE_TIMEOUT_S);
             step.undo = site.undo_start(Vec::new());
             step.undo_pre = vec![can_roll_back];
         });
-        if let NewData::Consul(data) = data
-            && self.chosen.alone.is_none()
-        {
-            if voters.is_none() && data.restored.is_none() {
-                self.require(self.chosen.only_survivors_can_lead());
-            }
-            self.join_server(member, data, voters);
-        }
+        data.join(self, member, voters);
     }
 
-    pub(super) fn verify_quorum(&mut self, data: &NewData<'_>, voters: usize) {
+    pub(super) fn verify_quorum(&mut self, data: &dyn Reseed<'_>, voters: usize) {
         let c = self.chosen;
         let record = self.record_path("serving");
         let first = c.joiners.iter().take(c.first_joiners()).map(|(member, _)| *member);
@@ -304,9 +283,7 @@ impl ReseedSteps<'_> {
                         with older data."
                 .into();
             step.effect = vec![path_exists(LOCAL_HOST, &record), quorum_serves(voters)];
-            if matches!(data, NewData::Zookeeper(_)) && voters > 1 {
-                step.effect.push(SameNodeCount { servers: voters }.into());
-            }
+            step.effect.extend(data.prove_same_data(voters));
             step.settle_s = SERVE_TIMEOUT_S;
             if c.list_restorable_servers(data).is_some() {
                 // A server that has joined since has no old files to return to.
@@ -322,28 +299,10 @@ impl ReseedSteps<'_> {
 
     /// Where the cluster may give numbers again that clients have as fencing tokens. It is the first write, because
     /// clients take locks as soon as there is a leader.
-    fn raise_lock_epoch(&mut self, data: &NewData<'_>, endpoints: Vec<String>) {
+    fn raise_lock_epoch(&mut self, data: &dyn Reseed<'_>, endpoints: Vec<String>) {
         let c = self.chosen;
         let record = self.record_path("locks");
-        let (what, why) = match (data, data.backup()) {
-            (NewData::Consul(_), None) if c.appends_lock_epoch() => (
-                "Wait for a leader, and end the locks of quorate",
-                "Their holders have the old epoch of fencing tokens.",
-            ),
-            (NewData::Consul(_), None) if !c.is_lossless() => (
-                "Wait for a leader, raise the epoch of fencing tokens, and end the locks of quorate",
-                "The lost servers may have given higher indexes as tokens than the survivor has.",
-            ),
-            (NewData::Consul(_), Some(_)) => (
-                "Wait for a leader, and end the sessions and locks that the backup contains",
-                "Locks in the snapshot are stale.",
-            ),
-            (NewData::Zookeeper(data), _) if data.needs_lock_epoch => (
-                "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
-                "Tokens then grow even if the lost servers had a higher epoch than this plan expects.",
-            ),
-            _ => return,
-        };
+        let Some((what, why)) = data.describe_lock_step(c) else { return };
         let epoch = c.situation.next_lock_epoch();
         let raise = RaiseLockEpoch {
             backend: c.common.backend,
@@ -382,7 +341,7 @@ impl ReseedSteps<'_> {
         }
     }
 
-    fn finish_recovery(&mut self, data: &NewData<'_>) {
+    fn finish_recovery(&mut self, data: &dyn Reseed<'_>) {
         let c = self.chosen;
         let to = self.evidence_dir().join("after");
         let voters = if c.alone.is_some() {
@@ -391,7 +350,7 @@ impl ReseedSteps<'_> {
             c.survivors.len() + c.joiners.len()
         };
         let endpoint = c.client_url(data.source());
-        let files = data.files();
+        let files = data.copied_files();
         let save = SaveBackup { endpoint, files, complete: true, to: to.clone() };
         let except =
             c.left_out.iter().filter(|member| c.list_returning().all(|(other, _)| other.id != member.id));

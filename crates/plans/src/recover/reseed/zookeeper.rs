@@ -3,11 +3,12 @@
 use super::choose::find_observers;
 use super::steps::ReseedSteps;
 use super::zookeeper_guards::{check_joiner, check_like_survivor, check_log_is_known, check_reads_backup};
-use super::{NewData, ReseedChoice};
+use super::{Reseed, ReseedChoice, StoppedSurvivor};
 use crate::facts::{FileFacts, Member, Observed, ZookeeperFiles};
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    LOCAL_HOST, MemberDirs, Phase, Position, SaveBackup, SeedServer, SeededFiles, ServerSeeded, WriteFile,
+    AnyCondition, AnyOperation, LOCAL_HOST, MemberDirs, Phase, Position, SameNodeCount, SaveBackup,
+    SeedServer, SeededFiles, ServerSeeded, Step, WriteFile,
 };
 use crate::recover::jump::ELECTIONS_PER_SECOND;
 use crate::recover::lost_members::refuse_undecided;
@@ -36,7 +37,7 @@ pub(super) struct CopiedData<'a> {
     pub(super) backup: Option<&'a GivenBackup>,
 }
 
-pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, Refusal> {
+pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<CopiedData<'a>, Refusal> {
     if let Some(backup) = &chosen.situation.files_backup {
         return choose_backup(chosen, backup);
     }
@@ -77,7 +78,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
         .get(&source.name)
         .ok_or_else(|| refuse_unread(chosen.situation, source, None))?;
     let seen = chosen.situation.copies.get(&source.name).and_then(|copy| copy.position);
-    Ok(NewData::Zookeeper(CopiedData {
+    Ok(CopiedData {
         source,
         site: source_site,
         end: Position::from_zxid(best.zxid).max(seen.unwrap_or_default()),
@@ -88,7 +89,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<NewData<'a>, 
             + chosen.situation.plan_jump(highest, ELECTIONS_PER_SECOND, EPOCH_JUMP).distance,
         needs_lock_epoch: false,
         backup: None,
-    }))
+    })
 }
 
 fn last_transactions(situation: &Situation, source: &Member) -> Vec<String> {
@@ -97,7 +98,7 @@ fn last_transactions(situation: &Situation, source: &Member) -> Vec<String> {
     last.map(|log| log.last_transactions.clone()).unwrap_or_default()
 }
 
-fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Result<NewData<'a>, Refusal> {
+fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Result<CopiedData<'a>, Refusal> {
     let FileFacts::Zookeeper(files) = &backup.files else {
         return Err(refuse_undecided("the backup is not from ZooKeeper"));
     };
@@ -115,7 +116,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
     let jump = chosen.situation.plan_jump(accepted.max(epoch), ELECTIONS_PER_SECOND, EPOCH_JUMP);
     let sizes = files.snapshots.iter().map(|file| file.size_bytes);
     let sizes = sizes.chain(files.logs.iter().map(|file| file.size_bytes));
-    Ok(NewData::Zookeeper(CopiedData {
+    Ok(CopiedData {
         source,
         site,
         position,
@@ -125,7 +126,7 @@ fn choose_backup<'a>(chosen: &ReseedChoice<'a>, backup: &'a GivenBackup) -> Resu
         accepted_epoch: accepted.max(epoch) + jump.distance,
         needs_lock_epoch: !jump.is_sufficient,
         backup: Some(backup),
-    }))
+    })
 }
 
 /// As servers compare each other in an election.
@@ -212,6 +213,106 @@ impl CopiedData<'_> {
     pub(super) fn files(&self) -> MemberDirs {
         let log_dir = self.site.wal_dir.as_ref().and_then(|log| log.parent()).map(Path::to_owned);
         MemberDirs { host: self.site.host.clone(), dir: self.site.data_dir.clone(), wal_dir: log_dir }
+    }
+}
+
+impl<'a> Reseed<'a> for CopiedData<'a> {
+    fn source(&self) -> &'a Member {
+        self.source
+    }
+
+    fn backup(&self) -> Option<&GivenBackup> {
+        self.backup
+    }
+
+    fn position(&self) -> &str {
+        &self.position
+    }
+
+    fn end(&self) -> Option<Position> {
+        Some(self.end)
+    }
+
+    fn find_original_end(&self) -> Option<Position> {
+        Some(self.end)
+    }
+
+    fn first_term(&self) -> u64 {
+        self.accepted_epoch + 1
+    }
+
+    fn restored_index(&self) -> Option<u64> {
+        None
+    }
+
+    fn find_write_floor(&self) -> u64 {
+        self.first_term() << 32
+    }
+
+    fn copied_files(&self) -> Option<MemberDirs> {
+        Some(self.files())
+    }
+
+    fn list_kept_entries(&self) -> Vec<String> {
+        self.last_transactions.clone()
+    }
+
+    fn is_clock_behind(&self) -> bool {
+        self.needs_lock_epoch
+    }
+
+    fn list_notes(&self, chosen: &ReseedChoice<'_>) -> Vec<String> {
+        self.notes(chosen.alone.is_some())
+    }
+
+    fn check_alone(&self, chosen: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> Result<(), Refusal> {
+        super::zookeeper_alone::check_config(chosen, &survivor)
+    }
+
+    fn needs_log_replay(&self) -> bool {
+        false
+    }
+
+    fn keep_data(&self, list: &mut ReseedSteps<'_>) {
+        list.copy_server_files(self);
+    }
+
+    fn prepare_server(&self, list: &mut ReseedSteps<'_>, member: &Member, site: &Site) {
+        list.seed_server(member, site, self);
+    }
+
+    fn prepare_alone(&self, list: &mut ReseedSteps<'_>, survivor: StoppedSurvivor<'_>) {
+        list.prepare_lone_zookeeper(survivor, self);
+    }
+
+    fn start_alone(&self, _: &ReseedChoice<'_>, survivor: StoppedSurvivor<'_>) -> AnyOperation {
+        survivor.site.start_service().into()
+    }
+
+    fn complete_start_alone(&self, _: &mut Step, _: &Site) {}
+
+    fn start_empty_server(&self, _: &mut ReseedSteps<'_>, _: &Member, _: &Site) {}
+
+    fn count_first_joiners(&self, chosen: &ReseedChoice<'_>) -> usize {
+        // With equal data, any of them can lead.
+        chosen.joiners.len()
+    }
+
+    fn joins_in_own_step(&self, _: &Member) -> bool {
+        false
+    }
+
+    fn join(&self, _: &mut ReseedSteps<'_>, _: &Member, _: Option<usize>) {}
+
+    fn prove_same_data(&self, voters: usize) -> Option<AnyCondition> {
+        (voters > 1).then(|| SameNodeCount { servers: voters }.into())
+    }
+
+    fn describe_lock_step(&self, _: &ReseedChoice<'_>) -> Option<(&'static str, &'static str)> {
+        self.needs_lock_epoch.then_some((
+            "Wait for a leader, and raise the epoch of fencing tokens, if the ACLs allow a write to /quorate.lock",
+            "Tokens then grow even if the lost servers had a higher epoch than this plan expects.",
+        ))
     }
 }
 
