@@ -8,6 +8,7 @@ pub mod kubernetes;
 pub mod landmarks;
 pub mod probes;
 pub mod prometheus;
+mod raft;
 pub mod source;
 pub mod bbolt;
 pub mod etcd;

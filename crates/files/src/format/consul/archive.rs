@@ -1,13 +1,14 @@
 //! A whole snapshot: an archive from `consul snapshot save` (tar with gzip), or the separate files that raft keeps. The
 //! state is read once, in pieces, and never unpacked.
 
-use super::msgpack::MsgpackError;
-use super::product::{ProductSigns, STATE_HEAD_BYTES};
-use super::snapshot::{Crc64, SnapshotMeta, parse_meta};
 use super::state::{self, StateSummary};
-use super::streams::{CountingReader, HashingReader};
-use super::tar::{self, TarReader};
 use crate::facts::{ConsulChecksum, ConsulSnapshot};
+use crate::format::raft::msgpack::MsgpackError;
+use crate::format::raft::product::{ProductSigns, STATE_HEAD_BYTES};
+use crate::format::raft::snapshot::{Crc64, SnapshotMeta, parse_meta};
+use crate::format::raft::streams::{CountingReader, HashingReader};
+use crate::format::raft::tar::{self, TarReader};
+use crate::format::raft::{META_FILE, SEALED_SUMS_FILE, STATE_FILE, SUMS_FILE};
 use crate::format::source::{Damage, Damages, Location, Source, SourceReader};
 use crate::value::format_hex;
 use flate2::bufread::MultiGzDecoder;
@@ -15,13 +16,6 @@ use sha2::{Digest, Sha256};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, Read};
-
-pub const META_FILE: &str = "meta.json";
-pub const STATE_FILE: &str = "state.bin";
-/// The SHA-256 of the other two files.
-pub const SUMS_FILE: &str = "SHA256SUMS";
-/// Only in snapshots of Vault.
-pub(super) const SEALED_SUMS_FILE: &str = "SHA256SUMS.sealed";
 
 /// Much longer than both small files can be: a meta.json has some 120 bytes for each server.
 const MAX_SMALL_FILE_BYTES: u64 = 4 << 20;

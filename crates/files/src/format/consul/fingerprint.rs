@@ -1,6 +1,6 @@
 //! Whether two states of a server differ. The raft index does not tell: it also counts elections and network coordinates.
 
-use super::msgpack::{MsgpackError, MsgpackReader};
+use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use sha2::{Digest, Sha256};
 use std::io::BufRead;
 

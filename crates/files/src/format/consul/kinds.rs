@@ -5,7 +5,7 @@
 pub(super) const REGISTER: u8 = 0;
 pub(super) const DEREGISTER: u8 = 1;
 /// Keys and their values.
-pub(super) const KEY_VALUE: u8 = 2;
+pub(in crate::format) const KEY_VALUE: u8 = 2;
 pub(super) const TRANSACTION: u8 = 8;
 /// Tokens as they were before 1.4: the id is the secret.
 pub(super) const LEGACY_ACL: u8 = 4;
@@ -76,7 +76,7 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
 }
 
 /// The same, with Consul's label for unknown kinds.
-pub(super) fn kind_label(kind: u8) -> String {
+pub(in crate::format) fn kind_label(kind: u8) -> String {
     kind_name(kind).map_or_else(|| format!("Unknown({kind})"), str::to_owned)
 }
 

@@ -3,10 +3,10 @@
 use super::kinds::{
     CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, TRANSACTION, is_housekeeping, kind_label,
 };
-use super::log_entries::{StoredEntry, parse_change};
-use super::log_store::{LogStore, read_log_entries};
-use super::msgpack::{MsgpackError, MsgpackReader};
 use crate::facts::{ConsulLog, ConsulStoredServer};
+use crate::format::raft::log_entries::{StoredEntry, parse_change};
+use crate::format::raft::log_store::{LogStore, read_log_entries};
+use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use std::collections::BTreeMap;
 
 /// Raft's own types of entries.

@@ -1,14 +1,15 @@
 //! Files that a recovery gives to a stopped server. They contain one more key, which is there before any client can ask.
 
-use super::archive::STATE_FILE;
 use super::kinds::KEY_VALUE;
-use super::log_entries::NewEntry;
 use super::log_queries::read_log_writes;
-use super::log_store::{LogCopy, LogStore};
-use super::snapshot::Crc64;
-use super::streams::HashingReader;
-use super::tar::TarReader;
 use crate::format::base64::encode_base64;
+use crate::format::raft::STATE_FILE;
+use crate::format::raft::log_entries::NewEntry;
+use crate::format::raft::log_store::{LogCopy, LogStore};
+use crate::format::raft::msgpack::{encode_bytes, encode_map, encode_number};
+use crate::format::raft::snapshot::Crc64;
+use crate::format::raft::streams::HashingReader;
+use crate::format::raft::tar::TarReader;
 use crate::format::source::{Source, SourceReader};
 use crate::value::format_hex;
 use flate2::bufread::MultiGzDecoder;
@@ -102,27 +103,4 @@ fn encode_stored_key(key: &str, value: &str, index: u64) -> Vec<u8> {
         ("CreateIndex", encode_number(index)),
         ("ModifyIndex", encode_number(index)),
     ])
-}
-
-pub(super) fn encode_number(number: u64) -> Vec<u8> {
-    [&[0xcf][..], &number.to_be_bytes()].concat()
-}
-
-/// Less than 64 KiB, as go-msgpack writes it.
-pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
-    let head = match bytes.len() {
-        short @ 0..=31 => vec![0xa0 | short as u8],
-        long => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
-    };
-    [head, bytes.to_vec()].concat()
-}
-
-/// A map of up to 15 values that are encoded already.
-pub(in crate::format) fn encode_map(entries: &[(&str, Vec<u8>)]) -> Vec<u8> {
-    let mut bytes = vec![0x80 | entries.len() as u8];
-    for (name, value) in entries {
-        bytes.extend(encode_bytes(name.as_bytes()));
-        bytes.extend(value);
-    }
-    bytes
 }

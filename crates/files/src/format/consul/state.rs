@@ -7,9 +7,9 @@ use super::kinds::{
     LEGACY_ACL, PEERING_SECRET, REGISTER, kind_label, kind_name,
 };
 use super::landmarks::{MAX_KEY_BYTES, is_client_data, read_value, sample_root};
-use super::msgpack::{FieldHandler, MsgpackError, MsgpackReader, Token};
 use crate::facts::{ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot, Landmark};
 use crate::format::landmarks::{KeyHash, LandmarkSampler};
+use crate::format::raft::msgpack::{FieldHandler, MsgpackError, MsgpackReader, Token};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::BufRead;
@@ -366,7 +366,7 @@ fn has_field(reader: &mut MsgpackReader<'_>, kind: u8, field: &[u8]) -> Result<b
 
 #[cfg(test)]
 pub(super) mod handmade {
-    pub(in crate::format) use super::super::seed::{encode_bytes, encode_map};
+    pub(in crate::format) use crate::format::raft::msgpack::{encode_bytes, encode_map};
 
     /// A header and records.
     pub(in crate::format) fn encode_state(records: &[(u8, Vec<u8>)]) -> Vec<u8> {

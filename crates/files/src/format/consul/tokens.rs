@@ -1,7 +1,7 @@
 //! The ACL tokens of a state. Their secrets are compared, and not kept.
 
 use super::kinds::{ACL_TOKEN, LEGACY_ACL};
-use super::msgpack::{MsgpackError, MsgpackReader};
+use crate::format::raft::msgpack::{MsgpackError, MsgpackReader};
 use std::collections::BTreeSet;
 use std::io::BufRead;
 

@@ -1,8 +1,8 @@
 //! Entries of raft's log, whichever store they come from, and the facts that they add up to.
 
-use super::kinds::{KEY_VALUE, kind_label};
 use super::msgpack::MsgpackReader;
 use crate::facts::ConsulLog;
+use crate::format::consul::kinds::{KEY_VALUE, kind_label};
 use crate::format::source::{Damages, printable_key};
 
 /// The type of entries into which raft splits a command of more than 512 KiB.
@@ -23,22 +23,22 @@ pub(super) const CURRENT_TERM: &[u8] = b"CurrentTerm";
 const CHECKPOINT_MAGIC: [u8; 8] = 0xafd1_f9d6_0392_a503_u64.to_le_bytes();
 
 #[derive(Default)]
-pub(super) struct StoredEntry {
-    pub(super) index: Option<u64>,
-    pub(super) term: Option<u64>,
+pub(in crate::format) struct StoredEntry {
+    pub(in crate::format) index: Option<u64>,
+    pub(in crate::format) term: Option<u64>,
     /// Raft's own type; 0 is a command.
-    pub(super) kind: u64,
+    pub(in crate::format) kind: u64,
     /// Read only for entries after the snapshot.
-    pub(super) command: Vec<u8>,
+    pub(in crate::format) command: Vec<u8>,
     /// Whether it is one part of a command that is too long for one entry.
-    pub(super) chunk: bool,
+    pub(in crate::format) chunk: bool,
 }
 
 /// A command that a recovery adds to a log.
-pub(super) struct NewEntry {
-    pub(super) index: u64,
-    pub(super) term: u64,
-    pub(super) command: Vec<u8>,
+pub(in crate::format) struct NewEntry {
+    pub(in crate::format) index: u64,
+    pub(in crate::format) term: u64,
+    pub(in crate::format) command: Vec<u8>,
 }
 
 /// By the first eight bytes of the extensions of an entry. Only parts and checkpoints have any.
@@ -48,10 +48,10 @@ pub(super) fn is_command_part(extensions: &[u8]) -> bool {
 
 pub(super) struct LogCollector<'a> {
     /// It sees the entries after the snapshot.
-    pub(super) each: &'a mut dyn FnMut(&StoredEntry),
-    pub(super) log: ConsulLog,
-    pub(super) snapshot_index: u64,
-    pub(super) damages: Damages,
+    pub(in crate::format) each: &'a mut dyn FnMut(&StoredEntry),
+    pub(in crate::format) log: ConsulLog,
+    pub(in crate::format) snapshot_index: u64,
+    pub(in crate::format) damages: Damages,
 }
 
 impl LogCollector<'_> {
@@ -66,7 +66,7 @@ impl LogCollector<'_> {
         }
     }
 
-    pub(super) fn add_entry(&mut self, index: u64, entry: &StoredEntry) {
+    pub(in crate::format) fn add_entry(&mut self, index: u64, entry: &StoredEntry) {
         let log = &mut self.log;
         if let Some(last) = log.last.filter(|last| index > last.saturating_add(1))
             && log.holes.len() < MAX_HOLES
@@ -115,7 +115,7 @@ fn describe_change(request: &[u8]) -> Option<String> {
 }
 
 /// The operation and the key.
-pub(super) fn parse_change(mut request: &[u8]) -> Option<(String, String)> {
+pub(in crate::format) fn parse_change(mut request: &[u8]) -> Option<(String, String)> {
     let mut what = String::new();
     let mut key = None;
     let read = MsgpackReader::new(&mut request).read_map(&mut |reader, name| {

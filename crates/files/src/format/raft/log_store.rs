@@ -53,7 +53,11 @@ impl<'s> LogStore<'s> {
     }
 
     /// The term of the entry also becomes that of the server. `last`: the index of the last entry so far.
-    pub(super) fn copy_with_entry(&self, last: Option<u64>, entry: &NewEntry) -> Result<LogCopy<'s>, Damage> {
+    pub(in crate::format) fn copy_with_entry(
+        &self,
+        last: Option<u64>,
+        entry: &NewEntry,
+    ) -> Result<LogCopy<'s>, Damage> {
         match self {
             LogStore::BoltDb(database) => raft_db::copy_with_entry(database, entry),
             LogStore::Wal(wal) => wal.copy_with_entry(last, entry),
@@ -77,7 +81,7 @@ pub fn read_log_store(store: &LogStore<'_>, snapshot_index: u64) -> (ConsulLog, 
 }
 
 /// The same; `each` sees the entries after the snapshot, in order.
-pub(super) fn read_log_entries(
+pub(in crate::format) fn read_log_entries(
     store: &LogStore<'_>,
     snapshot_index: u64,
     each: &mut dyn FnMut(&StoredEntry),

@@ -9,7 +9,7 @@ const MAX_NAME_BYTES: usize = 64;
 
 /// Why it cannot be read on.
 #[derive(Debug)]
-pub(super) enum MsgpackError {
+pub(in crate::format) enum MsgpackError {
     /// What it is read from fails, and knows its own place.
     Input(io::Error),
     /// It is not MessagePack, or not the expected value. The location is an offset in the input.
@@ -19,7 +19,7 @@ pub(super) enum MsgpackError {
 /// The beginning of a value. What follows it is still to be read: `Bytes(n)` bytes, two values for each entry of a map, one
 /// for each of an array.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) enum Token {
+pub(in crate::format) enum Token {
     Nil,
     /// True or false.
     Bool(bool),
@@ -36,33 +36,33 @@ pub(super) enum Token {
 }
 
 /// Receives each name in a map; returns whether it read the value.
-pub(super) type FieldHandler<'f, 'i> =
+pub(in crate::format) type FieldHandler<'f, 'i> =
     dyn FnMut(&mut MsgpackReader<'i>, &[u8]) -> Result<bool, MsgpackError> + 'f;
 
 /// Reads values, and knows how far it is.
-pub(super) struct MsgpackReader<'i> {
+pub(in crate::format) struct MsgpackReader<'i> {
     input: &'i mut dyn BufRead,
     at: u64,
 }
 
 impl<'i> MsgpackReader<'i> {
     /// Reads from the input's present position, which becomes offset 0.
-    pub(super) fn new(input: &'i mut dyn BufRead) -> MsgpackReader<'i> {
+    pub(in crate::format) fn new(input: &'i mut dyn BufRead) -> MsgpackReader<'i> {
         MsgpackReader { input, at: 0 }
     }
 
     /// Bytes read so far.
-    pub(super) fn offset(&self) -> u64 {
+    pub(in crate::format) fn offset(&self) -> u64 {
         self.at
     }
 
     /// Damage at the present position.
-    pub(super) fn damage_here(&self, what: impl Into<String>) -> MsgpackError {
+    pub(in crate::format) fn damage_here(&self, what: impl Into<String>) -> MsgpackError {
         MsgpackError::Form(Damage::new(Location::Offset(self.at), what))
     }
 
     /// The next byte; `None` at the end.
-    pub(super) fn read_byte(&mut self) -> Result<Option<u8>, MsgpackError> {
+    pub(in crate::format) fn read_byte(&mut self) -> Result<Option<u8>, MsgpackError> {
         let first = self.fill_buffer()?.first().copied();
         if first.is_some() {
             self.consume(1);
@@ -71,7 +71,7 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// The beginning of the next value.
-    pub(super) fn read_token(&mut self) -> Result<Token, MsgpackError> {
+    pub(in crate::format) fn read_token(&mut self) -> Result<Token, MsgpackError> {
         let Some(first) = self.read_byte()? else {
             return Err(self.damage_here("it ends where a value should begin"));
         };
@@ -113,14 +113,14 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// Skips one value with its content.
-    pub(super) fn skip_value(&mut self) -> Result<(), MsgpackError> {
+    pub(in crate::format) fn skip_value(&mut self) -> Result<(), MsgpackError> {
         let token = self.read_token()?;
         self.skip_token(token)
     }
 
     /// Passes over what follows a token that was read already. How deep it goes does not matter: only how many values are
     /// still to come is counted.
-    pub(super) fn skip_token(&mut self, token: Token) -> Result<(), MsgpackError> {
+    pub(in crate::format) fn skip_token(&mut self, token: Token) -> Result<(), MsgpackError> {
         let mut pending: u64 = 0;
         let mut next = Some(token);
         loop {
@@ -147,7 +147,7 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// Shows the next `length` bytes, piece by piece.
-    pub(super) fn read_pieces(
+    pub(in crate::format) fn read_pieces(
         &mut self,
         length: u64,
         show: &mut dyn FnMut(&[u8]),
@@ -169,7 +169,7 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// The first `most` bytes of the next value; `None` if it is neither text nor bytes.
-    pub(super) fn read_bytes(&mut self, most: usize) -> Result<Option<Vec<u8>>, MsgpackError> {
+    pub(in crate::format) fn read_bytes(&mut self, most: usize) -> Result<Option<Vec<u8>>, MsgpackError> {
         match self.read_token()? {
             Token::Bytes(length) => {
                 let mut bytes = Vec::new();
@@ -184,20 +184,20 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// The same as text; empty for any other value.
-    pub(super) fn read_text(&mut self, most: usize) -> Result<String, MsgpackError> {
+    pub(in crate::format) fn read_text(&mut self, most: usize) -> Result<String, MsgpackError> {
         let bytes = self.read_bytes(most)?.unwrap_or_default();
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     /// Skips the next value and returns its length; 0 if it is neither text nor bytes.
-    pub(super) fn read_length(&mut self) -> Result<u64, MsgpackError> {
+    pub(in crate::format) fn read_length(&mut self) -> Result<u64, MsgpackError> {
         let token = self.read_token()?;
         self.skip_token(token)?;
         Ok(if let Token::Bytes(length) = token { length } else { 0 })
     }
 
     /// The next value; `None` if it is not a number.
-    pub(super) fn read_number(&mut self) -> Result<Option<u64>, MsgpackError> {
+    pub(in crate::format) fn read_number(&mut self) -> Result<Option<u64>, MsgpackError> {
         match self.read_token()? {
             Token::Unsigned(number) => Ok(Some(number)),
             other => self.skip_token(other).map(|()| None),
@@ -206,7 +206,10 @@ impl<'i> MsgpackReader<'i> {
 
     /// The next value when it is a map: `entry` is told each name, and either reads the value and says so, or leaves it. Says
     /// how many entries there were; `None` for any other value, which is passed over.
-    pub(super) fn read_map(&mut self, entry: &mut FieldHandler<'_, 'i>) -> Result<Option<u64>, MsgpackError> {
+    pub(in crate::format) fn read_map(
+        &mut self,
+        entry: &mut FieldHandler<'_, 'i>,
+    ) -> Result<Option<u64>, MsgpackError> {
         let entries = match self.read_token()? {
             Token::Map(entries) => entries,
             other => return self.skip_token(other).map(|()| None),
@@ -221,7 +224,7 @@ impl<'i> MsgpackReader<'i> {
     }
 
     /// Reads an array; `each` reads one element. Any other value is skipped.
-    pub(super) fn read_array(
+    pub(in crate::format) fn read_array(
         &mut self,
         each: &mut dyn FnMut(&mut Self) -> Result<(), MsgpackError>,
     ) -> Result<(), MsgpackError> {
@@ -257,6 +260,29 @@ impl<'i> MsgpackReader<'i> {
 
 fn signed_token(number: i64) -> Token {
     u64::try_from(number).map_or(Token::Negative(number), Token::Unsigned)
+}
+
+pub(in crate::format) fn encode_number(number: u64) -> Vec<u8> {
+    [&[0xcf][..], &number.to_be_bytes()].concat()
+}
+
+/// Less than 64 KiB, as go-msgpack writes it.
+pub(in crate::format) fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
+    let head = match bytes.len() {
+        short @ 0..=31 => vec![0xa0 | short as u8],
+        long => [vec![0xda], (long as u16).to_be_bytes().to_vec()].concat(),
+    };
+    [head, bytes.to_vec()].concat()
+}
+
+/// A map of up to 15 values that are encoded already.
+pub(in crate::format) fn encode_map(entries: &[(&str, Vec<u8>)]) -> Vec<u8> {
+    let mut bytes = vec![0x80 | entries.len() as u8];
+    for (name, value) in entries {
+        bytes.extend(encode_bytes(name.as_bytes()));
+        bytes.extend(value);
+    }
+    bytes
 }
 
 #[cfg(test)]

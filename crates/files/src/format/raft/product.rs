@@ -1,12 +1,12 @@
 //! Which program wrote a snapshot. Consul, Vault and Nomad use one library for Raft, and their archives have the same files.
 
-use super::archive::{META_FILE, SEALED_SUMS_FILE, STATE_FILE};
 use super::snapshot::parse_meta;
 use super::tar::TarReader;
+use super::{META_FILE, SEALED_SUMS_FILE, STATE_FILE};
 use std::io::Read;
 
 /// So many bytes of `state.bin` decide.
-pub(super) const STATE_HEAD_BYTES: u64 = 64;
+pub(in crate::format) const STATE_HEAD_BYTES: u64 = 64;
 
 /// The id of every snapshot of Vault (physical/raft/snapshot.go).
 const VAULT_SNAPSHOT_ID: &str = "bolt-snapshot";
@@ -33,15 +33,15 @@ impl RaftProduct {
 
 /// What has been read of a snapshot.
 #[derive(Debug, Default)]
-pub(super) struct ProductSigns {
+pub(in crate::format) struct ProductSigns {
     /// From `meta.json`.
-    pub(super) id: String,
-    pub(super) has_sealed_sums: bool,
-    pub(super) state_head: Vec<u8>,
+    pub(in crate::format) id: String,
+    pub(in crate::format) has_sealed_sums: bool,
+    pub(in crate::format) state_head: Vec<u8>,
 }
 
 impl ProductSigns {
-    pub(super) fn identify_product(&self) -> RaftProduct {
+    pub(in crate::format) fn identify_product(&self) -> RaftProduct {
         const LAST_INDEX: &[u8] = b"\xa9LastIndex";
         // The state of Consul and of Nomad begins with a header, which is a MessagePack map. That of Nomad is empty.
         match self.state_head.as_slice() {

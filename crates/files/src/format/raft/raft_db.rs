@@ -4,8 +4,7 @@ use super::log_entries::{
     CURRENT_TERM, LogCollector, MAX_COMMAND_BYTES, NewEntry, StoredEntry, is_command_part,
 };
 use super::log_store::{LogCopy, NewFile};
-use super::msgpack::{MsgpackError, MsgpackReader};
-use super::seed::{encode_bytes, encode_map, encode_number};
+use super::msgpack::{MsgpackError, MsgpackReader, encode_bytes, encode_map, encode_number};
 use crate::facts::ConsulLogStore;
 use crate::format::bbolt::{BucketVisitor, Cursor, Database, EditedDatabase, TreeItem, build_database_file};
 use crate::format::source::{Damage, Location};
@@ -26,7 +25,10 @@ pub(super) fn build_empty_raft_db(term: u64) -> Vec<u8> {
     build_database_file(4096, &[(b"conf", &[(CURRENT_TERM, &term.to_be_bytes())]), (b"logs", &[])])
 }
 
-pub(super) fn copy_with_entry<'s>(database: &Database<'s>, entry: &NewEntry) -> Result<LogCopy<'s>, Damage> {
+pub(in crate::format) fn copy_with_entry<'s>(
+    database: &Database<'s>,
+    entry: &NewEntry,
+) -> Result<LogCopy<'s>, Damage> {
     let record = encode_map(&[
         ("Index", encode_number(entry.index)),
         ("Term", encode_number(entry.term)),
@@ -96,12 +98,12 @@ fn read_entry(mut value: &[u8], with_command: bool) -> Result<StoredEntry, Strin
 
 #[cfg(test)]
 mod tests {
-    use super::super::kinds::KEY_VALUE;
-    use super::super::log_queries::read_log_writes;
     use super::super::log_store::{LogStore, read_log_store};
-    use super::super::state::handmade::{encode_bytes, encode_map};
+    use super::super::msgpack::{encode_bytes, encode_map};
     use super::*;
     use crate::facts::ConsulLog;
+    use crate::format::consul::kinds::KEY_VALUE;
+    use crate::format::consul::read_log_writes;
     use crate::format::source::Damages;
 
     fn encode_entry(index: u8, term: u8) -> Vec<u8> {

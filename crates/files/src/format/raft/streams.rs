@@ -6,13 +6,13 @@ use std::cell::Cell;
 use std::io::{self, BufRead, Read};
 
 /// Counts bytes in a cell that is readable while a decoder owns the reader.
-pub(super) struct CountingReader<'c, R> {
+pub(in crate::format) struct CountingReader<'c, R> {
     inner: R,
     at: &'c Cell<u64>,
 }
 
 impl<'c, R> CountingReader<'c, R> {
-    pub(super) fn new(inner: R, at: &'c Cell<u64>) -> CountingReader<'c, R> {
+    pub(in crate::format) fn new(inner: R, at: &'c Cell<u64>) -> CountingReader<'c, R> {
         CountingReader { inner, at }
     }
 }
@@ -37,16 +37,16 @@ impl<R: BufRead> BufRead for CountingReader<'_, R> {
 }
 
 /// Hashes everything that is read through it.
-pub(super) struct HashingReader<'i> {
+pub(in crate::format) struct HashingReader<'i> {
     input: &'i mut dyn Read,
-    pub(super) sha256: Sha256,
+    pub(in crate::format) sha256: Sha256,
     /// `None` if there is no CRC to compare with.
-    pub(super) crc: Option<Crc64>,
-    pub(super) bytes: u64,
+    pub(in crate::format) crc: Option<Crc64>,
+    pub(in crate::format) bytes: u64,
 }
 
 impl<'i> HashingReader<'i> {
-    pub(super) fn new(input: &'i mut dyn Read, crc: Option<Crc64>) -> HashingReader<'i> {
+    pub(in crate::format) fn new(input: &'i mut dyn Read, crc: Option<Crc64>) -> HashingReader<'i> {
         HashingReader { input, sha256: Sha256::new(), crc, bytes: 0 }
     }
 }

@@ -10,7 +10,7 @@ const MAX_EXTENDED_BYTES: u64 = 1 << 20;
 
 /// Why an archive cannot be read on.
 #[derive(Debug)]
-pub(super) enum TarError {
+pub(in crate::format) enum TarError {
     /// What it is read from fails, and knows its own place.
     Input(io::Error),
     /// It is no archive; the place is an offset in it.
@@ -19,16 +19,16 @@ pub(super) enum TarError {
 
 /// A file in an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct TarFile {
-    pub(super) name: String,
+pub(in crate::format) struct TarFile {
+    pub(in crate::format) name: String,
     /// Its length in bytes.
-    pub(super) size: u64,
+    pub(in crate::format) size: u64,
     /// Whether it is a file and not a link, a directory or a device.
-    pub(super) regular: bool,
+    pub(in crate::format) regular: bool,
 }
 
 /// Reads an archive from front to back.
-pub(super) struct TarReader<'i> {
+pub(in crate::format) struct TarReader<'i> {
     input: &'i mut dyn BufRead,
     at: u64,
     /// Of the present file: bytes still to read, and those that fill up its last block.
@@ -38,13 +38,13 @@ pub(super) struct TarReader<'i> {
 
 impl<'i> TarReader<'i> {
     /// Reads from the input's present position, which becomes offset 0.
-    pub(super) fn new(input: &'i mut dyn BufRead) -> TarReader<'i> {
+    pub(in crate::format) fn new(input: &'i mut dyn BufRead) -> TarReader<'i> {
         TarReader { input, at: 0, left: 0, padding: 0 }
     }
 
     /// The next file, of which nothing is read yet; what was left of the one before is passed over. `None` at the end, which
     /// two blocks of zeros make, or one, or that nothing follows.
-    pub(super) fn next_file(&mut self) -> Result<Option<TarFile>, TarError> {
+    pub(in crate::format) fn next_file(&mut self) -> Result<Option<TarFile>, TarError> {
         let mut extended = ExtendedHeader::default();
         loop {
             io::copy(self, &mut io::sink()).map_err(TarError::Input)?;
@@ -85,7 +85,7 @@ impl<'i> TarReader<'i> {
     }
 
     /// How many bytes follow the end of the archive, and whether one of them is not zero.
-    pub(super) fn count_trailing_bytes(&mut self) -> Result<(u64, bool), TarError> {
+    pub(in crate::format) fn count_trailing_bytes(&mut self) -> Result<(u64, bool), TarError> {
         let mut bytes = 0;
         let mut more_than_zeros = false;
         loop {
@@ -195,7 +195,7 @@ fn parse_size(bytes: &[u8]) -> Option<u64> {
 }
 
 #[cfg(test)]
-pub(super) mod handmade {
+pub(in crate::format) mod handmade {
     use super::BLOCK_BYTES;
 
     /// A file with its header.

@@ -1,6 +1,6 @@
 use super::super::state::handmade::{encode_key, encode_state};
-use super::super::tar::handmade::encode_file;
 use super::*;
+use crate::format::raft::tar::handmade::encode_file;
 use std::io::Write;
 
 const META_START: &str = r#"{"Version":1,"ID":"2-7-1000","Index":7,"Term":2,"Size":"#;

@@ -2,13 +2,13 @@
 
 use super::super::log_entries::NewEntry;
 use super::super::log_store::{LogStore, read_log_entries, read_log_store};
-use super::super::seed::append_key_write;
 use super::frames::{INDEX_FRAME, WINDOW_BYTES, encode_header};
 use super::meta::{LIST_BUCKET, LIST_KEY};
 use super::writer::{describe_new_segment, encode_batch, encode_entry_frame, encode_frame};
 use super::*;
 use crate::facts::ConsulLog;
 use crate::format::bbolt::build_database_file;
+use crate::format::consul::append_key_write;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::io::Read;

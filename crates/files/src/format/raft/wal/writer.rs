@@ -19,13 +19,13 @@ const NO_TIME: [u8; 15] = [1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 const ANY_TIME: &str = "1970-01-01T00:00:00Z";
 
 /// A `wal-meta.db` with a term. The server creates the first segment.
-pub(in crate::format::consul) fn build_empty_wal(term: u64) -> Vec<u8> {
+pub(in crate::format::raft) fn build_empty_wal(term: u64) -> Vec<u8> {
     build_database_file(4096, &[(STABLE_BUCKET, &[(CURRENT_TERM, &term.to_le_bytes())]), (LIST_BUCKET, &[])])
 }
 
 impl<'s> Wal<'s> {
     /// The log must be undamaged, and `last` the index of its last entry.
-    pub(in crate::format::consul) fn copy_with_entry(
+    pub(in crate::format::raft) fn copy_with_entry(
         &self,
         last: Option<u64>,
         entry: &NewEntry,

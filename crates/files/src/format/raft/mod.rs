@@ -1,0 +1,20 @@
+//! The files of HashiCorp's Raft library, which Consul, Vault and Nomad share: both stores of its log, the frame of a snapshot's
+//! archive, and `peers.json`. Only the summary of a log, in `log_entries`, reads commands, as those of Consul.
+
+pub(super) mod log_entries;
+pub(super) mod log_store;
+pub(super) mod msgpack;
+pub(super) mod peers;
+pub(super) mod product;
+mod raft_db;
+pub(super) mod snapshot;
+pub(super) mod streams;
+pub(super) mod tar;
+pub(super) mod wal;
+
+pub const META_FILE: &str = "meta.json";
+pub const STATE_FILE: &str = "state.bin";
+/// The SHA-256 of the other two files.
+pub const SUMS_FILE: &str = "SHA256SUMS";
+/// Only in snapshots of Vault.
+pub(super) const SEALED_SUMS_FILE: &str = "SHA256SUMS.sealed";
