@@ -7,7 +7,7 @@
 
 pub use quorate_backups::{repository, snapshot};
 pub use quorate_checks::{baseline, causes, checks, finding, runbook};
-pub use quorate_files::{files, format, input, offline, private, trust};
+pub use quorate_files::{files, format, input, offline, os, private, trust};
 pub use quorate_model::{
     address, consent, facts, failure, membership, policy, profile, quorum, quote, start, stored, text, value,
 };

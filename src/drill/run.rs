@@ -14,6 +14,7 @@ use crate::consent::Consent;
 use crate::facts::BackendKind;
 use crate::lab::state::Lab;
 use crate::lab::{self, LabError, LabHome, Sandbox, TlsRequest, UpRequest};
+use crate::os;
 use crate::report::format_rfc3339;
 use crate::value::format_count;
 use jiff::Timestamp;
@@ -266,11 +267,10 @@ fn build_report(
 fn describe_machine() -> MachineInfo {
     let name = rustix::system::uname();
     let text = |part: &CStr| part.to_string_lossy().into_owned();
-    let memory = rustix::system::sysinfo();
     MachineInfo {
         host: text(name.nodename()),
         system: [name.sysname(), name.release(), name.machine()].map(text).join(" "),
         processors: std::thread::available_parallelism().map_or(0, |count| count.get() as u64),
-        memory_bytes: (memory.totalram as u64).saturating_mul(u64::from(memory.mem_unit)),
+        memory_bytes: os::total_memory_bytes().unwrap_or(0),
     }
 }

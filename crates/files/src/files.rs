@@ -4,6 +4,7 @@ use crate::facts::{ConsulLogStore, FileReaders};
 use crate::format::bbolt::Database;
 use crate::format::consul::{LogStore, SegmentFiles, Wal};
 use crate::format::source::{Damage, Source};
+use crate::os;
 use crate::trust;
 use std::fs::File;
 use std::io;
@@ -49,7 +50,7 @@ impl Source for FileSource {
         // Preallocated space counts as data while it is in the page cache, and reading ahead keeps putting it there. The
         // kernel drops only whole folios.
         let folio_start = offset - offset % MAX_FOLIO_BYTES;
-        let _ = rustix::fs::fadvise(&self.file, folio_start, None, rustix::fs::Advice::DontNeed);
+        let _ = os::drop_cached(&self.file, folio_start);
         match rustix::fs::seek(&self.file, rustix::fs::SeekFrom::Data(offset)) {
             Err(rustix::io::Errno::NXIO) => self.length.max(offset),
             found => found.unwrap_or(offset),

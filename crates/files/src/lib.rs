@@ -6,6 +6,7 @@
 
 use quorate_model::{address, facts, failure, profile, quorum, start, stored, text, value};
 
+pub mod os;
 pub mod trust;
 pub mod private;
 pub mod input;

@@ -3,7 +3,8 @@
 
 use super::config::path_components;
 use super::ownership::TrustedUsers;
-use rustix::fs::{FileType, Mode, OFlags, PROC_SUPER_MAGIC, Stat, fstat, fstatfs, open, openat, readlinkat};
+use crate::os;
+use rustix::fs::{FileType, Mode, OFlags, Stat, fstat, open, openat, readlinkat};
 use rustix::io::Errno;
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
@@ -17,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// As in the kernel.
 const MOST_LINKS: usize = 40;
 
-const ENTRY: OFlags = OFlags::PATH.union(OFlags::CLOEXEC);
+const ENTRY: OFlags = os::ENTRY_ONLY.union(OFlags::CLOEXEC);
 
 /// A name in a directory that is open: links that appear after the path was followed have no effect.
 pub struct Destination {
@@ -119,7 +120,7 @@ fn follow_path(path: &Path) -> io::Result<(Destination, Vec<(PathBuf, u32)>)> {
             let target = readlinkat(&entry, "", Vec::new())?;
             let target = Path::new(OsStr::from_bytes(target.as_bytes()));
             // Only the kernel can follow a link of /proc to a pipe, or into another mount namespace.
-            if fstatfs(&entry)?.f_type != PROC_SUPER_MAGIC || is_last && target.is_absolute() {
+            if !os::is_in_proc(&entry)? || is_last && target.is_absolute() {
                 if target.is_absolute() {
                     dir = open("/", ENTRY, Mode::empty())?;
                 }

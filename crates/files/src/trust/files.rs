@@ -1,11 +1,11 @@
 //! Files are opened here and nowhere else (`.clippy.toml` holds that): a path may come from a process, a settings file or
 //! a stranger, and name a pipe that never answers, a device that never ends, or a file that fills the memory.
 
+use crate::os;
 use rustix::fs::{FileType, Mode, OFlags, fstat, open};
 use rustix::io::Errno;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
-use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 
 /// Bytes of a settings file, a key or a certificate bundle; real ones have some hundred kilobytes at most.
@@ -17,9 +17,9 @@ pub const RECORD_LIMIT: u64 = 1 << 30;
 /// Opens a regular file for reading, without waiting. Nothing else is opened: opening a device can have an effect.
 pub fn open_regular(path: &Path) -> io::Result<File> {
     let reading = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
-    let found = open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
+    let found = open(path, os::ENTRY_ONLY | OFlags::CLOEXEC, Mode::empty())?;
     require_regular(FileType::from_raw_mode(fstat(&found)?.st_mode))?;
-    match open(format!("/proc/self/fd/{}", found.as_raw_fd()), reading, Mode::empty()) {
+    match os::reopen(&found, reading) {
         Ok(file) => Ok(File::from(file)),
         // Without /proc the name has to do.
         Err(Errno::NOENT) => {
@@ -107,6 +107,7 @@ pub fn parse_utf8(bytes: Vec<u8>) -> io::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::os::fd::AsRawFd;
     use std::process::{Command, Stdio};
 
     #[test]

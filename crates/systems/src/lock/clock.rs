@@ -1,17 +1,16 @@
 //! The clock that goes on while the machine is suspended, as the clocks of the servers do.
 
 use super::deadline::BootTime;
-use rustix::time::{
-    ClockId, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, clock_gettime,
-    timerfd_create, timerfd_settime,
-};
+use crate::os;
+use rustix::time::{Timespec, clock_gettime};
 use std::io;
+use std::os::fd::AsFd;
 use std::time::Duration;
 use tokio::net::unix::pipe::Receiver;
 
 /// The time since this machine started.
 pub fn boot_time() -> BootTime {
-    let now = clock_gettime(ClockId::Boottime);
+    let now = clock_gettime(os::BOOT_CLOCK);
     BootTime::new(Duration::new(now.tv_sec.unsigned_abs(), u32::try_from(now.tv_nsec).unwrap_or_default()))
 }
 
@@ -20,8 +19,7 @@ pub struct BootTimer(Receiver);
 
 impl BootTimer {
     pub fn new() -> io::Result<BootTimer> {
-        let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
-        let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
+        let timer = os::create_boot_timer()?;
         Receiver::from_owned_fd_unchecked(timer).map(BootTimer)
     }
 
@@ -30,8 +28,7 @@ impl BootTimer {
         // A time of zero would switch the timer off.
         let at = at.since_boot().max(Duration::from_nanos(1));
         let at = Timespec { tv_sec: at.as_secs().cast_signed(), tv_nsec: at.subsec_nanos().into() };
-        let once = Itimerspec { it_interval: Timespec { tv_sec: 0, tv_nsec: 0 }, it_value: at };
-        if timerfd_settime(&self.0, TimerfdTimerFlags::ABSTIME, &once).is_err() {
+        if os::set_boot_timer(self.0.as_fd(), at).is_err() {
             return;
         }
         while self.0.readable().await.is_ok() {

@@ -2,8 +2,9 @@
 
 use super::super::error::PathError;
 use super::super::process::{self, Process, ProcessId, ProcessStat, Signal};
+use crate::os;
 use rustix::io::Errno;
-use rustix::process::{Pid, PidfdFlags, pidfd_open, pidfd_send_signal};
+use rustix::process::Pid;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
@@ -76,10 +77,10 @@ fn read_stat_line(dir: &Path) -> Option<ProcessStat> {
 /// Uses a descriptor of the process, so that its id cannot be reused between the check of the start time and the signal.
 pub(in crate::host) fn send_signal(process: ProcessId, signal: Signal) -> Result<(), PathError> {
     let pid = i32::try_from(process.pid).ok().and_then(Pid::from_raw).ok_or(Errno::SRCH)?;
-    let descriptor = pidfd_open(pid, PidfdFlags::empty())?;
+    let descriptor = os::open_process(pid)?;
     let stat = read_stat_line(&PathBuf::from(format!("/proc/{}", process.pid)));
     if !stat.is_some_and(|stat| stat.start_ticks == process.start_ticks && !stat.is_dead()) {
         return Err(Errno::SRCH.into());
     }
-    Ok(pidfd_send_signal(&descriptor, signal.to_rustix())?)
+    Ok(os::signal_process(&descriptor, signal.to_rustix())?)
 }

@@ -5,12 +5,13 @@ use super::super::error::PathError;
 use super::super::{FileKind, Owner, parent_dir};
 use super::files::{check_deadline, copy_stream, sync_dir};
 use crate::deadline::Deadline;
+use crate::os;
 use crate::trust;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{
     AtFlags, CWD, Dir, Gid, Mode, OFlags, SeekFrom, Stat, Timespec, Timestamps, Uid, XattrFlags, chownat,
     fchmod, fchown, fgetxattr, flistxattr, fsetxattr, fsync, ftruncate, futimens, mkdirat, openat,
-    readlinkat, seek, statat, symlinkat, syncfs, utimensat,
+    readlinkat, seek, statat, symlinkat, utimensat,
 };
 use rustix::io::Errno;
 use std::ffi::{CStr, CString, OsStr};
@@ -115,7 +116,7 @@ pub(super) fn chown_tree(path: &Path, owner: Owner, deadline: Deadline) -> Resul
     chown_entry(CWD, &name, path, owner, deadline, 0)?;
     // One sync of the file system instead of one for each file. A link cannot be opened.
     let synced = if file_kind(&stat) == FileKind::Directory { path } else { parent_dir(path) };
-    Ok(syncfs(trust::open_directory(synced)?)?)
+    Ok(os::sync_file_system(&trust::open_directory(synced)?)?)
 }
 
 fn chown_entry(

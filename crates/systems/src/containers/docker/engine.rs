@@ -7,6 +7,7 @@ use crate::facts::Trouble;
 use crate::host::local::LocalHost;
 use crate::host::ssh::{SshHost, SshOptions, open_tunnel};
 use crate::host::{CommandOutput, Host};
+use crate::os;
 use crate::quote::shell_join;
 use crate::trust;
 use serde_json::Value;
@@ -108,7 +109,7 @@ impl Engine {
 
     /// The output has the secrets of the containers, so it goes to a file that is only in memory.
     pub(super) async fn list_containers(&self, deadline: Deadline) -> Result<Listing, String> {
-        let made = rustix::fs::memfd_create("containers", rustix::fs::MemfdFlags::CLOEXEC);
+        let made = os::create_memory_file("containers");
         let mut file = File::from(made.map_err(|error| error.to_string())?);
         let output =
             self.run(&["sh", "-c", LIST_CONTAINERS, "sh", self.program], Some(&file), deadline).await?;

@@ -1,7 +1,8 @@
 //! Passes clients into a sandbox. A socket stays in the namespace in which it was created: the listener accepts outside, and
 //! new connections to the same address reach the server inside.
 
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use crate::os;
+use rustix::process::getppid;
 use std::ffi::OsStr;
 use std::io;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -10,7 +11,7 @@ use std::thread;
 
 /// Runs until the server, which is its parent, ends.
 pub(super) fn relay_connections(server_pid: &OsStr) -> io::Result<()> {
-    set_parent_process_death_signal(Some(Signal::KILL))?;
+    os::die_with_parent()?;
     // The server may have ended before the request.
     if getppid().is_none_or(|pid| server_pid != pid.as_raw_nonzero().to_string().as_str()) {
         return Ok(());

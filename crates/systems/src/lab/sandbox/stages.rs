@@ -1,10 +1,10 @@
 //! The processes that put a server into its sandbox. The listening socket is their standard input.
 
 use super::{MARKER, OWNER_VARIABLE, Sandbox, relay, unix_sockets};
+use crate::os;
 use crate::transport::Deadline;
 use crate::trust;
-use rustix::net::{AddressFamily, SocketType};
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use rustix::process::getppid;
 use std::ffi::{OsStr, OsString};
 use std::io::{self, Write};
 use std::net::TcpListener;
@@ -73,7 +73,7 @@ fn close_and_start(outer: [&OsString; 2], rest: &[OsString]) -> io::Result<()> {
     if read_namespaces()?.iter().zip(outer).any(|(own, outer)| own == outer) {
         return Err(io::Error::other("unshare created no new namespaces"));
     }
-    start_loopback().map_err(|error| explain("start the loopback interface", &error))?;
+    os::start_loopback().map_err(|error| explain("start the loopback interface", &error))?;
     let mut relay = trust::command(std::env::current_exe()?);
     // Without the variable by which the lab finds the server.
     relay.env_clear().args([MARKER, RELAY, &std::process::id().to_string()]);
@@ -87,7 +87,7 @@ fn close_and_start(outer: [&OsString; 2], rest: &[OsString]) -> io::Result<()> {
 #[expect(clippy::disallowed_methods, reason = "a stage has no Context")]
 fn bind_to_owner() -> io::Result<()> {
     let Ok(owner) = std::env::var(OWNER_VARIABLE) else { return Ok(()) };
-    set_parent_process_death_signal(Some(Signal::KILL))?;
+    os::die_with_parent()?;
     // A real member may run on this machine: if memory runs out, the kernel takes this server.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     match getppid().is_some_and(|pid| owner == pid.as_raw_nonzero().to_string()) {
@@ -99,27 +99,6 @@ fn bind_to_owner() -> io::Result<()> {
 /// Those of the network and of the mounts.
 fn read_namespaces() -> io::Result<[OsString; 2]> {
     Ok([std::fs::read_link("/proc/self/ns/net")?.into(), std::fs::read_link("/proc/self/ns/mnt")?.into()])
-}
-
-/// `ip link set lo up`, without iproute2. The message is an `nlmsghdr` and an `ifinfomsg`: see rtnetlink(7).
-fn start_loopback() -> io::Result<()> {
-    const RTM_NEWLINK: u16 = 16;
-    const REQUEST_WITH_ACK: u16 = 0x1 | 0x4;
-    const LOOPBACK_INDEX: u32 = 1;
-    const IFF_UP: u32 = 1;
-    let mut request = [0; 32];
-    request[..4].copy_from_slice(&32_u32.to_ne_bytes());
-    request[4..6].copy_from_slice(&RTM_NEWLINK.to_ne_bytes());
-    request[6..8].copy_from_slice(&REQUEST_WITH_ACK.to_ne_bytes());
-    request[20..].copy_from_slice([LOOPBACK_INDEX, IFF_UP, IFF_UP].map(u32::to_ne_bytes).as_flattened());
-    let socket = rustix::net::socket(AddressFamily::NETLINK, SocketType::RAW, None)?;
-    rustix::io::write(&socket, &request)?;
-    let mut answer = [0; 128];
-    rustix::io::read(&socket, &mut answer)?;
-    match i32::from_ne_bytes([answer[16], answer[17], answer[18], answer[19]]) {
-        0 => Ok(()),
-        negative => Err(io::Error::from_raw_os_error(negative.saturating_neg())),
-    }
 }
 
 /// Returns only if it fails.

@@ -1,7 +1,8 @@
 //! Becomes the command. Before that it asks the kernel to kill it when the guard dies.
 
+use crate::os;
 use crate::trust;
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use rustix::process::getppid;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
@@ -9,7 +10,7 @@ use std::os::unix::process::CommandExt;
 /// `GUARD-PID COMMAND…`. Returns only if the command cannot be started: 127 if it does not exist, else 126.
 pub(super) fn run(arguments: &[OsString]) -> u8 {
     let Some((guard, [program, rest @ ..])) = arguments.split_first() else { return 126 };
-    let set = set_parent_process_death_signal(Some(Signal::KILL));
+    let set = os::die_with_parent();
     // The guard may have died before the request.
     let parent = getppid().map(|pid| pid.as_raw_nonzero().to_string());
     if set.is_err() || parent.as_deref() != guard.to_str() {

@@ -6,6 +6,7 @@ use crate::host::ProcessId;
 use crate::host::descendants::{kill_descendants_except, list_descendants, list_descendants_except};
 use crate::lock::deadline::BootTime;
 use crate::lock::signals::has_terminal;
+use crate::os;
 use crate::trust;
 use rustix::io::Errno;
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
@@ -51,7 +52,7 @@ impl GuardProcess {
     pub fn start(command: &GuardedCommand<'_>, stop_by: BootTime) -> io::Result<GuardProcess> {
         let inherited = if has_children() { list_descendants(std::process::id()) } else { Vec::new() };
         // If the guard dies, what the command has started becomes ours.
-        set_child_subreaper(Some(getpid()))?;
+        os::adopt_orphans()?;
         let (ours, theirs) = UnixStream::pair()?;
         let group = if has_terminal() { getpgrp().as_raw_nonzero().get() } else { OWN_GROUP };
         // With the command in its arguments, `pkill -f COMMAND` would end the guard too.

@@ -7,10 +7,11 @@ use crate::host::descendants::{kill_descendants, list_descendants, terminate_des
 use crate::lock::clock::{BootTimer, boot_time};
 use crate::lock::deadline::{BootTime, StopSchedule, StopStep};
 use crate::lock::signals::CaughtSignals;
+use crate::os;
 use crate::trust;
 use rustix::io::Errno;
-use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
-use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, getpid, set_child_subreaper, wait};
+use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, recvmsg};
+use rustix::process::{Pid, Signal, WaitOptions, WaitStatus, wait};
 use std::ffi::OsString;
 use std::io::{self, IoSliceMut, Read};
 use std::mem::MaybeUninit;
@@ -50,7 +51,7 @@ fn parse_arguments(arguments: &[OsString]) -> Option<(StopSchedule, i32, usize)>
 }
 
 async fn guard_command(schedule: StopSchedule, group: i32, length: usize) -> io::Result<()> {
-    set_child_subreaper(Some(getpid()))?;
+    os::adopt_orphans()?;
     let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let stdin = receive_standard_input(&socket)?;
     let mut words = vec![0; length];
@@ -124,7 +125,7 @@ fn receive_standard_input(socket: &UnixStream) -> io::Result<OwnedFd> {
     let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
     let mut ancillary = RecvAncillaryBuffer::new(&mut space);
     let mut byte = [0];
-    recvmsg(socket, &mut [IoSliceMut::new(&mut byte)], &mut ancillary, RecvFlags::CMSG_CLOEXEC)?;
+    recvmsg(socket, &mut [IoSliceMut::new(&mut byte)], &mut ancillary, os::RECEIVE_PRIVATELY)?;
     let mut received = ancillary.drain().filter_map(|message| match message {
         RecvAncillaryMessage::ScmRights(mut descriptors) => descriptors.next(),
         _ => None,

@@ -1,0 +1,97 @@
+use rustix::fs::{Mode, OFlags};
+use rustix::io::Result;
+use rustix::net::{AddressFamily, RecvFlags, SocketType};
+use rustix::process::{Pid, Signal};
+use rustix::time::{ClockId, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
+use std::fs::File;
+use std::io;
+use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
+
+/// Opens the entry of a directory, and not the file or device behind it.
+pub const ENTRY_ONLY: OFlags = OFlags::PATH;
+
+/// Goes on while the machine is suspended.
+pub const BOOT_CLOCK: ClockId = ClockId::Boottime;
+
+/// Programs that this process starts do not inherit a descriptor that it receives.
+pub const RECEIVE_PRIVATELY: RecvFlags = RecvFlags::CMSG_CLOEXEC;
+
+/// Opens a file that was opened with [`ENTRY_ONLY`] again, by its descriptor. `ENOENT` where only its name can be used.
+pub fn reopen(entry: &OwnedFd, flags: OFlags) -> Result<OwnedFd> {
+    rustix::fs::open(format!("/proc/self/fd/{}", entry.as_raw_fd()), flags, Mode::empty())
+}
+
+pub fn is_in_proc(entry: &OwnedFd) -> Result<bool> {
+    Ok(rustix::fs::fstatfs(entry)?.f_type == rustix::fs::PROC_SUPER_MAGIC)
+}
+
+/// Takes the file out of the page cache, from this offset on.
+pub fn drop_cached(file: &File, offset: u64) -> Result<()> {
+    rustix::fs::fadvise(file, offset, None, rustix::fs::Advice::DontNeed)
+}
+
+/// Writes all changes of the file system that has this file.
+pub fn sync_file_system(file: &File) -> Result<()> {
+    rustix::fs::syncfs(file)
+}
+
+/// A file that never reaches a disk.
+pub fn create_memory_file(name: &str) -> Result<OwnedFd> {
+    rustix::fs::memfd_create(name, rustix::fs::MemfdFlags::CLOEXEC)
+}
+
+pub fn total_memory_bytes() -> Option<u64> {
+    let memory = rustix::system::sysinfo();
+    (memory.totalram as u64).checked_mul(u64::from(memory.mem_unit))
+}
+
+/// The kernel kills this process when its parent ends.
+pub fn die_with_parent() -> Result<()> {
+    rustix::process::set_parent_process_death_signal(Some(Signal::KILL))
+}
+
+/// Descendants whose parent has ended become children of this process.
+pub fn adopt_orphans() -> Result<()> {
+    rustix::process::set_child_subreaper(Some(rustix::process::getpid()))
+}
+
+/// The descriptor stays with this process even if its id is used again.
+pub fn open_process(pid: Pid) -> Result<OwnedFd> {
+    rustix::process::pidfd_open(pid, rustix::process::PidfdFlags::empty())
+}
+
+pub fn signal_process(process: &OwnedFd, signal: Signal) -> Result<()> {
+    rustix::process::pidfd_send_signal(process, signal)
+}
+
+/// A timer on [`BOOT_CLOCK`]. Its descriptor is read like a pipe.
+pub fn create_boot_timer() -> Result<OwnedFd> {
+    rustix::time::timerfd_create(TimerfdClockId::Boottime, TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK)
+}
+
+/// It expires once. A time of zero switches it off.
+pub fn set_boot_timer(timer: BorrowedFd<'_>, at: Timespec) -> Result<()> {
+    let once = Itimerspec { it_interval: Timespec { tv_sec: 0, tv_nsec: 0 }, it_value: at };
+    rustix::time::timerfd_settime(timer, TimerfdTimerFlags::ABSTIME, &once).map(drop)
+}
+
+/// `ip link set lo up`, without iproute2. The message is an `nlmsghdr` and an `ifinfomsg`: see rtnetlink(7).
+pub fn start_loopback() -> io::Result<()> {
+    const RTM_NEWLINK: u16 = 16;
+    const REQUEST_WITH_ACK: u16 = 0x1 | 0x4;
+    const LOOPBACK_INDEX: u32 = 1;
+    const IFF_UP: u32 = 1;
+    let mut request = [0; 32];
+    request[..4].copy_from_slice(&32_u32.to_ne_bytes());
+    request[4..6].copy_from_slice(&RTM_NEWLINK.to_ne_bytes());
+    request[6..8].copy_from_slice(&REQUEST_WITH_ACK.to_ne_bytes());
+    request[20..].copy_from_slice([LOOPBACK_INDEX, IFF_UP, IFF_UP].map(u32::to_ne_bytes).as_flattened());
+    let socket = rustix::net::socket(AddressFamily::NETLINK, SocketType::RAW, None)?;
+    rustix::io::write(&socket, &request)?;
+    let mut answer = [0; 128];
+    rustix::io::read(&socket, &mut answer)?;
+    match i32::from_ne_bytes([answer[16], answer[17], answer[18], answer[19]]) {
+        0 => Ok(()),
+        negative => Err(io::Error::from_raw_os_error(negative.saturating_neg())),
+    }
+}
