@@ -1,6 +1,6 @@
 use rustix::fs::{Mode, OFlags};
-use rustix::io::Result;
-use rustix::net::{AddressFamily, RecvFlags, SocketType};
+use rustix::io::{Errno, Result};
+use rustix::net::{AddressFamily, RecvFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
 use rustix::time::{ClockId, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 use std::fs::File;
@@ -94,4 +94,40 @@ pub fn start_loopback() -> io::Result<()> {
         0 => Ok(()),
         negative => Err(io::Error::from_raw_os_error(negative.saturating_neg())),
     }
+}
+
+/// The user who has made the TCP connection between two ports of 127.0.0.1; `None` if it has ended. The message is an `nlmsghdr`
+/// and an `inet_diag_req_v2`, and the answer has an `inet_diag_msg`: see sock_diag(7).
+pub fn find_connection_user(from: u16, to: u16) -> Result<Option<u32>> {
+    const SOCK_DIAG_BY_FAMILY: u16 = 20;
+    const REQUEST: u16 = 1;
+    const INET_AND_TCP: [u8; 2] = [2, 6];
+    const LOOPBACK: [u8; 4] = [127, 0, 0, 1];
+    let mut request = [0; 72];
+    request[..4].copy_from_slice(&72_u32.to_ne_bytes());
+    request[4..8].copy_from_slice([SOCK_DIAG_BY_FAMILY, REQUEST].map(u16::to_ne_bytes).as_flattened());
+    request[16..18].copy_from_slice(&INET_AND_TCP);
+    // Any state, and below any cookie.
+    request[20..24].fill(0xff);
+    request[24..28].copy_from_slice([from, to].map(u16::to_be_bytes).as_flattened());
+    request[28..32].copy_from_slice(&LOOPBACK);
+    request[44..48].copy_from_slice(&LOOPBACK);
+    request[64..].fill(0xff);
+    let socket = rustix::net::socket_with(
+        AddressFamily::NETLINK,
+        SocketType::RAW,
+        SocketFlags::CLOEXEC | SocketFlags::NONBLOCK,
+        Some(rustix::net::netlink::SOCK_DIAG),
+    )?;
+    rustix::io::write(&socket, &request)?;
+    let mut answer = [0; 512];
+    rustix::io::read(&socket, &mut answer)?;
+    let number = |at: usize| u32::from_ne_bytes([answer[at], answer[at + 1], answer[at + 2], answer[at + 3]]);
+    if answer[4..6] != request[4..6] {
+        // A kernel without tcp_diag answers as for a connection that does not exist.
+        return Err(Errno::NOENT);
+    }
+    let (user, inode) = (number(80), number(84));
+    // Without the connection, a listener on that port is found. A closed socket has no inode, and the user 0.
+    Ok((answer[20..24] == request[24..28] && inode != 0).then_some(user))
 }

@@ -67,3 +67,7 @@ pub fn set_boot_timer(_: BorrowedFd<'_>, _: Timespec) -> Result<()> {
 pub fn start_loopback() -> io::Result<()> {
     Err(Errno::NOTSUP.into())
 }
+
+pub fn find_connection_user(_: u16, _: u16) -> Result<Option<u32>> {
+    Err(Errno::NOTSUP)
+}

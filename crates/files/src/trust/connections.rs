@@ -1,25 +1,44 @@
 //! Every user of this machine can connect to a port on loopback.
 
 use super::read_record;
-use std::net::SocketAddr;
+use crate::os;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 
-/// Whether a connection to our port was made by our own user, as the kernel lists it. The list of a busy machine takes
-/// tenths of a second to read.
+const CONNECTIONS: &str = "/proc/net/tcp";
+
+/// Whether a connection to our port was made by our own user, and is still open.
 pub fn is_own_connection(from: SocketAddr, port: u16) -> bool {
-    let connections = read_record(Path::new("/proc/net/tcp")).unwrap_or_default();
-    find_connection_owner(&String::from_utf8_lossy(&connections), from.port(), port)
-        == Some(rustix::process::geteuid().as_raw())
+    // The list of a busy machine takes tenths of a second to read, so it comes second.
+    let user = os::find_connection_user(from.port(), port).unwrap_or_else(|_| {
+        let connections = read_record(Path::new(CONNECTIONS)).ok()?;
+        find_connection_owner(&String::from_utf8_lossy(&connections), from.port(), port)
+    });
+    from.ip() == Ipv4Addr::LOCALHOST && user == Some(rustix::process::geteuid().as_raw())
+}
+
+/// A non-blocking port on loopback, for clients that pass [`is_own_connection`]. Fails where none could.
+pub fn open_own_port() -> io::Result<TcpListener> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    listener.set_nonblocking(true)?;
+    if os::find_connection_user(listener.local_addr()?.port(), 0).is_err() && !Path::new(CONNECTIONS).exists()
+    {
+        let why = "quorate cannot keep other users off its local relay: this system has neither sock_diag nor /proc/net/tcp";
+        return Err(io::Error::new(io::ErrorKind::Unsupported, why));
+    }
+    Ok(listener)
 }
 
 /// The user of the loopback connection between two ports. `/proc/net/tcp` has address:port in hexadecimal in its second
-/// and third column, the state in the fourth and the user in the eighth.
+/// and third column, the state in the fourth and the user in the eighth. A closed socket has the user 0, and the inode 0
+/// in the tenth.
 fn find_connection_owner(connections: &str, from: u16, to: u16) -> Option<u32> {
     let ends = (format!("0100007F:{from:04X}"), format!("0100007F:{to:04X}"));
     connections.lines().find_map(|line| {
         let columns: Vec<&str> = line.split_whitespace().collect();
         let is_it = columns.get(1) == Some(&ends.0.as_str()) && columns.get(2) == Some(&ends.1.as_str());
-        is_it.then(|| columns.get(7)?.parse().ok()).flatten()
+        (is_it && columns.get(9) != Some(&"0")).then(|| columns.get(7)?.parse().ok()).flatten()
     })
 }
 
@@ -34,5 +53,23 @@ mod tests {
             \x20  1: 0100007F:C350 0100007F:1F90 01 00000000:00000000 00:00000000 00000000  1000        0 2 1\n";
         assert_eq!(find_connection_owner(listed, 50000, 8080), Some(1000));
         assert_eq!(find_connection_owner(listed, 50001, 8080), None);
+    }
+
+    /// Otherwise any user could send a request to a relay of root, and close the connection before it is accepted.
+    #[test]
+    fn a_closed_connection_is_not_that_of_root() {
+        let closed = "0: 0100007F:0001 0100007F:0002 05 00000000:00000000 03:00001770 00000000 0 0 0 3";
+        assert_eq!(find_connection_owner(closed, 1, 2), None);
+        let listener = open_own_port().expect("a port");
+        let port = listener.local_addr().expect("bound").port();
+        let client = std::net::TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connected");
+        let from = client.local_addr().expect("bound");
+        assert!(is_own_connection(from, port));
+        assert!(
+            !is_own_connection(([127, 0, 0, 2], from.port()).into(), port),
+            "another address can have the same port"
+        );
+        drop(client);
+        assert!(!is_own_connection(from, port));
     }
 }

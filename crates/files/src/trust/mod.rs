@@ -10,7 +10,7 @@ mod ownership;
 mod secrets;
 
 pub use config::{ConfigError, SystemAccounts, find_foreign_writer, may_run, read_config};
-pub use connections::is_own_connection;
+pub use connections::{is_own_connection, open_own_port};
 pub use destination::Destination;
 pub use environment::{SECRET_VARIABLES, async_command, command};
 pub use files::{

@@ -168,8 +168,7 @@ impl Debug for NetworkRoute {
 
 impl NetworkRoute {
     fn open(far: Arc<FarPort>) -> io::Result<NetworkRoute> {
-        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        listener.set_nonblocking(true)?;
+        let listener = trust::open_own_port()?;
         let socket = listener.local_addr()?;
         let task = start_runtime()?.spawn(accept_clients(listener, far.clone())).abort_handle();
         Ok(NetworkRoute { socket, far, task })

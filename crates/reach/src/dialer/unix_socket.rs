@@ -4,7 +4,7 @@ use super::{Route, start_runtime};
 use crate::trust;
 use async_trait::async_trait;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use tokio::net::{TcpListener, UnixStream};
 use tokio::task::AbortHandle;
@@ -18,8 +18,7 @@ pub(super) struct SocketRoute {
 
 impl SocketRoute {
     pub(super) fn open(path: &Path) -> io::Result<SocketRoute> {
-        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        listener.set_nonblocking(true)?;
+        let listener = trust::open_own_port()?;
         let socket = listener.local_addr()?;
         let task = start_runtime()?.spawn(accept_clients(listener, path.to_owned())).abort_handle();
         Ok(SocketRoute { path: path.to_owned(), socket, task })

@@ -9,7 +9,7 @@ use crate::trust;
 use async_trait::async_trait;
 use std::ffi::OsString;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::process::Stdio;
 use std::sync::{Arc, Weak};
@@ -40,8 +40,7 @@ pub fn add_tunnels(mut dialer: Dialer, destination: &str, addresses: &[Address])
 
 /// `is_own`: the address is the machine's, so a server on its loopback is meant too.
 pub fn open_tunnel(host: Arc<SshHost>, address: &Address, is_own: bool) -> io::Result<impl Route + use<>> {
-    let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    listener.set_nonblocking(true)?;
+    let listener = trust::open_own_port()?;
     let socket = listener.local_addr()?;
     let end = Arc::new(FarEnd { host, address: address.clone(), is_own, open: Mutex::default() });
     let task = start_runtime()?.spawn(accept_clients(listener, Arc::downgrade(&end))).abort_handle();

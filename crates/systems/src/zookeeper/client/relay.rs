@@ -26,7 +26,7 @@ pub(super) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
 
-/// A port on loopback that forwards to one server until it is dropped. If the server knows us by our certificate, only our own user
+/// A port on loopback that forwards to one server until it is dropped. If the server knows us, only our own user
 /// may use the port.
 pub(super) struct Relay {
     port: u16,
@@ -60,7 +60,11 @@ impl Relay {
         let no_port = |error: std::io::Error| {
             Trouble::new(TroubleKind::ServerError, format!("no port on loopback for the session: {error}"))
         };
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(no_port)?;
+        let listener = match server.knows_us {
+            true => trust::open_own_port().and_then(TcpListener::from_std),
+            false => TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await,
+        };
+        let listener = listener.map_err(no_port)?;
         let port = listener.local_addr().map_err(no_port)?.port();
         let refused = server.refused.clone();
         let closed = server.closed.clone();
@@ -106,7 +110,7 @@ struct RelayedServer {
     dialer: Dialer,
     address: Address,
     tls: Option<(Arc<ClientConfig>, String)>,
-    /// By our certificate: other users must not speak to it as us.
+    /// By our certificate, or by our tunnel: other users must not speak to it as us.
     knows_us: bool,
     refused: Arc<OnceLock<Trouble>>,
     /// Notified when a connection has ended.
@@ -122,7 +126,8 @@ impl RelayedServer {
             dialer: credentials.dialer.clone(),
             address: address.clone(),
             tls: address.tls.then(|| (tls.client_config(&[]), name)),
-            knows_us: address.tls && tls.client_certificate().is_some(),
+            knows_us: address.tls && tls.client_certificate().is_some()
+                || credentials.dialer.find_route(address).is_some(),
             refused: Arc::default(),
             closed: Arc::default(),
             unreachable: Arc::default(),
