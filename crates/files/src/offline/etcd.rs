@@ -45,7 +45,8 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     let parts = EtcdLayout::locate(&kind, wal_dir, &mut facts);
     let logs = list_log_files(&parts);
     let files: Vec<&Path> = parts.database.iter().chain(&logs).map(PathBuf::as_path).collect();
-    facts.holder = find_lock_holder(&files);
+    let holder = find_lock_holder(&files);
+    facts.holder = holder.clone().ok().flatten();
     facts.written_at = find_last_change(&files);
     let snap = parts.snap.as_deref().and_then(|folder| read_snap_files(folder, &mut facts));
     let (records, scan) = read_database_and_log(&parts, &mut facts);
@@ -56,6 +57,12 @@ pub fn read_etcd_files(path: &Path, wal_dir: Option<&Path>) -> Result<EtcdFiles,
     discrepancies::record_discrepancies(records.as_ref(), scan.as_ref(), snap.as_ref(), &mut facts);
     snapshot_ahead::find_newer_snapshots(records.as_ref(), scan.as_ref(), &mut facts);
     startable::limit_versions(scan.as_ref(), &mut facts);
+    // No server runs on a snapshot.
+    if let Err(why) = holder
+        && facts.kind != EtcdFilesKind::Snapshot
+    {
+        facts.add_unread("the locks", why);
+    }
     Ok(facts)
 }
 

@@ -7,10 +7,15 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// The process that has locked one of these files, as a server does with its database and its log. Processes in another
-/// PID namespace or on other machines are not found.
-pub(super) fn find_lock_holder(files: &[&Path]) -> Option<LockHolder> {
-    let locks = trust::read_text("/proc/locks").ok()?;
-    let locks: Vec<Lock> = locks.lines().filter_map(Lock::parse).collect();
+/// PID namespace or on other machines are not found. The error says why it is not known.
+pub(super) fn find_lock_holder(files: &[&Path]) -> Result<Option<LockHolder>, String> {
+    let table = trust::read_record(Path::new("/proc/locks"))
+        .map_err(|error| format!("a server may be using the files: /proc/locks cannot be read: {error}"))?;
+    let locks: Vec<Lock> = String::from_utf8_lossy(&table).lines().filter_map(Lock::parse).collect();
+    Ok(find_among_locks(&locks, files))
+}
+
+fn find_among_locks(locks: &[Lock], files: &[&Path]) -> Option<LockHolder> {
     files.iter().find_map(|file| {
         let about = file.metadata().ok()?;
         let of_file = |lock: &&Lock| lock.inode == about.ino() && lock.may_be_on(about.dev());
@@ -94,9 +99,9 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("db");
         let file = fs::File::create(&path).expect("a file");
-        assert_eq!(find_lock_holder(&[&path]), None);
+        assert_eq!(find_lock_holder(&[&path]).expect("known"), None);
         file.lock().expect("a lock");
-        let holder = find_lock_holder(&[&folder.path().join("none"), &path]).expect("held");
+        let holder = find_lock_holder(&[&folder.path().join("none"), &path]).expect("known").expect("held");
         assert_eq!(holder.pid, Some(std::process::id()));
     }
 }

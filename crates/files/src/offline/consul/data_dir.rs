@@ -58,7 +58,7 @@ pub(super) fn read_data_dir(
         facts.notes.push("raft/wal was not read: a server ignores it while there is a raft.db".to_owned());
     }
     let file = parts.raft.join(store.database_path());
-    dir.holder = name_lock_holder(&file);
+    dir.holder = name_lock_holder(&file, facts);
     if let Some(holder) = &dir.holder {
         facts.notes.push(format!("{holder} is using these files: they may change while they are read"));
     }

@@ -21,12 +21,16 @@ pub(super) fn read_single_log(
 ) {
     facts.kind = ConsulFilesKind::LogStore;
     let log = read_log(store, database, 0, facts, damages);
-    facts.data_dir =
-        Some(ConsulDataDir { holder: name_lock_holder(database), log, ..ConsulDataDir::default() });
+    let holder = name_lock_holder(database, facts);
+    facts.data_dir = Some(ConsulDataDir { holder, log, ..ConsulDataDir::default() });
 }
 
-pub(super) fn name_lock_holder(file: &Path) -> Option<String> {
-    let holder = lock_holder::find_lock_holder(&[file])?;
+fn is_unlocked(file: &Path) -> bool {
+    matches!(lock_holder::find_lock_holder(&[file]), Ok(None))
+}
+
+pub(super) fn name_lock_holder(file: &Path, facts: &mut ConsulFiles) -> Option<String> {
+    let holder = lock_holder::find_lock_holder(&[file]).map_err(|why| facts.unread.push(why)).ok()??;
     let name = holder.command.unwrap_or_else(|| "a process".to_owned());
     Some(holder.pid.map_or_else(|| name.clone(), |pid| format!("{name} (pid {pid})")))
 }
@@ -55,7 +59,7 @@ pub(super) fn read_log(
         };
         let opened = match files.open_store() {
             Ok(opened) => opened,
-            Err(damage) if name_lock_holder(database).is_none() => {
+            Err(damage) if is_unlocked(database) => {
                 damages.push(place_in_log(store, damage));
                 return None;
             }
@@ -68,12 +72,12 @@ pub(super) fn read_log(
         let is_reliable = match &opened {
             LogStore::BoltDb(database) => database.is_current(),
             // Segments only grow, and have checksums. What a running server writes can look like damage once.
-            LogStore::Wal(_) => found.is_empty() || found == earlier || name_lock_holder(database).is_none(),
+            LogStore::Wal(_) => found.is_empty() || found == earlier || is_unlocked(database),
         };
         if is_reliable {
             damages.more += found.more;
             found.first.into_iter().for_each(|damage| damages.push(place_in_log(store, damage)));
-            facts.notes.extend(describe_wal_end(&log).filter(|_| name_lock_holder(database).is_none()));
+            facts.notes.extend(describe_wal_end(&log).filter(|_| is_unlocked(database)));
             return Some(ConsulLog { bytes: log.bytes.saturating_add(files.database.len()), ..log });
         }
         earlier = found;
