@@ -326,16 +326,16 @@ static long answer(const struct request *request, char **words) {
 }
 
 static void serve(void) {
-    static char text[MAX_TEXT + 1], *words[MAX_WORDS + 1];
+    static char text[MAX_TEXT + 1], *words[MAX_WORDS + 2];
     struct request request;
     SYS(umask, 0);
     reply(DONE, 0);
     while (receive(&request, sizeof request) && (uint64_t)request.text_length <= MAX_TEXT && receive(text, request.text_length)) {
         long count = 0;
-        for (long at = 0; at < request.text_length && count < MAX_WORDS; at++)
+        for (long at = 0; at < request.text_length && count <= MAX_WORDS; at++)
             if (at == 0 || !text[at - 1]) words[count++] = text + at;
         text[request.text_length] = 0, words[count] = 0;
-        long result = answer(&request, words);
+        long result = count > MAX_WORDS ? -E2BIG : answer(&request, words);
         reply(result < 0 ? result : DONE, result);
     }
 }

@@ -130,3 +130,15 @@ async fn a_lock_and_the_end_of_a_program_are_seen() {
     assert_eq!((ran.code, &ran.stdout[..], &ran.stderr[..]), (3, &b"out\n"[..], &b"err\n"[..]));
     assert_eq!(host.run_read_only(&["/no/program".into()], deadline).await.expect("tried").code, 127);
 }
+
+#[tokio::test]
+async fn a_program_gets_all_its_arguments_or_does_not_run() {
+    let (host, _dir, consent, deadline) = open();
+    let shell = host.find_program("sh", deadline).await.expect("a shell").into_os_string();
+    let mut argv = vec![shell, "-c".into(), "echo $#".into()];
+    argv.resize(63, "word".into());
+    assert_eq!(host.run(&consent, &argv, None, deadline).await.expect("it runs").stdout, b"59\n");
+    argv.push("word".into());
+    let error = host.run(&consent, &argv, None, deadline).await.expect_err("too many").to_string();
+    assert!(error.contains("list too long"), "{error}");
+}
