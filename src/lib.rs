@@ -13,7 +13,7 @@ pub use quorate_model::{
 };
 pub use quorate_plans::{maintain, plan, recover, site};
 pub use quorate_reach::{
-    dialer, host, interrupt, kubernetes, port_probe, service, suggest, target, transport,
+    diagnostic, dialer, host, interrupt, kubernetes, port_probe, service, suggest, target, transport,
 };
 pub use quorate_systems::{backend, containers, discovery, lab, lock, probe};
 

@@ -6,6 +6,7 @@ mod check;
 mod completions;
 mod config;
 mod defrag;
+mod diagnostic_log;
 mod doctor;
 mod drill;
 mod elect;
@@ -172,6 +173,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     if let Some(code) = crate::lab::run_sandbox_stage(&args) {
         return code;
     }
+    diagnostic_log::start_log(context);
     let kubectl = match plugin::take_plugin_options(&mut args) {
         Ok(options) => options,
         Err(failure) => return report_failure(&failure, context),

@@ -9,6 +9,7 @@ use quorate_model::{address, consent, facts, failure, quote, text, value};
 
 pub mod interrupt;
 pub mod deadline;
+pub mod diagnostic;
 pub mod dialer;
 pub mod host;
 pub mod service;

@@ -8,7 +8,9 @@ use quorate_files::{format, offline, os, private, trust};
 use quorate_model::{
     address, consent, facts, failure, membership, policy, profile, quorum, quote, stored, value,
 };
-use quorate_reach::{deadline, dialer, host, interrupt, kubernetes, port_probe, service, target, transport};
+use quorate_reach::{
+    deadline, diagnostic, dialer, host, interrupt, kubernetes, port_probe, service, target, transport,
+};
 
 pub mod backend;
 pub mod lock;

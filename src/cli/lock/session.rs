@@ -3,6 +3,7 @@
 use super::{LOCK_LOST, LockCluster, NOT_STARTED};
 use crate::cli::{Context, block_on, report_failure};
 use crate::config::values::duration;
+use crate::diagnostic;
 use crate::failure::Failure;
 use crate::lock::deadline::check_timing;
 use crate::lock::guard::GuardedCommand;
@@ -131,7 +132,7 @@ pub(in crate::cli) async fn finish(
 /// lock was taken away.
 async fn give_back(held: HeldLock<'_>, code: u8, signals: &mut CaughtSignals, context: &Context) -> u8 {
     let interrupted = async {
-        tokio::time::sleep(RELEASE_TIME).await;
+        diagnostic::pause(RELEASE_TIME).await;
         context.notify("waiting for the cluster, to give the lock back");
         signals.next_end_request().await
     };

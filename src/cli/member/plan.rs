@@ -3,6 +3,7 @@
 use super::{ObservedCluster, observe_options};
 use crate::backend::membership::{ChangeObstacle, Membership};
 use crate::cli::Context;
+use crate::diagnostic;
 use crate::facts::Facts;
 use crate::guards::{self, ForbiddingFinding};
 use crate::membership::{self, ChangeVerdict, MembershipChange, PlannedChange};
@@ -45,7 +46,7 @@ async fn find_lasting_finding(
     let mut finding = guards::find_forbidding_finding(&subject.facts, &subject.policy, changes)?;
     let answering = subject.facts.common.reachable_members().count();
     while !deadline.remaining().is_zero() {
-        tokio::time::sleep(RETRY_INTERVAL).await;
+        diagnostic::pause(RETRY_INTERVAL).await;
         let facts = subject.backend.observe(&observe_options(context)).await;
         // A finding also disappears when the member that showed it does not answer.
         if facts.common.reachable_members().count() >= answering {

@@ -10,6 +10,7 @@ use crate::backend::etcd::Etcd;
 use crate::backend::zookeeper::Zookeeper;
 use crate::backend::{Backend, ObserveOptions, OpenError};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{BackendKind, Facts};
 use crate::host::{FileContent, FileKind, HOST_TIMEOUT, Host, HostError, HostSpec, Hosts};
 use crate::quorum::{self, Quorum};
@@ -343,7 +344,7 @@ impl Driver for LiveDriver {
     }
 
     async fn wait_for_retry(&self, deadline: Deadline) -> bool {
-        tokio::time::sleep(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
+        diagnostic::pause(deadline.poll_interval(EFFECT_POLL_INTERVAL)).await;
         !deadline.remaining().is_zero()
     }
 
@@ -383,7 +384,7 @@ pub(super) async fn try_endpoints<T>(
                 Err(error) => why = format!("{endpoint}: {error}"),
             }
         }
-        tokio::time::sleep(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
+        diagnostic::pause(limit.poll_interval(EFFECT_POLL_INTERVAL)).await;
     }
     Err(why)
 }

@@ -26,6 +26,7 @@ pub use gate::{Gate, GateError};
 use super::journal::{self, Journal, JournalError, JournalRecord, StepProgress};
 use super::{AnyCondition, AnyOperation, HoldContainers, Plan, Resource, StartService, Step};
 use crate::consent::Consent;
+use crate::diagnostic::Activity;
 use crate::start::ExpectedData;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -182,7 +183,8 @@ impl<'a> Executor<'a> {
         for step in &plan.steps {
             self.check_not_cancelled(step)?;
             if self.plan.purpose.is_recovery() {
-                self.execute_step(step, consent).await?;
+                Activity::begin(|| format!("step {}", step.id))
+                    .end_with(self.execute_step(step, consent).await)?;
             } else {
                 self.execute_upkeep_step(step, consent).await?;
             }

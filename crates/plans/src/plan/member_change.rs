@@ -5,6 +5,7 @@ use super::supervisor::Supervisor;
 use crate::backend::membership::{ListedMembers, MemberChangeError, Membership, NewMember};
 use crate::backend::{Backend, ObserveOptions, choose_voter};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{Facts, Role, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::membership::{self, ChangeOutcome, ChangeVerdict, MembershipChange};
@@ -201,7 +202,7 @@ impl ChangeExecution<'_> {
             let failure = Failure::refused(format!("not ready within {waited}: {why}; nothing was changed"));
             return refuse(failure.hint("give it more time with --timeout"));
         }
-        tokio::time::sleep(RETRY_INTERVAL).await;
+        diagnostic::pause(RETRY_INTERVAL).await;
         Ok(())
     }
 
@@ -239,7 +240,7 @@ impl ChangeExecution<'_> {
             if let Some(made) = self.find_change(change, through, deadline).await {
                 return Ok(made);
             }
-            tokio::time::sleep(RETRY_INTERVAL).await;
+            diagnostic::pause(RETRY_INTERVAL).await;
         }
         let list = suggest_command("member list", self.target, &[]);
         let failure =

@@ -2,6 +2,7 @@
 
 use super::driver::{LiveDriver, POLL_INTERVAL};
 use super::executor::CheckResult;
+use crate::diagnostic;
 use crate::facts::Facts;
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
@@ -92,7 +93,7 @@ impl LiveDriver {
                 return Err(why);
             }
             reminder.remind(&why);
-            tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await;
+            diagnostic::pause(limit.poll_interval(POLL_INTERVAL)).await;
         }
     }
 }

@@ -8,6 +8,7 @@ use super::{AnyOperation, Plan, Purpose};
 use crate::backend::choose_voter;
 use crate::backend::upkeep_mark::{MARK_KEY, MarkHolder, UpkeepMark};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{Facts, Quota};
 use crate::membership::MembershipChange;
 use crate::transport::Deadline;
@@ -125,7 +126,7 @@ impl<'a> UpkeepLock<'a> {
             if self.write_own(consent, found.as_deref(), &mut state).await? {
                 return Ok(None);
             }
-            tokio::time::sleep(WATCH_INTERVAL).await;
+            diagnostic::pause(WATCH_INTERVAL).await;
         }
         Err("it changes all the time".to_owned())
     }
@@ -140,7 +141,7 @@ impl<'a> UpkeepLock<'a> {
         self.driver.notify(&format!("waiting: {}; looking whether it is still at work", other.describe()));
         let limit = Deadline::after(HOLDER_SILENCE);
         loop {
-            tokio::time::sleep(WATCH_INTERVAL).await;
+            diagnostic::pause(WATCH_INTERVAL).await;
             let now = self.read(state).await?;
             if now.as_deref() != value {
                 return Ok(now);
@@ -174,7 +175,7 @@ impl<'a> UpkeepLock<'a> {
 
     async fn renew_forever(&self, consent: &Consent) -> Infallible {
         loop {
-            tokio::time::sleep(WATCH_INTERVAL).await;
+            diagnostic::pause(WATCH_INTERVAL).await;
             self.renew_if_due(consent, RENEWAL_INTERVAL).await;
         }
     }

@@ -3,6 +3,7 @@
 use super::driver::LiveDriver;
 use super::executor::{CheckResult, Driver, StepWatch};
 use super::{AnyCondition, AnyOperation, ServiceRunning, Step};
+use crate::diagnostic;
 use crate::facts::Facts;
 use crate::quorum::{self, QuorumState};
 use crate::service::ServiceManager;
@@ -41,7 +42,7 @@ impl LiveDriver {
         self.needs_member_back.set(holds_unchanged_member && self.has_lost_quorum.get());
         let mut election: Option<Deadline> = None;
         loop {
-            tokio::time::sleep(WATCH_INTERVAL).await;
+            diagnostic::pause(WATCH_INTERVAL).await;
             let facts = self.observe_quorum().await;
             let Some(why) = explain_lost_quorum(&facts) else {
                 election = None;
@@ -87,7 +88,7 @@ impl LiveDriver {
             _ => None,
         });
         loop {
-            tokio::time::sleep(WATCH_INTERVAL).await;
+            diagnostic::pause(WATCH_INTERVAL).await;
             for effect in &mut effects {
                 let CheckResult::No(why) = self.check(&effect.condition).await else {
                     effect.until = None;

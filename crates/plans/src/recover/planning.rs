@@ -4,6 +4,7 @@ use super::given_backup::ReadBackup;
 use super::observe::observe_situation;
 use super::situation::{Replacement, Situation};
 use crate::backend::{ObserveOptions, open_backend};
+use crate::diagnostic;
 use crate::failure::Failure;
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -115,7 +116,7 @@ pub async fn plan_recovery(
     let (mut planned, mut situation) = observe().await?;
     let patience = Deadline::after(ELECTION_WAIT);
     while situation.may_elect_soon() && !patience.remaining().is_zero() {
-        tokio::time::sleep(ELECTION_WAIT / 10).await;
+        diagnostic::pause(ELECTION_WAIT / 10).await;
         (planned, situation) = observe().await?;
     }
     // A leader that has just lost its followers still appends entries.

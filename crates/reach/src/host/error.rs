@@ -1,5 +1,6 @@
 //! Errors of operations on a host.
 
+use crate::diagnostic::Activity;
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -70,6 +71,11 @@ impl HostOperation {
 
     pub fn on_path(host: &str, doing: &'static str, path: &Path) -> HostOperation {
         HostOperation::new(host, doing, path.display())
+    }
+
+    /// For the diagnostic log. `what` is a path or a program, never an argument.
+    pub(super) fn begin(&self) -> Activity {
+        Activity::begin(|| format!("command on {}: {} {}", self.host, self.doing, self.what))
     }
 
     pub fn refused_error(self, reason: impl fmt::Display) -> HostError {

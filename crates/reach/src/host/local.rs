@@ -206,9 +206,12 @@ async fn run_command(
     command.args(arguments);
     let limit = TimeLimit::until_deadline(deadline);
     let sink = child::OutputSink::choose(into).map_err(|error| operation.clone().error_from(error.into()))?;
+    let activity = operation.begin();
     match deadline.run(child::run_local(command, input, sink)).await {
         None => Err(limit.timeout_error(operation)),
-        Some(output) => output.map_err(|error| operation.error_from(error.into())),
+        Some(output) => output
+            .inspect(|output| activity.end(format_args!("exit {}", output.code)))
+            .map_err(|error| operation.error_from(error.into())),
     }
 }
 

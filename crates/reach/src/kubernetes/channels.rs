@@ -3,6 +3,7 @@
 
 use super::{ApiServer, Method, build_request, classify_client_error, run_request};
 use crate::deadline::Deadline;
+use crate::diagnostic::Activity;
 use crate::facts::Trouble;
 use futures_util::{Sink, SinkExt, Stream, StreamExt};
 use std::pin::Pin;
@@ -29,9 +30,11 @@ pub enum Frame {
 impl ApiServer {
     pub async fn open_channels(&self, path: &str, deadline: Deadline) -> Result<Channels, Trouble> {
         let request = build_request(Method::GET, path, Vec::new())?;
+        let activity =
+            Activity::begin(|| format!("request {} Kubernetes {}", request.method(), request.uri().path()));
         let client = self.client.clone();
         let open = async move { client.connect(request).await.map_err(classify_client_error) };
-        let (sink, stream) = run_request(open, deadline).await?.into_stream().split();
+        let (sink, stream) = activity.end_with(run_request(open, deadline).await)?.into_stream().split();
         Ok(Channels { sender: ChannelSender(Box::pin(sink)), receiver: ChannelReceiver(Box::pin(stream)) })
     }
 }

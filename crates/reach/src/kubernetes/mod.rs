@@ -11,9 +11,10 @@ pub use channels::{ChannelReceiver, ChannelSender, Channels, Frame};
 pub use login::{ApiAccess, Surroundings};
 
 use crate::deadline::Deadline;
+use crate::diagnostic::Activity;
 use crate::dialer::run_shared;
 use crate::facts::{Trouble, TroubleKind};
-use crate::transport::http::HttpResponse;
+use crate::transport::http::{HttpResponse, end_request};
 use crate::transport::limits::MAX_BODY_BYTES;
 use crate::transport::trouble::{classify_error, format_error_chain};
 pub use http::Method;
@@ -56,6 +57,8 @@ impl ApiServer {
     ) -> Result<HttpResponse, Trouble> {
         let body = body.map(|body| body.to_string().into_bytes()).unwrap_or_default();
         let request = build_request(method, path, body)?;
+        let activity =
+            Activity::begin(|| format!("request {} Kubernetes {}", request.method(), request.uri().path()));
         let client = self.client.clone();
         let exchange = async move {
             let answer = client.send(request.map(Into::into)).await.map_err(classify_client_error)?;
@@ -67,7 +70,7 @@ impl ApiServer {
                 body: body.to_bytes().into(),
             })
         };
-        run_request(exchange, deadline).await
+        end_request(activity, run_request(exchange, deadline).await)
     }
 
     /// `None` if the API server says that it does not exist.

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::Host;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::trusted::ServerData;
@@ -102,7 +103,7 @@ impl Manager for MemberContainer {
             if state == ContainerState::Stopped || deadline.remaining() <= POLL * 5 {
                 return Ok(());
             }
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         }
     }
 

@@ -20,6 +20,7 @@ pub use systemd::{HOLD_LIBRARY, Unit};
 
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::trusted::{self, ServerData, ServerProcesses};
 use crate::host::{Host, HostError, Process, ProcessId};
 use serde::{Deserialize, Serialize};
@@ -251,7 +252,7 @@ impl<'a> Service<'a> {
                 let after = Duration::from_secs((deadline.elapsed_ms() / 1000.0).ceil() as u64);
                 return Err(ServiceError::StillRunning { service: self.to_string(), status: last, after });
             }
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         }
     }
 

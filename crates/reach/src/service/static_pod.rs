@@ -16,6 +16,7 @@ use super::{
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::parse_manifest;
 use crate::host::trusted::ServerData;
@@ -282,7 +283,7 @@ async fn end_left_processes(
         let patience = deadline.limited_to(patience);
         let mut left = service.find_processes(deadline).await?.unwrap_or_default();
         while !patience.remaining().is_zero() && left.running().next().is_some() {
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
             left = service.find_processes(deadline).await?.unwrap_or_default();
         }
         if deadline.remaining().is_zero() {

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::{LaunchCommand, UNIT_PROPERTIES, UnitLaunch};
 use crate::host::trusted::ServerData;
@@ -119,7 +120,7 @@ impl Manager for Unit {
                 _ if deadline.remaining() <= POLL => {
                     return Err(service.not_started_error(properties.describe()));
                 }
-                _ => tokio::time::sleep(POLL).await,
+                _ => diagnostic::pause(POLL).await,
             }
         }
     }

@@ -3,6 +3,7 @@
 use super::Deadline;
 use super::address::Address;
 use super::trouble::classify_error;
+use crate::diagnostic::{self, Activity};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use rustls::ClientConfig;
@@ -41,7 +42,8 @@ pub async fn connect_tcp(
     address: &Address,
     deadline: Deadline,
 ) -> Result<TcpStream, Trouble> {
-    await_connection(dialer.connect(address), deadline).await.map(send_at_once)
+    let activity = Activity::begin(|| format!("connect {}", address.authority()));
+    activity.end_with(await_connection(dialer.connect(address), deadline).await).map(send_at_once)
 }
 
 /// For a connection that the server may refuse, and log.
@@ -50,7 +52,8 @@ pub async fn connect_probe(
     address: &Address,
     deadline: Deadline,
 ) -> Result<TcpStream, Trouble> {
-    await_connection(dialer.connect_probe(address), deadline).await.map(send_at_once)
+    let activity = Activity::begin(|| format!("connect {}", address.authority()));
+    activity.end_with(await_connection(dialer.connect_probe(address), deadline).await).map(send_at_once)
 }
 
 /// A small request must not wait for an acknowledgement.
@@ -234,7 +237,7 @@ pub async fn request_exactly<const BYTES: usize>(
     let (mut reader, mut writer) = tokio::io::split(stream);
     let nudges = async {
         while let Some(nudge) = nudge {
-            tokio::time::sleep(NUDGE_INTERVAL).await;
+            diagnostic::pause(NUDGE_INTERVAL).await;
             if writer.write_all(nudge).await.is_err() {
                 break;
             }

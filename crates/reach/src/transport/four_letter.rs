@@ -4,6 +4,7 @@ use super::Deadline;
 use super::address::Address;
 use super::exchange::{RawReply, connect_tcp, connect_tls, request_until_closed};
 use super::tls::TlsMaterial;
+use crate::diagnostic::Activity;
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use std::time::Duration;
@@ -57,6 +58,7 @@ pub async fn ask_word(
     deadline: Deadline,
 ) -> Result<String, Trouble> {
     let mut stream = connect_tcp(dialer, address, deadline).await?;
+    let activity = Activity::begin(|| format!("request {word} {}", address.authority()));
     let reply = if address.tls {
         let host = material.server_name().unwrap_or(&address.host);
         let mut stream = connect_tls(material.client_config(&[]), host, stream, deadline).await?;
@@ -66,7 +68,7 @@ pub async fn ask_word(
     } else {
         request_until_closed(&mut stream, word.as_bytes(), MAX_ANSWER_BYTES, deadline).await
     };
-    require_complete(reply)
+    activity.end_with(require_complete(reply))
 }
 
 /// Once the answer has begun, the server reads no more. Writes to it then fail when it has closed the connection, and that ends a

@@ -10,6 +10,7 @@ use super::exchange::await_connection;
 use super::limits::{Budget, MAX_TOTAL_BYTES, check_body_length};
 use super::tls::TlsMaterial;
 use super::trouble::{classify_error, format_error_chain};
+use crate::diagnostic::Activity;
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Secret;
@@ -221,8 +222,9 @@ impl HttpClient {
     /// No HTTP status is an error.
     pub async fn open_stream(&self, url: &str, header: Option<(&str, &str)>) -> Result<HttpStream, Trouble> {
         let request = add_secret_header(self.request(Method::GET, url)?, header)?;
-        let request = self.check_route(request, Deadline::after(ROUTE_TIMEOUT)).await?;
+        let (request, activity) = self.begin_request(request, Deadline::after(ROUTE_TIMEOUT)).await?;
         let response = request.send().await.map_err(|error| classify_http_error(&error))?;
+        activity.end(response.status().as_u16());
         Ok(HttpStream { response, budget: self.budget.clone() })
     }
 
@@ -291,7 +293,7 @@ impl HttpClient {
         if self.closes_after_page.as_ref().is_some_and(|closes| closes.load(Ordering::Relaxed)) {
             request = request.header(CONNECTION, "close");
         }
-        let request = self.check_route(request, deadline).await?;
+        let (request, activity) = self.begin_request(request, deadline).await?;
         let read = async {
             let response = request.send().await.map_err(|error| classify_http_error(&error))?;
             let is_compressed = response.headers().get(CONTENT_ENCODING).is_some_and(|name| name == "gzip");
@@ -302,7 +304,7 @@ impl HttpClient {
             let head = read_pieces(response, |piece| page.push(piece)).await?;
             Ok(HttpResponse { body: page.finish()?, ..head })
         };
-        deadline.run(read).await.unwrap_or_else(describe_silence)
+        end_request(activity, deadline.run(read).await.unwrap_or_else(describe_silence))
     }
 
     /// Any status but 200 is an error.
@@ -320,17 +322,19 @@ impl HttpClient {
         self.send(self.request(Method::POST, url)?.json(body), deadline).await
     }
 
-    async fn check_route(
+    /// Fails if its route leads nowhere.
+    async fn begin_request(
         &self,
         request: reqwest::RequestBuilder,
         deadline: Deadline,
-    ) -> Result<reqwest::RequestBuilder, Trouble> {
+    ) -> Result<(reqwest::RequestBuilder, Activity), Trouble> {
         let (client, request) = request.build_split();
         let request = request.map_err(|error| classify_http_error(&error))?;
+        let activity = Activity::begin_request(&request);
         if let Ok(socket) = request.url().authority().parse() {
             await_connection(self.dialer.check_route(socket), deadline).await?;
         }
-        Ok(reqwest::RequestBuilder::from_parts(client, request))
+        Ok((reqwest::RequestBuilder::from_parts(client, request), activity))
     }
 
     async fn send(
@@ -338,13 +342,24 @@ impl HttpClient {
         request: reqwest::RequestBuilder,
         deadline: Deadline,
     ) -> Result<HttpResponse, Trouble> {
-        let request = self.check_route(request, deadline).await?;
+        let (request, activity) = self.begin_request(request, deadline).await?;
         let read = async {
             let response = request.send().await.map_err(|error| classify_http_error(&error))?;
             read_response(response, self.budget.as_ref()).await
         };
-        deadline.run(read).await.unwrap_or_else(describe_silence)
+        end_request(activity, deadline.run(read).await.unwrap_or_else(describe_silence))
     }
+}
+
+pub(crate) fn end_request(
+    activity: Activity,
+    result: Result<HttpResponse, Trouble>,
+) -> Result<HttpResponse, Trouble> {
+    match &result {
+        Ok(response) => activity.end(response.status),
+        Err(trouble) => activity.end(trouble.name()),
+    }
+    result
 }
 
 /// An answer whose body is read piece by piece.

@@ -1,5 +1,6 @@
 //! How long a read that needs a quorum is awaited.
 
+use crate::diagnostic;
 use crate::facts::{Observed, QuorumRead};
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -21,7 +22,7 @@ pub(crate) async fn await_quorum_read(
         if !lacks_quorum.await {
             std::future::pending::<()>().await;
         }
-        tokio::time::sleep(NO_QUORUM_GRACE).await;
+        diagnostic::pause(NO_QUORUM_GRACE).await;
     };
     tokio::select! {
         read = read => read,

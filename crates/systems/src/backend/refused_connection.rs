@@ -1,6 +1,7 @@
 //! Servers limit the connections of each client address and close those beyond the limit at once. Our own count, too, and one that we
 //! have closed until the server notices: so a refused connection is tried again before it is reported.
 
+use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -28,7 +29,7 @@ pub(crate) async fn retry_if_refused<T, F: Future<Output = Result<T, Trouble>>>(
         if !is_refused(&outcome) || deadline.remaining() <= pause {
             return outcome;
         }
-        tokio::time::sleep(pause).await;
+        diagnostic::pause(pause).await;
     }
     attempt().await
 }

@@ -7,6 +7,7 @@ mod requests;
 use super::client::Consul;
 use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, OpenError};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::format::base64::{decode_base64, encode_base64};
 use crate::lock::clock::boot_time;
 use crate::lock::deadline::Renewal;
@@ -286,7 +287,7 @@ impl LockSession for ConsulEntry<'_> {
                 Err(error) if !error.is_temporary() => return Err(error),
                 Ok(None) | Err(_) => {
                     index = 0;
-                    tokio::time::sleep(RETRY_PAUSE).await;
+                    diagnostic::pause(RETRY_PAUSE).await;
                 }
             }
         }
@@ -299,13 +300,13 @@ impl LockSession for ConsulEntry<'_> {
     }
 
     async fn watch_loss(&self) -> String {
-        tokio::time::sleep(WATCH_DELAY).await;
+        diagnostic::pause(WATCH_DELAY).await;
         let mut index = 0;
         loop {
             match self.locks.watch_key(&self.key, index).await {
                 Ok((Some(found), changed)) if self.is_ours(&found) => index = changed,
                 Ok(_) => return self.lock_lost_error().to_string(),
-                Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(_) => diagnostic::pause(RETRY_PAUSE).await,
             }
         }
     }

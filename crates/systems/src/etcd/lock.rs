@@ -6,6 +6,7 @@ mod requests;
 use super::client::{Etcd, EtcdError, await_response, list_lock_keys};
 use crate::backend::{LOCK_EPOCH_KEY, OpenError};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::clock::boot_time;
 use crate::lock::deadline::Renewal;
@@ -349,7 +350,7 @@ impl LockSession for EtcdEntry<'_> {
                 Err(error) => Err(error),
             };
             match waited {
-                Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(error) if error.is_temporary() => diagnostic::pause(RETRY_PAUSE).await,
                 other => other?,
             }
         }
@@ -375,7 +376,7 @@ impl LockSession for EtcdEntry<'_> {
     }
 
     async fn watch_loss(&self) -> String {
-        tokio::time::sleep(WATCH_DELAY).await;
+        diagnostic::pause(WATCH_DELAY).await;
         loop {
             let watched = match self.confirm_key(Deadline::after(REQUEST_TIMEOUT)).await {
                 Ok(None) => return self.deleted().to_string(),
@@ -383,7 +384,7 @@ impl LockSession for EtcdEntry<'_> {
                 Err(error) => Err(error),
             };
             if watched.is_err() {
-                tokio::time::sleep(RETRY_PAUSE).await;
+                diagnostic::pause(RETRY_PAUSE).await;
             }
         }
     }

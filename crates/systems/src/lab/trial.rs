@@ -6,6 +6,7 @@ use super::sandbox::{OWNER_VARIABLE, Sandbox};
 use super::servers::ServerSearch;
 use super::state::TlsPaths;
 use super::{LabError, certificates, find_server, io_error, ports, process, random_bytes};
+use crate::diagnostic;
 use crate::facts::{BackendKind, Trouble};
 use crate::target::{Auth, Secret, Target, TlsFiles};
 use crate::transport::Deadline;
@@ -184,7 +185,7 @@ impl TrialServer {
                     Err(trouble) if deadline.remaining().is_zero() => {
                         return Err(TrialEnd::Failed(format!("the server did not serve in time: {trouble}")));
                     }
-                    Err(_) => tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await,
+                    Err(_) => diagnostic::pause(deadline.poll_interval(POLL_INTERVAL)).await,
                 }
             }
         };
@@ -197,7 +198,7 @@ impl TrialServer {
     async fn wait_for_exit(&mut self) -> TrialEnd {
         let status = loop {
             match self.child.as_mut().map(Child::try_wait) {
-                Some(Ok(None)) => tokio::time::sleep(POLL_INTERVAL).await,
+                Some(Ok(None)) => diagnostic::pause(POLL_INTERVAL).await,
                 Some(Ok(Some(status))) => break status,
                 Some(Err(error)) => return error.into(),
                 None => return TrialEnd::Undecided("the server was not started".to_owned()),

@@ -8,6 +8,7 @@ use super::state::{Lab, LabMember, MemberState, SCHEMA, TlsPaths};
 use super::{
     LabError, api_server, certificates, config, control, io_error, network, ports, process, random_bytes,
 };
+use crate::diagnostic;
 use crate::interrupt;
 use crate::private;
 use crate::target::TlsFiles;
@@ -407,7 +408,7 @@ async fn poll_until_ready(
             let seconds = deadline.elapsed_ms() / 1000.0;
             return Err(not_ready_error(first, format!("is not ready after {seconds:.0} s")));
         }
-        tokio::time::sleep(deadline.poll_interval(POLL_INTERVAL)).await;
+        diagnostic::pause(deadline.poll_interval(POLL_INTERVAL)).await;
     }
 }
 

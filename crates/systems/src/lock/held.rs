@@ -7,6 +7,7 @@ use super::renew::{SessionNews, keep_lock};
 use super::repeat::{ATTEMPT_TIMEOUT, REPEAT_PAUSE, repeat, repeat_until_answered};
 use super::signals::{CaughtSignals, EndRequests, SignalStep, signal_exit_code, was_sent_to_group};
 use super::{LockError, LockSession};
+use crate::diagnostic;
 use crate::transport::Deadline;
 use rustix::process::Signal;
 use std::io;
@@ -243,7 +244,7 @@ async fn pass_on(
         SignalStep::Forward => {
             // Ctrl-C does not reach the guard, and a short command would have ended by then.
             if !was_sent_to_group(signal) {
-                tokio::time::sleep(SIGNAL_DELAY).await;
+                diagnostic::pause(SIGNAL_DELAY).await;
             }
             guard.forward_signal(signal).await;
         }

@@ -10,6 +10,7 @@ use super::deadline::{BootTime, Renewal};
 use super::repeat::repeat_until_answered;
 use super::{LockError, LockName, LockRequest, LockService, LockSession, QueueEntry, Succession};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::kubernetes::ApiServer;
 use crate::transport::Deadline;
@@ -349,7 +350,7 @@ impl LockSession for KubernetesEntry<'_> {
             self.seen.borrow().clone().filter(|(lease, _)| is_overdue(lease, self.locks.now()))?;
         Some(Box::pin(async move {
             loop {
-                tokio::time::sleep(POLL_INTERVAL).await;
+                diagnostic::pause(POLL_INTERVAL).await;
                 let deadline = Deadline::after(REQUEST_TIMEOUT);
                 let found = self.locks.read(self.name(), deadline).await?;
                 if found.as_ref().is_some_and(|found| !is_same_version(found, &lease)) {
@@ -365,7 +366,7 @@ impl LockSession for KubernetesEntry<'_> {
     async fn wait_for_turn(&self) -> Result<(u64, Option<Renewal>), LockError> {
         let mut answered = boot_time();
         loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
             match self.try_take(Deadline::after(REQUEST_TIMEOUT)).await {
                 Ok(Some((token, renewal))) => return Ok((token, Some(renewal))),
                 Ok(None) => answered = boot_time(),
@@ -389,7 +390,7 @@ impl LockSession for KubernetesEntry<'_> {
 
     async fn watch_loss(&self) -> String {
         loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
             if let Err(LockError::Lost(why)) = self.confirm(Deadline::after(REQUEST_TIMEOUT)).await {
                 return why;
             }

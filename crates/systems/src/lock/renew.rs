@@ -3,6 +3,7 @@
 use super::clock::BootTimer;
 use super::deadline::Renewal;
 use super::{LockError, LockSession};
+use crate::diagnostic;
 use crate::facts::Trouble;
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -49,7 +50,7 @@ pub(super) async fn renew_until_lost(
                 if !std::mem::replace(&mut failing, true) {
                     let _ = news.send(SessionNews::NotRenewed(trouble));
                 }
-                tokio::time::sleep(RETRY_PAUSE).await;
+                diagnostic::pause(RETRY_PAUSE).await;
             }
         }
     }

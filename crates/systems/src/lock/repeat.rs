@@ -2,6 +2,7 @@
 //! conditional, or it creates a session that expires unused.
 
 use super::LockError;
+use crate::diagnostic;
 use crate::facts::Trouble;
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -26,7 +27,7 @@ pub(crate) async fn repeat<T>(
             return Err(earlier.unwrap_or(trouble).into());
         }
         match pause_after(&trouble) {
-            Some(pause) if pause < deadline.remaining() => tokio::time::sleep(pause).await,
+            Some(pause) if pause < deadline.remaining() => diagnostic::pause(pause).await,
             _ => return Err(trouble.into()),
         }
         earlier = Some(trouble);

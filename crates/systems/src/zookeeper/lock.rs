@@ -8,6 +8,7 @@ mod search;
 use super::client::{EnsembleSession, Zookeeper};
 use crate::backend::OpenError;
 use crate::consent::Consent;
+use crate::diagnostic::{self, Activity};
 use crate::facts::{Trouble, TroubleKind};
 use crate::lock::clock::boot_time;
 use crate::lock::deadline::Renewal;
@@ -96,7 +97,8 @@ impl ZookeeperLocks {
 }
 
 async fn answer<T>(deadline: Deadline, call: impl Future<Output = Result<T, Error>>) -> Result<T, LockError> {
-    match deadline.run(call).await {
+    let activity = Activity::begin(|| "request for a ZooKeeper lock".to_owned());
+    match deadline.run(call).await.map(|result| activity.end_with(result)) {
         Some(outcome) => outcome.map_err(explain_error),
         None => Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline").into()),
     }
@@ -401,7 +403,7 @@ impl LockSession for ZookeeperEntry<'_> {
             match self.take_turn(&own).await.map_err(explain_error) {
                 Ok(Some(token)) => return Ok((token, None)),
                 Ok(None) => {}
-                Err(error) if error.is_temporary() => tokio::time::sleep(RETRY_PAUSE).await,
+                Err(error) if error.is_temporary() => diagnostic::pause(RETRY_PAUSE).await,
                 Err(error) => return Err(error),
             }
         }
@@ -412,7 +414,7 @@ impl LockSession for ZookeeperEntry<'_> {
         let sent = boot_time();
         answer(deadline, self.session.client.sync(&own.path)).await?;
         // The answer to the second request proves that the leader has received the heartbeat after the first.
-        tokio::time::sleep(HEARTBEAT).await;
+        diagnostic::pause(HEARTBEAT).await;
         match answer(deadline.extended_by(HEARTBEAT), self.is_still_ours(&own)).await? {
             true => Ok(Renewal { sent, ttl: self.ttl }),
             false => Err(deleted(&own)),
@@ -424,7 +426,7 @@ impl LockSession for ZookeeperEntry<'_> {
     }
 
     async fn watch_loss(&self) -> String {
-        tokio::time::sleep(WATCH_DELAY).await;
+        diagnostic::pause(WATCH_DELAY).await;
         let own = self.own_nodes();
         loop {
             match self.session.client.check_and_watch_stat(&own.path).await.map_err(explain_error) {
@@ -433,7 +435,7 @@ impl LockSession for ZookeeperEntry<'_> {
                 Err(LockError::Lost(why)) => return why,
                 Err(_) => {}
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            diagnostic::pause(RETRY_PAUSE).await;
         }
     }
 

@@ -6,6 +6,7 @@ use super::retry::{Decision, Failures, RETRY_TIME, Standing, choose_stall_time, 
 use super::settings::Settings;
 use super::stores::Stores;
 use super::transport::{lock, watch};
+use crate::diagnostic;
 use crate::repository::{Notify, StoreError};
 use crate::transport::Deadline;
 use object_store::Error;
@@ -285,7 +286,7 @@ impl Request {
                 Ok(value) => return Ok(value),
                 Err(fault) => fault,
             };
-            tokio::time::sleep(self.note_failure(fault)?).await;
+            diagnostic::pause(self.note_failure(fault)?).await;
         }
     }
 

@@ -2,6 +2,7 @@
 //! this client notes both for the attempt that is watched.
 
 use super::fault::{Answer, Fault, shorten};
+use crate::diagnostic::Activity;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::trouble::{classify_error, format_error_chain};
@@ -138,7 +139,9 @@ impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let request = Service::convert_request(request).await?;
         let host = request.url().origin().ascii_serialization();
+        let activity = Activity::begin_request(&request);
         let response = self.0.execute(request).await.map_err(|error| note_error(&host, error))?;
+        activity.end(response.status().as_u16());
         note_progress();
         let (parts, mut body) = http::Response::<reqwest::Body>::from(response).into_parts();
         if parts.status.is_success() {

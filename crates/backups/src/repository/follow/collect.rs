@@ -3,6 +3,7 @@
 use super::counting::KeyCounter;
 use super::outbox::{Outbox, QueuedSegment};
 use super::{Complaint, Connection, Cursor, Follower, Progress, RETRY_PAUSE, TICK, etcd, zookeeper};
+use crate::diagnostic;
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::format_file_timestamp;
@@ -106,12 +107,12 @@ impl Follower {
                     progress.hash.set(None);
                     progress.leases.take();
                     if cursor.take().is_none_or(|ended| ended.next_number <= 1) {
-                        tokio::time::sleep(RETRY_PAUSE).await;
+                        diagnostic::pause(RETRY_PAUSE).await;
                     }
                 }
                 Err(SourceEnd::Lost(why)) => {
                     complaint.raise(self, format!("no changes arrive: {why}"));
-                    tokio::time::sleep(RETRY_PAUSE / 4).await;
+                    diagnostic::pause(RETRY_PAUSE / 4).await;
                 }
             }
         }
@@ -161,7 +162,7 @@ impl Follower {
             progress.connection.replace(Some(connection));
             while !progress.is_ending() {
                 progress.note_progress();
-                tokio::time::sleep(TICK).await;
+                diagnostic::pause(TICK).await;
             }
             return Ok(());
         };
@@ -213,7 +214,7 @@ impl Follower {
             while outbox.is_full() && !progress.is_ending() {
                 // Nothing shows meanwhile whether the cluster still has what waits.
                 outbox.source.replace(None);
-                tokio::time::sleep(TICK).await;
+                diagnostic::pause(TICK).await;
             }
             let is_last = progress.is_ending();
             let header = SegmentHeader {

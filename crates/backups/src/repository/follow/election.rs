@@ -4,6 +4,7 @@
 use super::login::LOGIN_PAUSE;
 use super::outbox::Outbox;
 use super::{Complaint, Follower, Progress, RETRY_PAUSE, STALL_TIME, TICK};
+use crate::diagnostic;
 use crate::failure::Failure;
 use crate::interrupt;
 use crate::lock::acquire::{NotAcquired, WaitRules, acquire};
@@ -49,7 +50,7 @@ impl Follower {
         };
         let overdue = async {
             interrupt::wait_for_ctrl_c_or_term().await;
-            tokio::time::sleep(STOP_TIME).await;
+            diagnostic::pause(STOP_TIME).await;
         };
         tokio::select! {
             ended = work => ended,
@@ -100,7 +101,7 @@ impl<'a> Election<'a> {
 
     async fn wait_for_end(&self) {
         while !self.is_ending() {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
         }
     }
 
@@ -151,7 +152,7 @@ impl<'a> Election<'a> {
             return pending().await;
         }
         loop {
-            tokio::time::sleep(patience).await;
+            diagnostic::pause(patience).await;
             if self.find_holder().await.is_ok_and(|holder| holder.is_none()) {
                 return;
             }
@@ -220,7 +221,7 @@ impl<'a> Election<'a> {
                     loop {
                         match find_stall() {
                             Some(what) => break format!("{what} for {} s", STALL_TIME.as_secs()),
-                            None => tokio::time::sleep(TICK).await,
+                            None => diagnostic::pause(TICK).await,
                         }
                     }
                 };
@@ -236,7 +237,7 @@ impl<'a> Election<'a> {
             let mut successor = std::pin::pin!(self.wait_for_successor());
             let recovered = async {
                 while find_stall().is_some() {
-                    tokio::time::sleep(TICK).await;
+                    diagnostic::pause(TICK).await;
                 }
             };
             let acquired = tokio::select! {
@@ -265,7 +266,7 @@ impl<'a> Election<'a> {
     /// either.
     async fn wait_for_successor(&self) {
         loop {
-            tokio::time::sleep(RETRY_PAUSE * 2).await;
+            diagnostic::pause(RETRY_PAUSE * 2).await;
             let is_other =
                 |holder: Option<String>| holder.is_some_and(|holder| holder != self.request.holder);
             if self.outbox.find_stall().is_none() && self.find_holder().await.is_ok_and(is_other) {

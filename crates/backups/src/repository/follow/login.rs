@@ -1,6 +1,7 @@
 //! Credentials that change while a shipper runs. The file and the server get a new password at different times, in either order.
 
 use super::{ASK_TIMEOUT, Complaint, Follower, run_blocking};
+use crate::diagnostic;
 use crate::lock::{LockRequest, open_locks};
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -16,7 +17,7 @@ impl Follower {
     /// Returns when the files have changed, and the cluster accepts what they have now.
     pub(super) async fn wait_for_new_login(&self, request: &LockRequest) -> Target {
         while !(self.take_changed_credentials)() {
-            tokio::time::sleep(FILES_INTERVAL).await;
+            diagnostic::pause(FILES_INTERVAL).await;
         }
         let mut complaint = Complaint::default();
         loop {
@@ -24,7 +25,7 @@ impl Follower {
                 Ok(target) => return target,
                 Err(why) => complaint.raise(self, format!("the changed credentials are not used yet: {why}")),
             }
-            tokio::time::sleep(LOGIN_PAUSE).await;
+            diagnostic::pause(LOGIN_PAUSE).await;
         }
     }
 

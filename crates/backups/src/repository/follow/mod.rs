@@ -17,6 +17,7 @@ use super::history::Window;
 use super::segment::{MAX_SEGMENT_BYTES, RecordedHash, SegmentHeader, name_segment, parse_segment};
 use super::{Recipients, Repository};
 use crate::backend::{ObserveOptions, open_backend};
+use crate::diagnostic;
 use crate::facts::Facts;
 use crate::failure::Failure;
 use crate::offline::{ClusterOrigin, OriginMatch, SnapshotManifest};
@@ -137,7 +138,7 @@ impl Progress {
 
     async fn wait_for_end(&self) {
         while !self.is_ending() {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
         }
     }
 }
@@ -211,7 +212,7 @@ impl Follower {
         let mut complaint = Complaint::default();
         let mut next_look = Deadline::after(KEYS_INTERVAL);
         while !outbox.is_overtaken.get() {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
             if !next_look.remaining().is_zero() {
                 continue;
             }
@@ -275,7 +276,7 @@ impl Follower {
                 }
                 Err(why) => complaint.raise(self, why),
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            diagnostic::pause(RETRY_PAUSE).await;
         }
     }
 
@@ -332,7 +333,7 @@ impl Follower {
         let mut next = Deadline::after(Duration::ZERO);
         let mut hashed = None;
         loop {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
             // Only one that is not older than the last snapshot can be compared with it.
             let base =
                 progress.saved.borrow().as_ref().map(|saved| (saved.file.clone(), saved.content.revision));

@@ -2,6 +2,7 @@
 //! the only copy of their changes.
 
 use super::{Complaint, Follower, RETRY_PAUSE, STALL_TIME, TICK, run_blocking};
+use crate::diagnostic;
 use crate::failure::Failure;
 use crate::repository::history::Window;
 use crate::repository::segment::{SegmentHeader, build_segment, name_segment};
@@ -62,7 +63,7 @@ impl Outbox {
 
     pub(super) async fn wait_until_empty(&self) {
         while !self.is_empty() {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
         }
     }
 
@@ -130,7 +131,7 @@ impl Follower {
         let mut complaint = Complaint::default();
         loop {
             let Some(segment) = outbox.queue.borrow().front().cloned() else {
-                tokio::time::sleep(TICK).await;
+                diagnostic::pause(TICK).await;
                 continue;
             };
             let (repository, history, looks_first) =
@@ -165,7 +166,7 @@ impl Follower {
                 }
                 Ok(Err(error)) => {
                     complaint.raise(self, format!("changes are not shipped: {}", error.failure.message));
-                    tokio::time::sleep(RETRY_PAUSE).await;
+                    diagnostic::pause(RETRY_PAUSE).await;
                 }
             }
         }
@@ -176,7 +177,7 @@ impl Follower {
         (self.notify)("another shipper has written to the repository");
         outbox.is_overtaken.set(true);
         while outbox.is_collecting.get() {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
         }
         let own = outbox
             .queue
@@ -207,7 +208,7 @@ impl Follower {
                 Ok(end) if patience.remaining().is_zero() => break end,
                 Ok(Some(_)) => {}
             }
-            tokio::time::sleep(RETRY_PAUSE).await;
+            diagnostic::pause(RETRY_PAUSE).await;
         };
         let mut queue = outbox.queue.borrow_mut();
         match end {

@@ -4,6 +4,7 @@ use super::{ASK_TIMEOUT, Complaint, Connection, Follower, Progress, STALL_TIME, 
 use crate::backend::etcd::Etcd;
 use crate::backend::etcd::fingerprint::Fingerprint;
 use crate::backend::open_backend;
+use crate::diagnostic;
 use crate::failure::Failure;
 use crate::files::FileSource;
 use crate::format::consul::read_archive_fingerprint;
@@ -82,7 +83,7 @@ impl Follower {
         let (mut complaint, mut blindness, mut pause) =
             (Complaint::default(), Complaint::default(), PAUSES.0);
         loop {
-            tokio::time::sleep(TICK).await;
+            diagnostic::pause(TICK).await;
             let Some(connection) = progress.connection.borrow().clone() else { continue };
             let saved = progress.saved.borrow().clone().filter(|saved| saved.history == connection.history);
             let is_due = saved.is_none() || next.remaining().is_zero();
@@ -136,7 +137,7 @@ impl Follower {
                         progress.snapshot_stalls_at.set(since.or(Some(Deadline::after(STALL_TIME))));
                     }
                     complaint.raise(self, format!("no full snapshot was saved: {failure}"));
-                    tokio::time::sleep(pause).await;
+                    diagnostic::pause(pause).await;
                     pause = (pause * 2).min(PAUSES.1);
                 }
             }

@@ -4,6 +4,7 @@
 use super::collect::{Batch, ChangeSource, OpenedSource, SourceEnd};
 use super::{ASK_TIMEOUT, Follower};
 use crate::backend::zookeeper::Zookeeper;
+use crate::diagnostic;
 use crate::facts::{BackendKind, Facts};
 use crate::format::changes::{Change, ChangeKind, MAX_BODY_BYTES};
 use crate::format::zookeeper::{FILE_HEADER_BYTES, FileName, LogReader, Zxid};
@@ -228,7 +229,7 @@ impl ChangeSource for ServerLog {
         hurries: bool,
     ) -> Result<(), SourceEnd> {
         if !self.is_behind && !hurries {
-            tokio::time::sleep(deadline.remaining()).await;
+            diagnostic::pause(deadline.remaining()).await;
         }
         let asked_at = (self.clock)();
         let applied =

@@ -1,3 +1,4 @@
+use crate::diagnostic;
 use crate::plan::prelude::*;
 
 /// These members answer, so they take part in the next election.
@@ -31,7 +32,7 @@ impl Condition for MembersAnswer {
                 Some(url) if limit.remaining().is_zero() => {
                     return Ok(CheckResult::No(format!("{url} does not")));
                 }
-                Some(_) => tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await,
+                Some(_) => diagnostic::pause(limit.poll_interval(POLL_INTERVAL)).await,
             }
         }
     }

@@ -1,3 +1,4 @@
+use crate::diagnostic;
 use crate::host::volumes::ContainerHold;
 use crate::plan::prelude::*;
 use crate::plan::{AnyCondition, AnyOperation, PathExists, StartService};
@@ -66,7 +67,7 @@ async fn wait_for_ready_container(driver: &LiveDriver, names: &[String]) -> Resu
         if notice.take_if(|at| at.remaining().is_zero()).is_some() {
             driver.notify("waiting: no pod is ready yet");
         }
-        tokio::time::sleep(limit.poll_interval(POLL_INTERVAL)).await;
+        diagnostic::pause(limit.poll_interval(POLL_INTERVAL)).await;
     }
 }
 

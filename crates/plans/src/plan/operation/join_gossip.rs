@@ -1,3 +1,4 @@
+use crate::diagnostic;
 use crate::plan::prelude::*;
 use std::time::Duration;
 
@@ -39,7 +40,7 @@ impl Operation for JoinGossip {
             if status.is_ok_and(|status| status == "alive") {
                 break;
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
         }
         Ok(())
     }

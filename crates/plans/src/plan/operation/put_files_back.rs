@@ -1,5 +1,6 @@
 use super::seed_server::ACCEPTED_EPOCH;
 use super::{KeptDir, StartService, StopService};
+use crate::diagnostic;
 use crate::plan::client_writes::WriteSearch;
 use crate::plan::prelude::*;
 use crate::plan::server_logs::is_present;
@@ -102,7 +103,7 @@ impl PutFilesBack {
             && running.check(driver).await != Ok(CheckResult::Yes)
             && !limit.remaining().is_zero()
         {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
         }
     }
 

@@ -1,4 +1,5 @@
 use super::StopService;
+use crate::diagnostic;
 use crate::facts::{Member, TroubleKind};
 use crate::plan::prelude::*;
 use crate::plan::service::read_status;
@@ -90,7 +91,7 @@ impl StopMember {
 
 async fn watch_members(driver: &LiveDriver, members: &[MemberRef]) -> String {
     loop {
-        tokio::time::sleep(WATCH_INTERVAL).await;
+        diagnostic::pause(WATCH_INTERVAL).await;
         if let Some(lost) = find_lost_member(driver, members).await {
             return lost;
         }

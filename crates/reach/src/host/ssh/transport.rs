@@ -49,12 +49,15 @@ impl SshHost {
         if command.words.iter().any(|word| word.as_bytes().contains(&0)) {
             return Err(operation.clone().refused_error("an argument contains a NUL byte"));
         }
+        let activity = operation.begin();
         let deadline = self.log_in(operation, &command, deadline).await?;
         let limit = TimeLimit::until_deadline(deadline);
         match deadline.run(self.send_command(command, deadline)).await {
             None => Err(limit.timeout_error(operation.clone())),
             Some(Err(error)) => Err(self.describe_shell_error(error)),
-            Some(Ok(output)) => self.detect_ssh_failure(output),
+            Some(Ok(output)) => self
+                .detect_ssh_failure(output)
+                .inspect(|output| activity.end(format_args!("exit {}", output.code))),
         }
     }
 

@@ -4,6 +4,7 @@ use super::VolumeHost;
 use super::session::{Call, Request};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::{CommandOutput, FileKind, Host, HostError, HostOperation, OUTPUT_LIMIT, STDERR_LIMIT};
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
@@ -94,7 +95,7 @@ impl VolumeHost {
         self.begin_program(Path::new("/"), argv, deadline).await?;
         let deadline = Deadline::after(after);
         while !deadline.remaining().is_zero() {
-            tokio::time::sleep(deadline.poll_interval(Duration::from_millis(10))).await;
+            diagnostic::pause(deadline.poll_interval(Duration::from_millis(10))).await;
             if let Some(output) = self.poll_program(deadline).await? {
                 return Ok(output);
             }

@@ -4,6 +4,7 @@
 use super::MANIFEST_LIMIT;
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::{Process, Signal};
 use crate::service::{POLL, Service, ServiceError};
 use std::path::Path;
@@ -29,7 +30,7 @@ pub(super) async fn end_waiting_api_server(
         if found.is_none_or(|found| found.running().next().is_some()) {
             return Ok(());
         }
-        tokio::time::sleep(POLL).await;
+        diagnostic::pause(POLL).await;
     }
     for process in service.host.list_processes(&[], deadline).await? {
         if depends_on_one_etcd(&process, &text) {

@@ -10,6 +10,7 @@ use super::shared_queries::SharedQueries;
 use super::{Consul, client_agent, gossip_keys, metrics, zones};
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::{ObserveOptions, clock};
+use crate::diagnostic;
 use crate::facts::*;
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -356,7 +357,7 @@ async fn retry_quorum_read(api: ServerApi<'_>, began: Deadline, deadline: Deadli
         match trouble.kind {
             TroubleKind::ServerError => {
                 let refused = attempt.elapsed_ms() >= LEADER_HOLD_MS;
-                tokio::time::sleep(RETRY_AFTER.min(deadline.remaining())).await;
+                diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;
                 if refused || deadline.remaining().is_zero() {
                     return failed(trouble.detail, refused);
                 }

@@ -7,6 +7,7 @@ use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
 use crate::backend::{LOCK_EPOCH_KEY, LOCK_SESSION_PREFIX, ObserveOptions};
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -39,7 +40,7 @@ impl Consul {
             if deadline.remaining() < WRITE_TIME {
                 return Err(Trouble::new(TroubleKind::ServerError, "no cluster leader"));
             }
-            tokio::time::sleep(LEADER_POLL_INTERVAL).await;
+            diagnostic::pause(LEADER_POLL_INTERVAL).await;
         }
         let path = format!("kv/{LOCK_EPOCH_KEY}");
         require_success(server.api().put(&path, epoch.to_string().as_bytes(), deadline).await?).map(drop)

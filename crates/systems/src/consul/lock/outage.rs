@@ -4,6 +4,7 @@
 
 use super::{ConsulLocks, LockError, LockService};
 use crate::backend::LOCK_EPOCH_KEY;
+use crate::diagnostic;
 use crate::facts::TroubleKind;
 use crate::transport::Deadline;
 use std::time::Duration;
@@ -39,7 +40,7 @@ impl ConsulLocks {
         if !self.has_leader(deadline).await? || self.had_outage.get() {
             self.had_outage.set(true);
             self.read_epoch(deadline).await?;
-            tokio::time::sleep(RECOVERY_PAUSE).await;
+            diagnostic::pause(RECOVERY_PAUSE).await;
         }
         self.had_outage.set(false);
         Ok(())

@@ -3,6 +3,7 @@
 //! decides who holds it, and `consul lock`, which does not queue, is excluded as well.
 
 use super::{ConsulEntry, LockError, REQUEST_TIMEOUT, RETRY_PAUSE, StoredKey};
+use crate::diagnostic;
 use crate::transport::Deadline;
 use serde_json::json;
 
@@ -32,7 +33,7 @@ impl ConsulEntry<'_> {
         match self.wait_for_predecessors().await {
             Ok(is_behind) => is_behind,
             Err(error) => {
-                tokio::time::sleep(RETRY_PAUSE).await;
+                diagnostic::pause(RETRY_PAUSE).await;
                 !error.is_final()
             }
         }

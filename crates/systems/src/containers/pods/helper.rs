@@ -6,6 +6,7 @@ use super::pod::MemberPod;
 use super::template::{self, find_container, list_mounts};
 use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAM, HelperStream, make_random_name};
 use crate::kubernetes::{Channels, Frame, Method};
 use async_trait::async_trait;
@@ -221,7 +222,7 @@ impl StatefulSetPods {
             if !waits_for_node || patience.remaining().is_zero() {
                 break pod;
             }
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         };
         if self.is_node_lost(&member) {
             return Err(format!("the node {} does not report", member.find_node().unwrap_or_default()));
@@ -314,7 +315,7 @@ impl StatefulSetPods {
             if let Some(why) = explain_failure(&pod, patience.remaining().is_zero()) {
                 return Err(why);
             }
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         }
         Err("it has not started in time; the events of the namespace say why".into())
     }

@@ -6,6 +6,7 @@ use super::pod::MemberPod;
 use super::{StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text, template};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
+use crate::diagnostic;
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
     ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, JournalNote,
@@ -184,7 +185,7 @@ impl StatefulSetPods {
             if deadline.remaining() <= POLL * 10 {
                 return Err("the controller of StatefulSets has not seen the last change".into());
             }
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         }
     }
 
@@ -409,7 +410,7 @@ impl ContainerRuntime for StatefulSetPods {
 
     async fn start(&self, _: &Consent, name: &str, deadline: Deadline) -> Result<(), String> {
         while !self.try_start(&self.read_pod(name, deadline).await?, deadline).await? {
-            tokio::time::sleep(POLL).await;
+            diagnostic::pause(POLL).await;
         }
         self.forget_pods().await;
         Ok(())

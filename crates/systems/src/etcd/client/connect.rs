@@ -1,6 +1,7 @@
 //! A gRPC client for one member. The balanced client is never used, because it hides which member answers.
 
 use super::EtcdError;
+use crate::diagnostic::{self, Activity};
 use crate::dialer::Dialer;
 use crate::facts::{Trouble, TroubleKind};
 use crate::target::Auth;
@@ -18,6 +19,7 @@ use tokio_rustls::TlsConnector;
 use tonic::Code;
 use tonic::transport::{Endpoint, Uri};
 use tower::ServiceExt;
+use tower::util::BoxCloneSyncService;
 
 pub(super) const LOGIN_UNANSWERED: &str =
     "the login got no answer: a password login needs a quorum; a client certificate with CN=root does not";
@@ -107,8 +109,30 @@ async fn build_client(
     let origin = format!("{}://{}", if address.tls { "https" } else { "http" }, address.http_host());
     let endpoint = endpoint.origin(origin.parse::<Uri>().map_err(|error| invalid(error.to_string()))?);
     let connector = tower::service_fn(move |uri| open_stream(tcp.clone(), tls.clone(), uri));
-    let channel = Channel::Tonic(endpoint.connect_with_connector_lazy(connector));
+    let channel = log_requests(endpoint.connect_with_connector_lazy(connector), origin);
     Client::from_channel(channel, options).await.map_err(|error| classify_client_error(&error))
+}
+
+/// A stream counts until its headers have come.
+fn log_requests(channel: tonic::transport::Channel, origin: String) -> Channel {
+    if !diagnostic::is_enabled() {
+        return Channel::Tonic(channel);
+    }
+    Channel::Custom(BoxCloneSyncService::new(tower::service_fn(
+        move |request: http::Request<tonic::body::Body>| {
+            let activity = Activity::begin(|| format!("request gRPC {origin}{}", request.uri().path()));
+            let response = channel.clone().oneshot(request);
+            async move {
+                let response = response.await?;
+                let status = response.headers().get("grpc-status");
+                activity.end(format_args!(
+                    "{:?}",
+                    status.map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))
+                ));
+                Ok::<_, tower::BoxError>(response)
+            }
+        },
+    )))
 }
 
 trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}

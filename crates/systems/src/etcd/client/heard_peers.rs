@@ -4,6 +4,7 @@
 use super::merge::Responses;
 use super::{Etcd, http_pages, shared_address};
 use crate::backend::ObserveOptions;
+use crate::diagnostic;
 use crate::facts::{EtcdMetrics, Observed};
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;
@@ -119,7 +120,7 @@ pub(super) async fn add_heard_peers(
         if heard == silent {
             break;
         }
-        tokio::time::sleep(INTERVAL).await;
+        diagnostic::pause(INTERVAL).await;
         let reading = http_pages::fetch_metrics(&details.metrics_url, http, options, deadline).await;
         // Behind a balancer, another member may have answered.
         let is_same = |later: &&EtcdMetrics| later.process_start_seconds == first.process_start_seconds;

@@ -7,6 +7,7 @@ use crate::backend::ObserveOptions;
 use crate::backend::membership::ListedMembers;
 use crate::backend::quorum_read::{RETRY_AFTER, await_quorum_read};
 use crate::backend::refused_connection::retry_if_refused;
+use crate::diagnostic;
 use crate::facts::{EndpointOrigin, EtcdStatus, Observed, QuorumRead, Trouble, TroubleKind};
 use crate::transport::Deadline;
 use crate::transport::address::Address;
@@ -158,7 +159,7 @@ async fn watch_for_defragmentation(
     deadline: Deadline,
     is_defragmenting: &Cell<bool>,
 ) -> Infallible {
-    tokio::time::sleep(deadline.remaining() / 3).await;
+    diagnostic::pause(deadline.remaining() / 3).await;
     if let Some(http) = http {
         let activity = etcd.read_activity(address, http, deadline).await;
         is_defragmenting.set(activity.is_ok_and(|activity| activity.is_defragmenting));
@@ -285,7 +286,7 @@ async fn retry_quorum_read(client: &Client, began: Deadline, deadline: Deadline)
             TroubleKind::PermissionDenied | TroubleKind::Unauthenticated => return served,
             TroubleKind::ServerError if !is_learner_refusal(&trouble) => {
                 last_refusal = Some(trouble.detail);
-                tokio::time::sleep(RETRY_AFTER.min(deadline.remaining())).await;
+                diagnostic::pause(RETRY_AFTER.min(deadline.remaining())).await;
                 if !deadline.remaining().is_zero() {
                     continue;
                 }

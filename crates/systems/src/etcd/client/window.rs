@@ -4,6 +4,7 @@
 use super::http_pages;
 use super::response::MemberDetails;
 use crate::backend::ObserveOptions;
+use crate::diagnostic;
 use crate::facts::*;
 use crate::transport::Deadline;
 use crate::transport::http::HttpClient;
@@ -25,7 +26,7 @@ pub(super) async fn read_metrics_again(
         let Some(first) = details.metrics.known().cloned() else { return };
         let since_first =
             deadline.elapsed_ms() / 1000.0 - first.read_at.duration_since(options.now).as_secs_f64();
-        tokio::time::sleep(interval.saturating_sub(Duration::from_secs_f64(since_first.max(0.0)))).await;
+        diagnostic::pause(interval.saturating_sub(Duration::from_secs_f64(since_first.max(0.0)))).await;
         details.metrics = http_pages::fetch_metrics(&details.metrics_url, http, options, deadline).await;
         details.earlier = Some(first);
     });

@@ -2,6 +2,7 @@
 
 use super::messages::{Order, encode_command};
 use super::{GUARD, GuardReport};
+use crate::diagnostic;
 use crate::host::ProcessId;
 use crate::host::descendants::{kill_descendants_except, list_descendants, list_descendants_except};
 use crate::lock::deadline::BootTime;
@@ -10,7 +11,7 @@ use crate::os;
 use crate::trust;
 use rustix::io::Errno;
 use rustix::net::{SendAncillaryBuffer, SendAncillaryMessage, SendFlags, sendmsg};
-use rustix::process::{Signal, WaitOptions, getpgrp, getpid, kill_process, set_child_subreaper, wait};
+use rustix::process::{Signal, WaitOptions, getpgrp, kill_process, wait};
 use std::ffi::OsString;
 use std::io::{self, IoSlice, Write};
 use std::mem::MaybeUninit;
@@ -114,7 +115,7 @@ impl GuardProcess {
         let own_id = std::process::id();
         while has_children() && !list_descendants_except(own_id, &self.inherited).is_empty() {
             kill_descendants_except(own_id, &self.inherited);
-            tokio::time::sleep(KILL_PAUSE).await;
+            diagnostic::pause(KILL_PAUSE).await;
         }
     }
 }

@@ -5,6 +5,7 @@ use super::login::Login;
 use super::relay::Relay;
 use super::{Zookeeper, login, parse};
 use crate::backend::refused_connection::{is_closed_without_answer, retry_if_refused};
+use crate::diagnostic::Activity;
 use crate::facts::{Observed, QuorumRead, Trouble, TroubleKind, ZookeeperConfig};
 use crate::target::Auth;
 use crate::transport::address::Address;
@@ -179,7 +180,8 @@ impl Session {
         let relay = Relay::open(credentials, address, deadline).await?;
         let server = relay.url();
         let connector = login.add_to(Client::connector().with_session_timeout(timeout).with_fail_eagerly());
-        match deadline.run(async { connector.connect(&server).await }).await {
+        let activity = Activity::begin(|| format!("request session {}", address.authority()));
+        match deadline.run(async { activity.end_with(connector.connect(&server).await) }).await {
             None => Err(Trouble::new(TroubleKind::NoAnswer, "a session was not opened in time")),
             Some(Ok(client)) => Ok(Session { client, relay }),
             Some(Err(error)) => {
@@ -202,7 +204,8 @@ impl Session {
         deadline: Deadline,
         call: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Trouble> {
-        match deadline.run(call).await {
+        let activity = Activity::begin(|| "request in a ZooKeeper session".to_owned());
+        match deadline.run(call).await.map(|result| activity.end_with(result)) {
             None => Err(Trouble::new(TroubleKind::NoAnswer, "no answer within the deadline")),
             Some(outcome) => outcome
                 .map_err(|error| self.relay.refusal().unwrap_or_else(|| classify_session_error(&error))),

@@ -13,6 +13,7 @@ use super::wildcard_line::replace_wildcard_lines;
 use super::{Zookeeper, digest, listeners, members, query};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
+use crate::diagnostic;
 use crate::dialer::Dialer;
 use crate::facts::{EndpointOrigin, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::transport::address::Address;
@@ -70,7 +71,7 @@ async fn observe_through(zookeeper: &Zookeeper, http: Option<HttpClient>, option
     join_all(rechecks).await;
     let mut earlier = BTreeMap::new();
     if let Some(window) = options.window {
-        tokio::time::sleep(window).await;
+        diagnostic::pause(window).await;
         let deadline = deadline.extended_by(window);
         let readings = servers.iter_mut().map(|server| {
             let page = admin_address(zookeeper, &server.address);

@@ -8,6 +8,7 @@ use crate::backend::membership::{
     ChangeObstacle, JoinSettings, ListedMembers, MemberChangeError, Membership, NewMember, ProposedChange,
 };
 use crate::consent::Consent;
+use crate::diagnostic;
 use crate::facts::{
     Facts, ListedMember, Observed, Role, Trouble, TroubleKind, ZookeeperConfig, ZookeeperServer,
     ZookeeperSettings,
@@ -237,7 +238,7 @@ impl Zookeeper {
             let voter = line.replacen(":observer", ":participant", 1);
             match self.join_server(through, id, voter, deadline).await {
                 Err(MemberChangeError::NotYet(_)) if !waits.remaining().is_zero() => {
-                    tokio::time::sleep(FOLLOWER_INTERVAL).await;
+                    diagnostic::pause(FOLLOWER_INTERVAL).await;
                 }
                 Err(MemberChangeError::NotYet(why)) => {
                     self.join_server(through, id, line.to_owned(), deadline).await?;

@@ -1,5 +1,6 @@
 use super::PROBE_TIMEOUT;
 use crate::backend::etcd::recovery::{is_login_without_quorum, is_unanswered, is_unreachable};
+use crate::diagnostic;
 use crate::facts::{EtcdStatus, Trouble, TroubleKind};
 use crate::plan::prelude::*;
 use futures_util::future::join_all;
@@ -66,7 +67,7 @@ impl Condition for ClusterStuck {
             match self.judge(&answers) {
                 Ok(result) => return Ok(result),
                 Err(led) if limit.remaining().is_zero() => return Ok(CheckResult::No(led)),
-                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+                Err(_) => diagnostic::pause(POLL_INTERVAL).await,
             }
         }
     }

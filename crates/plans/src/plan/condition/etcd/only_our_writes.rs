@@ -2,6 +2,7 @@
 //! What no log holds was never acknowledged.
 
 use crate::backend::etcd::recovery::is_login_without_quorum;
+use crate::diagnostic;
 use crate::facts::{BackendKind, EtcdStatus};
 use crate::files::FileSource;
 use crate::format::bbolt::Database;
@@ -128,7 +129,7 @@ impl Condition for OnlyOurWrites {
                     at.dir.display()
                 )));
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
         }
     }
 

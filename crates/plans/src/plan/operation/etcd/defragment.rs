@@ -1,5 +1,6 @@
 use super::etcdctl;
 use crate::backend::etcd::recovery::is_unreachable;
+use crate::diagnostic;
 use crate::facts::{Trouble, TroubleKind};
 use crate::plan::member_ref::CatchUp;
 use crate::plan::prelude::*;
@@ -94,7 +95,7 @@ impl LiveDriver {
         let lost = async {
             let mut limit = Deadline::after(SILENCE_LIMIT);
             loop {
-                tokio::time::sleep(WATCH_INTERVAL).await;
+                diagnostic::pause(WATCH_INTERVAL).await;
                 match etcd.fetch_activity(&member.endpoint, Deadline::after(QUERY_TIMEOUT)).await {
                     Err(trouble) if is_silence(&trouble) && limit.remaining().is_zero() => return trouble,
                     Err(trouble) if is_silence(&trouble) => {}

@@ -1,4 +1,5 @@
 use super::etcdctl;
+use crate::diagnostic;
 use crate::plan::prelude::*;
 
 /// The database has to keep its size for so many checks in a row until old revisions count as dropped.
@@ -46,7 +47,7 @@ impl Operation for MakeRoom {
         let mut used = before.db_in_use;
         let mut stable = 0;
         while stable < STABLE_POLLS && !work.remaining().is_zero() {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
             let now = fetch_status().await.map_err(error_text)?.db_in_use;
             stable = if now == used { stable + 1 } else { 0 };
             used = now;

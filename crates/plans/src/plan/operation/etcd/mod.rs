@@ -53,6 +53,7 @@ pub(crate) use log_files::read_log_identity;
 
 use super::AnyOperation;
 use crate::backend::membership::MemberChangeError;
+use crate::diagnostic;
 use crate::plan::prelude::*;
 
 variants! {
@@ -111,7 +112,7 @@ async fn retry_until_ready<F: Future<Output = Result<(), MemberChangeError>>>(
         match ask().await {
             Ok(()) => return Ok(()),
             Err(MemberChangeError::NotYet(why)) if deadline.remaining().is_zero() => return Err(why),
-            Err(MemberChangeError::NotYet(_)) => tokio::time::sleep(POLL_INTERVAL / 2).await,
+            Err(MemberChangeError::NotYet(_)) => diagnostic::pause(POLL_INTERVAL / 2).await,
             Err(MemberChangeError::Refused(why)) => return Err(why),
             Err(MemberChangeError::InDoubt(trouble) | MemberChangeError::NotAsked(trouble)) => {
                 return Err(error_text(trouble));

@@ -1,6 +1,7 @@
 //! A copy of a member, decided and replayed: everything that it holds gets applied, by its own server, on its own.
 
 use super::log_files::read_last_index;
+use crate::diagnostic;
 use crate::host::volumes::VolumeHost;
 use crate::host::{CommandOutput, HostError, Process, Signal};
 use crate::offline;
@@ -123,7 +124,7 @@ impl ReplayCopy {
         let argv: Vec<OsString> = self.command(PORT).into_iter().skip(2).map(OsString::from).collect();
         host.start_program(consent, &self.dir, &argv, query()).await.map_err(error_text)?;
         while !work.remaining().is_zero() {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
             if let Some(ended) = host.poll_program(query()).await.transpose() {
                 return Err(describe_early_exit(ended));
             }
@@ -132,7 +133,7 @@ impl ReplayCopy {
                 .is_some_and(|applied| applied >= last_index)
             {
                 // Whatever the limit of a batch is, etcd commits one every 100 ms.
-                tokio::time::sleep(POLL_INTERVAL * 3).await;
+                diagnostic::pause(POLL_INTERVAL * 3).await;
                 return host.kill_program(query()).await.map(|()| last_index).map_err(error_text);
             }
         }
@@ -170,7 +171,7 @@ impl ReplayCopy {
                     Err(error) => return Err(error_text(error)),
                 }
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
         }
     }
 
@@ -200,7 +201,7 @@ impl ReplayCopy {
                     return Ok(());
                 }
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            diagnostic::pause(POLL_INTERVAL).await;
         }
         Err(format!("the copy did not apply entry {last_index} in time"))
     }

@@ -1,5 +1,6 @@
 use super::etcdctl;
 use crate::backend::etcd::recovery::KvHash;
+use crate::diagnostic;
 use crate::plan::prelude::*;
 use futures_util::future::join_all;
 
@@ -56,7 +57,7 @@ impl Operation for VerifyWhole {
                 }
                 Err(why) => last = why,
             }
-            tokio::time::sleep(POLL_INTERVAL * 5).await;
+            diagnostic::pause(POLL_INTERVAL * 5).await;
         }
         Err(last)
     }
@@ -74,7 +75,7 @@ impl VerifyWhole {
                 if limit.remaining().is_zero() {
                     return Err(format!("{endpoint}: {trouble}"));
                 }
-                tokio::time::sleep(POLL_INTERVAL).await;
+                diagnostic::pause(POLL_INTERVAL).await;
             }
         }
         Ok(())
