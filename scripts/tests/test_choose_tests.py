@@ -1,0 +1,23 @@
+import runpy
+import unittest
+from pathlib import Path
+
+choose = runpy.run_path(str(Path(__file__).parents[1] / "choose-tests"))["choose_from_matrix"]
+
+ALWAYS = ["truth::holds_as_root::matrix::etcd_plain", "causes::provoked_as_root::matrix::etcd_0"]
+HISTORIES = [f"recover::histories::{system}::matrix::s{seed}" for system in ("etcd", "consul") for seed in range(20)]
+VERSIONS = [f"snapshot::{function}::matrix::etcd_3_{minor}" for function in "abcd" for minor in (4, 5, 7)]
+MATRIX = ALWAYS + HISTORIES + VERSIONS
+
+
+class Share(unittest.TestCase):
+    def test_each_function_has_its_share(self):
+        for seed in *range(20), 2**32 - 1:
+            functions = [name.split("::")[-3] for name in choose(MATRIX, seed)]
+            self.assertCountEqual(functions, ["holds_as_root", "provoked_as_root", *"abcd", *["etcd", "consul"] * 3])
+
+    def test_a_seed_repeats_its_choice(self):
+        self.assertEqual(choose(MATRIX, 7), choose([*reversed(MATRIX), "cli::new_test"], 7))
+
+    def test_each_test_has_its_turn(self):
+        self.assertEqual({name for seed in range(60) for name in choose(MATRIX, seed)}, set(MATRIX))
