@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static lint completions
+.PHONY: demo test test-all test-release test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static lint completions
 
 host = $(shell rustc -vV | sed -n 's/^host: //p')
 
@@ -13,10 +13,15 @@ test:
 	@scripts/setup all
 	@scripts/test
 
-# also the other versions and chains of kills, machines with systemd, the interleavings of locks, the benches. Needs root.
+# also the slow tests, the benches, and a share of the other versions and histories that the commit chooses. Needs root.
 test-all:
 	@scripts/setup slow
 	@scripts/test all
+
+# every test, in parts; it goes on where it stopped. Needs root. ARGS: names of parts, --failed, --fresh or --status.
+test-release:
+	@command -v python3 >/dev/null || scripts/setup all
+	@scripts/test-release $(ARGS)
 
 # recoveries that are killed at every system call that writes. Needs root and half an hour.
 test-sweep:
