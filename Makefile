@@ -40,13 +40,13 @@ test-dist: dist
 # recoveries on a genuine kubeadm control plane: three machines on this one. Needs root, micromamba and 15 minutes.
 test-kubernetes:
 	@scripts/setup all
-	cargo build
+	bash -c '. scripts/build-settings.sh && cargo build'
 	@scripts/test-kubernetes
 
 # clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and 20 minutes.
 test-pods:
 	@scripts/setup all
-	cargo build
+	bash -c '. scripts/build-settings.sh && cargo build'
 	@scripts/test-pods
 
 # the numbers against etcdctl and fio, side by side. AGAINST=FILE adds another quorate to the cases of repositories.
