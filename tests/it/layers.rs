@@ -1,5 +1,6 @@
 //! The house's order, held: a module uses only those above it in lib.rs, and the pure ones touch nothing outside.
 
+use quorate::facts::BackendKind;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -144,4 +145,109 @@ fn the_map_names_every_module() {
     };
     let missing: Vec<_> = modules().into_iter().filter(|module| !is_named(module)).collect();
     assert!(missing.is_empty(), "ARCHITECTURE.md lacks {missing:?}");
+}
+
+/// Where common code chooses the code of a system. Each has a `match` without `_`, so a new system does not compile without it.
+const REGISTRIES: [&str; 17] = [
+    "model/src/profile/mod.rs",
+    "model/src/facts/files/mod.rs",
+    "checks/src/causes/mod.rs",
+    "checks/src/finding/check.rs",
+    "checks/src/checks/quorum/quorum_lost.rs",
+    "files/src/format/probes.rs",
+    "files/src/offline/mod.rs",
+    "systems/src/system.rs",
+    "plans/src/plan/driver.rs",
+    "plans/src/plan/client_writes.rs",
+    "plans/src/plan/operation/raise_lock_epoch.rs",
+    "plans/src/site/machine/settings.rs",
+    "plans/src/recover/observe.rs",
+    "plans/src/recover/reseed/system.rs",
+    "plans/src/recover/trial/mod.rs",
+    "src/cli/inspect.rs",
+    "src/drill/system.rs",
+];
+
+/// They only say of which system a file or a drill is, and decide nothing by it.
+const LABELLERS: [&str; 7] = [
+    "files/src/offline/manifest.rs",
+    "files/src/offline/recognise.rs",
+    "backups/src/snapshot/identify.rs",
+    "backups/src/snapshot/receive.rs",
+    "backups/src/snapshot/server_files.rs",
+    "src/cli/snapshot/compared.rs",
+    "src/drill/scenarios/corrupt_survivor.rs",
+];
+
+/// Fails with the lines outside tests that `is_wrong` finds. It gets the path in the repository, and the line.
+#[track_caller]
+fn forbid(rule: &str, is_wrong: impl Fn(&str, &str) -> bool) {
+    let mut wrong = Vec::new();
+    for file in CRATES.iter().flat_map(|folder| files(folder, "")) {
+        let name = file.strip_prefix(repository()).expect("inside").display().to_string();
+        if ["tests", "testing", "plan/model"].iter().any(|word| name.contains(word)) {
+            continue;
+        }
+        let lines = code(&file).into_iter().take_while(|(_, line)| !line.ends_with("mod tests {"));
+        wrong.extend(
+            lines
+                .filter(|(_, line)| is_wrong(&name, line))
+                .map(|(number, line)| format!("{name}:{number}: {}", line.trim())),
+        );
+    }
+    assert!(wrong.is_empty(), "{rule}:\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn common_code_names_no_system() {
+    let names = BackendKind::ALL.map(|system| (system.name(), format!("BackendKind::{system:?}")));
+    forbid("ask the system's profile, or move this to a file of the system", |file, line| {
+        let is_named = |(name, variant): &(&str, String)| line.contains(variant) && !file.contains(name);
+        let is_listed = || REGISTRIES.iter().chain(&LABELLERS).any(|listed| file.ends_with(listed));
+        names.iter().any(is_named)
+            && (!is_listed() || ["==", "!=", "matches!"].iter().any(|word| line.contains(word)))
+    });
+}
+
+#[test]
+fn calls_of_linux_are_in_one_module() {
+    let calls = [
+        "OFlags::PATH",
+        "ClockId::Boottime",
+        "CMSG_CLOEXEC",
+        "NETLINK",
+        "PROC_SUPER_MAGIC",
+        "death_signal",
+        "fadvise",
+        "memfd_",
+        "os::linux",
+        "pidfd_",
+        "subreaper",
+        "syncfs(",
+        "sysinfo",
+        "timerfd_",
+    ];
+    forbid("use the module `os`", |file, line| {
+        !file.contains("/os/") && calls.iter().any(|call| line.contains(call))
+    });
+}
+
+/// Adapters read the words of servers and libraries. The code above them gets types.
+#[test]
+fn decisions_do_not_depend_on_sentences() {
+    let places = [
+        "crates/model/",
+        "crates/checks/",
+        "crates/plans/src/plan/",
+        "crates/plans/src/maintain/",
+        "src/cli/",
+        "src/guards/",
+        "src/render/",
+    ];
+    let is_phrase = |rest: &str| rest.split('"').next().is_some_and(|text| text.trim().contains(' '));
+    forbid("use a type, such as `Reason` or `EtcdError`", |file, line| {
+        let searches = [".contains(\"", ".starts_with(\"", ".ends_with(\"", ".strip_prefix(\""];
+        places.iter().any(|place| file.starts_with(place))
+            && searches.iter().any(|search| line.split(search).skip(1).any(is_phrase))
+    });
 }

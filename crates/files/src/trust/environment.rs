@@ -33,4 +33,13 @@ mod tests {
             command.get_envs().filter(|(_, value)| value.is_none()).map(|(name, _)| name).collect();
         assert!(SECRET_VARIABLES.iter().all(|name| removed.contains(&OsStr::new(name))));
     }
+
+    #[test]
+    fn the_secrets_of_every_system_are_listed() {
+        for names in crate::facts::BackendKind::ALL.map(|system| &system.profile().variables) {
+            for name in [names.user, names.password, names.token, names.proxy_login].into_iter().flatten() {
+                assert!(SECRET_VARIABLES.contains(&name), "{name}");
+            }
+        }
+    }
 }
