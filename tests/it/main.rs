@@ -24,6 +24,7 @@ mod consul_local;
 mod consul_wal;
 mod destinations;
 mod diagnosis;
+mod diagnostic_log;
 mod dialer;
 mod drill;
 mod drill_locks;

@@ -41,7 +41,10 @@ impl Traced<'_> {
             .args(args)
             .args(self.login)
             .args(["--config", self.cluster.config()]);
-        command.env("XDG_STATE_HOME", self.cluster.home.path("state")).envs(EXPORTED);
+        command
+            .env("XDG_STATE_HOME", self.cluster.home.path("state"))
+            .envs(EXPORTED)
+            .env("QUORATE_LOG", "trace");
         // Files, because strace keeps pipes open.
         let streams = ["stdout", "stderr"].map(|name| self.cluster.home.path(name));
         let [stdout, stderr] = [0, 1].map(|at| File::create(&streams[at]).expect("a file"));
@@ -103,7 +106,11 @@ fn no_secret_leaves_quorate() {
     }
     quorate.run(&["recover", "run", "--dry-run"]);
     let ran = quorate.run(&["recover", "run", "--yes"]);
-    assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
+    let log = String::from_utf8_lossy(&ran.stderr);
+    assert!(ran.status.success(), "{log}");
+    for kind in ["request", "command", "wait", "step"] {
+        assert!(log.contains(&format!("DEBUG {kind} ")), "no {kind} in {log}");
+    }
     assert!(has_no_secret(&cluster.home.path("state/quorate/recover")) > 2, "a plan, a journal and a report");
     let log = data_dir(&cluster, others[0]).join("member/wal").display().to_string();
     let read = cluster.home.run(&["inspect", "--log", &log]);
