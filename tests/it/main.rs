@@ -74,5 +74,6 @@ mod truth;
 mod untrusted;
 mod upkeep;
 mod watch;
+mod without_proc;
 mod zookeeper;
 mod zookeeper_files;

@@ -89,3 +89,17 @@ fn members_whose_ca_we_lack_are_not_called_missing() {
     let without = check("").shows(&["wrong-ca"]);
     assert!(!without.stdout.contains("Start the missing voter"), "{}", without.stdout);
 }
+
+#[test]
+fn a_relay_works_without_proc_as_root() {
+    let home = Home::new();
+    let url = format!("unix://{}", home.path("etcd.sock").display());
+    let line = format!(
+        "--listen-client-urls={url} --advertise-client-urls=unix://localhost:1 --listen-peer-urls=http://{}",
+        free_address()
+    );
+    let _server = Server::start(&home, server_dir("etcd", "3.6.16").join("etcd"), &line);
+    let status = ["status", &format!("etcd+{url}"), "--timeout=20s"];
+    wait("it serves", || home.run(&status).code == 0);
+    crate::without_proc::run_without_proc(&home, &status).exits(0);
+}
