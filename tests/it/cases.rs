@@ -3,7 +3,7 @@
 /// A module with the name of a function, and in it one test for each call of that function.
 ///
 /// `cases!(recovers { etcd_3_6("3.6.16") } matrix { etcd_3_7("3.7.3") })` gives `recovers::etcd_3_6` and
-/// `recovers::matrix::etcd_3_7`. `make test-all` adds the group `matrix`, and `make test-sweep` the group `sweep`.
+/// `recovers::matrix::etcd_3_7`. `make test-all` adds a share of the group `matrix`, and `make test-sweep` the group `sweep`.
 macro_rules! cases {
     ($function:ident { $($name:ident($($argument:expr),*)),* $(,)? } $($group:ident $more:tt)*) => {
         mod $function {
