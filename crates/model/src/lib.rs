@@ -2,6 +2,8 @@
 //!
 //! Internal to quorate: any release may change it. Each module uses only those declared before it.
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests ask a real shell"))]
+
 pub mod address;
 pub mod quote;
 pub mod text;

@@ -311,6 +311,6 @@ pub(in crate::cli) struct UpkeepWords<'a> {
     pub(in crate::cli) question: String,
     pub(in crate::cli) summary: String,
     pub(in crate::cli) nothing_to_do: &'a str,
-    /// The hint for a condition that does not hold, by its description.
+    /// The hint for a condition that does not hold.
     pub(in crate::cli) advise: &'a dyn Fn(&AnyCondition) -> Option<String>,
 }

@@ -18,7 +18,7 @@ pub use rank::{EntryAtRisk, EntryFate, PossibleLoss, RankError, RankedCopy, Rank
 
 use super::lock_holder::find_lock_holder;
 use super::recognise::{Unrecognised, recognise_etcd_path};
-use crate::facts::{EtcdFiles, EtcdFilesKind, EtcdSnapFile};
+use crate::facts::{EtcdFiles, EtcdFilesKind, EtcdSnapFile, WRITE_AHEAD_LOG};
 use crate::format::etcd::wal::{LogScan, parse_segment_name};
 use crate::format::etcd::{SnapFile, SystemRecords, parse_snap_name, read_snap_file};
 use crate::value::format_rfc3339;
@@ -83,7 +83,7 @@ fn read_database_and_log(
     let Some(folder) = &parts.wal else {
         if facts.kind == EtcdFilesKind::DataDirectory {
             let why = "there is no directory member/wal. If the server has --wal-dir, use `quorate inspect --wal-dir DIR`";
-            facts.add_unread("the write-ahead log", why);
+            facts.add_unread(WRITE_AHEAD_LOG, why);
         }
         return (records, None);
     };

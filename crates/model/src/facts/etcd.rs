@@ -210,7 +210,7 @@ pub struct EtcdMetrics {
     pub versions: Option<EtcdVersions>,
     /// When the metrics were read.
     pub read_at: Timestamp,
-    /// Counters and gauges by short name; see `backend/etcd/wire.rs` for the metric behind each.
+    /// Counters and gauges by short name; see `etcd/client/parse.rs` for the metric behind each.
     pub counters: EtcdCounters,
     /// Whether the member itself is a learner, whatever the member list says.
     pub is_learner: Option<bool>,

@@ -33,6 +33,12 @@ pub struct LogWriter {
     files: Vec<Vec<u8>>,
 }
 
+impl Default for LogWriter {
+    fn default() -> LogWriter {
+        LogWriter::new()
+    }
+}
+
 impl LogWriter {
     /// A first segment as etcd opens it: checksum, identity, snapshot of nothing.
     pub fn new() -> LogWriter {

@@ -54,7 +54,7 @@ impl Operation for VerifyWrites {
 
 /// With what to do about it.
 fn add_advice(trouble: &Trouble) -> String {
-    if EtcdError::NoSpace.is_cause_of(&trouble) {
+    if EtcdError::NoSpace.is_cause_of(trouble) {
         return format!(
             "{trouble}: the keys themselves fill the quota; restart the server with a higher --quota-backend-bytes, and \
              disarm the alarm: etcdctl alarm disarm"
