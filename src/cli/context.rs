@@ -162,7 +162,8 @@ impl Context {
         if !self.stdin_terminal {
             return Ok(None);
         }
-        let mut err = io::stderr().lock();
+        // Not locked while it waits: other threads may write the diagnostic log.
+        let mut err = io::stderr();
         write!(err, "{}", escape_lines(question))?;
         err.flush()?;
         let mut answer = String::new();

@@ -182,12 +182,11 @@ impl<'a> Executor<'a> {
         self.start_held_again(consent).await?;
         for step in &plan.steps {
             self.check_not_cancelled(step)?;
-            if self.plan.purpose.is_recovery() {
-                Activity::begin(|| format!("step {}", step.id))
-                    .end_with(self.execute_step(step, consent).await)?;
-            } else {
-                self.execute_upkeep_step(step, consent).await?;
-            }
+            let activity = Activity::begin(|| format!("step {}", step.id));
+            activity.end_with(match self.plan.purpose.is_recovery() {
+                true => self.execute_step(step, consent).await,
+                false => self.execute_upkeep_step(step, consent).await,
+            })?;
         }
         if !journal::is_over(self.journal.lines()) {
             self.append_record(JournalRecord::Finished)?;
