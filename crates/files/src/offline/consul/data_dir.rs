@@ -1,7 +1,7 @@
 //! The data directory of a server, which may be running: raft's snapshots, its log, and other files.
 
 use super::super::recognise::{Unrecognised, unexpected_content, unreadable_path};
-use super::log::{check_log_continuity, name_lock_holder, read_log};
+use super::log::{check_log_continuity, is_unlocked, name_lock_holder, read_log};
 use super::peers_file::{is_node_id, read_node_id, read_peers_file, report_missing_data};
 use super::{describe_snapshot, read_small_file, read_snapshot_parts};
 use crate::facts::{
@@ -74,7 +74,7 @@ pub(super) fn read_data_dir(
     facts.notes.extend(finish_peers_file(&mut dir, is_read));
     damages.merge(log_damages);
     if let Some(log) = &dir.log {
-        check_log_continuity(log, after, dir.holder.is_some(), damages);
+        check_log_continuity(log, after, !is_unlocked(&file), damages);
     }
     facts.data_dir = Some(dir);
     Ok(())

@@ -25,7 +25,7 @@ pub(super) fn read_single_log(
     facts.data_dir = Some(ConsulDataDir { holder, log, ..ConsulDataDir::default() });
 }
 
-fn is_unlocked(file: &Path) -> bool {
+pub(super) fn is_unlocked(file: &Path) -> bool {
     matches!(lock_holder::find_lock_holder(&[file]), Ok(None))
 }
 
