@@ -203,9 +203,12 @@ fn common_code_names_no_system() {
     let names = BackendKind::ALL.map(|system| (system.name(), format!("BackendKind::{system:?}")));
     forbid("ask the system's profile, or move this to a file of the system", |file, line| {
         let is_named = |(name, variant): &(&str, String)| line.contains(variant) && !file.contains(name);
+        let is_comparison = ["== BackendKind", "!= BackendKind", "= Some(BackendKind"]
+            .iter()
+            .any(|words| line.contains(words))
+            || line.contains("matches!") && !line.contains("=>");
         let is_listed = || REGISTRIES.iter().chain(&LABELLERS).any(|listed| file.ends_with(listed));
-        names.iter().any(is_named)
-            && (!is_listed() || ["==", "!=", "matches!"].iter().any(|word| line.contains(word)))
+        names.iter().any(is_named) && (!is_listed() || is_comparison)
     });
 }
 

@@ -85,7 +85,7 @@ fn build_site(backend: BackendKind, at: usize, server: Server) -> Site {
     let service = ServiceSpec {
         manager: ServiceManager::systemd(name(at)),
         standing: if server.is_held { ServiceState::Held } else { ServiceState::Unit("enabled".into()) },
-        trace: ProcessSpec { program: backend.name().into(), path: path.clone(), data_dir: None },
+        trace: ProcessSpec { program: backend.profile().program.into(), path: path.clone(), data_dir: None },
     };
     let owner = Ownership { uid: 0, gid: 0, mode: 0o700 };
     let disk =

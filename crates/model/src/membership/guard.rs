@@ -383,7 +383,7 @@ pub fn has_same_urls(listed: &[String], wanted: &[String]) -> bool {
 /// Who takes over before the leader is removed: a voter that serves, and has the latest term.
 fn find_leadership_transfer(facts: &CommonFacts, change: &MembershipChange) -> Option<MembershipChange> {
     let MembershipChange::Remove { id } = change else { return None };
-    // The others have no request for it, or need none: a Consul server that leaves hands over by itself.
+    // The others elect a new leader when the old one has left.
     if !facts.backend.profile().members.hands_over_at_stop {
         return None;
     }

@@ -85,7 +85,7 @@ pub struct MemberProfile {
     pub has_cluster_id: bool,
     /// Each server has a member list in its settings, and listens at the addresses of its own line.
     pub has_own_lists: bool,
-    /// Otherwise they depend on where quorate runs.
+    /// Its member list has them. Otherwise they depend on where quorate runs.
     pub lists_client_urls: bool,
     /// A member can be listed with an old and a new one.
     pub has_several_peer_urls: bool,
@@ -152,7 +152,8 @@ pub struct RecoveryProfile {
     pub can_repeat_tokens: bool,
     /// New containers have other addresses, so a survivor starts alone, and they join it empty.
     pub lists_members_by_ip: bool,
-    /// For seconds.
+    /// For seconds. A recovery in containers then does not ask for the quorum before it stops empty members, and relies on the
+    /// log of the survivor.
     pub holds_requests_without_leader: bool,
     /// Without a leader, a restarted server has the names of the others only in its files.
     pub forgets_members_at_restart: bool,
@@ -247,7 +248,7 @@ pub enum ChangeFeed {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RecoveryMethod {
-    /// One member is restored as a cluster with a new id, and the others join it.
+    /// With etcd's tools and API, one member is restored as a cluster with a new id, and the others join it.
     NewCluster,
     /// The cluster goes on as the same one, and its lost servers start with new data.
     Reseed,

@@ -8,7 +8,7 @@ use crate::host::HostSpec;
 use crate::plan::{
     AnyOperation, DataLoss, PACKED_SCHEMA, Plan, Position, Purpose, RECOVERY_SCHEMA, SeenCopy, Step,
 };
-use crate::profile::Consensus;
+use crate::profile::{Consensus, RecoveryMethod};
 use crate::recover::earlier_runs::EarlierRuns;
 use crate::site::Site;
 use jiff::Timestamp;
@@ -94,7 +94,7 @@ impl Situation {
     /// The highest revision, zxid or index that a member can have. `None` if one answers whose data is not known.
     pub(super) fn find_newest_data(&self) -> Option<u64> {
         let common = &self.facts.common;
-        if common.backend.profile().backups.counts_only_key_changes {
+        if common.backend.profile().recovery.method == RecoveryMethod::NewCluster {
             return super::etcd::find_highest_revision(self);
         }
         let ends = common.members.iter().filter_map(|member| {

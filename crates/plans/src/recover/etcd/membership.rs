@@ -2,8 +2,9 @@
 //! answers no client, so after a crash of all that is left no member answers, however whole the disks are.
 
 use super::{Refusal, RefusalRule, Site, Situation};
-use crate::facts::{BackendKind, CommonFacts, Member, MembershipSource, Observed, Trouble, TroubleKind};
+use crate::facts::{CommonFacts, Member, MembershipSource, Observed, Trouble, TroubleKind};
 use crate::offline::{EtcdFiles, EtcdStoredMember};
+use crate::profile::LogFormat;
 use std::cmp::Reverse;
 
 /// The cluster as its members tell it; where none answers, as the copy that goes furthest tells it.
@@ -110,7 +111,7 @@ impl Site {
     /// leaves a new database each time it tries.
     fn has_lost_log(&self) -> bool {
         let Some(disk) = self.disk.known() else { return false };
-        if self.backend != BackendKind::Etcd {
+        if self.backend.profile().files.log != LogFormat::Wal {
             return disk.is_none();
         }
         self.wal_unknown.is_none()
@@ -121,9 +122,9 @@ impl Site {
     /// Why no server of the cluster can be running on its files, as a phrase.
     pub(in crate::recover) fn describe_lost_disk(&self) -> Option<String> {
         if self.has_lost_log() {
-            return Some(match self.backend {
-                BackendKind::Etcd => "its data is lost: there is no log".to_owned(),
-                BackendKind::Zookeeper | BackendKind::Consul => {
+            return Some(match self.backend.profile().files.log {
+                LogFormat::Wal => "its data is lost: there is no log".to_owned(),
+                LogFormat::TransactionLog | LogFormat::RaftStore => {
                     format!("its data is lost: {} does not exist", self.data_part().display())
                 }
             });

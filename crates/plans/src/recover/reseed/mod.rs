@@ -30,7 +30,7 @@ use super::token_risk::TokenRisk;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::Refusal;
 use crate::plan::{DataLoss, MemberOutcome, MemberPlan, Plan};
-use crate::profile::Consensus;
+use crate::profile::{Consensus, JoinMethod};
 use crate::site::Site;
 use alone::StoppedSurvivor;
 use choose::choose_members;
@@ -215,7 +215,7 @@ impl ReseedChoice<'_> {
             notes.push(format!(
                 "Not recovered: {}. {}",
                 names.join(", "),
-                match (self.alone, self.common.backend.profile().members.removes_dead_servers) {
+                match (self.alone, self.common.backend.profile().members.joining == JoinMethod::ByGossip) {
                     (None, true) =>
                         "When the cluster has a quorum, autopilot removes them. Then add each with `quorate member add`.",
                     (None, false) => "Replace each with `quorate member replace` when the cluster has a quorum.",
