@@ -12,6 +12,7 @@ import subprocess
 import sys
 import time
 
+import grading
 import harness
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -19,10 +20,17 @@ HERE = pathlib.Path(__file__).resolve().parent
 MACHINE = "ip link set lo up && ip addr add 10.77.0.1/24 dev lo && hostname node && mount -t tmpfs -o mode=755 tmpfs /srv"
 
 
-def name_causes(program, log):
-    done = subprocess.run([program, "inspect", log, "-o", "json"], capture_output=True, text=True)
-    assert done.stdout, done.stderr
-    return [cause["id"] for cause in json.loads(done.stdout)["causes"]]
+def inspect_log(program, log):
+    return grading.read_answer(subprocess.run([program, "inspect", log, "-o", "json"], capture_output=True, text=True))
+
+
+def load_provocations(system):
+    for file in sorted((HERE / system).glob("*.py")):
+        importlib.import_module(f"{system}.{file.stem}")
+
+
+def list_fitting(version):
+    return [name for name, (_, versions, _) in harness.PROVOCATIONS.items() if re.match(versions, version)]
 
 
 def read_end(log):
@@ -38,31 +46,37 @@ def provoke(args, name):
     # A line of `serves` hides a fault between peers until the server logs it again.
     for _ in range(20):
         shown = shutil.copy(log, harness.ROOT / "provoked.txt")
-        if found := name_causes(args.program, shown):
+        provoked = inspect_log(args.program, shown)
+        if grading.find_malfunction(provoked) or provoked["causes"]:
             break
         time.sleep(0.5)
     if args.keep:
         shutil.copy(shown, args.keep / f"{name}.log")
-    assert found[:1] == [cause], f"{found} instead of {cause}:\n{read_end(shown)}"
+    problem = grading.judge_provoked(cause, provoked)
+    assert not problem, f"{problem}:\n{read_end(shown)}"
     assert next(steps, None) is None
+    shown = shutil.copy(log, harness.ROOT / "cured.txt")
     if args.keep:
-        shutil.copy(log, args.keep / f"{name}.cured.log")
-    assert cause not in name_causes(args.program, log), f"{cause} is still named after its cure:\n{read_end(log)}"
+        shutil.copy(shown, args.keep / f"{name}.cured.log")
+    cured = inspect_log(args.program, shown)
+    problem = grading.judge_cured(cause, cured)
+    assert not problem, f"{problem}:\n{read_end(shown)}"
+    if args.keep:
+        (args.keep / f"{name}.json").write_text(json.dumps({"provoked": provoked, "cured": cured}))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", type=os.path.abspath)
     parser.add_argument("--server", type=pathlib.Path, help="its directory, which is named after its version")
-    parser.add_argument("--keep", type=pathlib.Path, help="a directory for the logs")
+    parser.add_argument("--keep", type=pathlib.Path, help="a directory for the logs; a provocation that has passed there does not run again")
     parser.add_argument("--part", default="0/1", help="I/N: only every Nth provocation")
     parser.add_argument("--list", action="store_true", help="print the causes that have a provocation")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("system", choices=["etcd", "zookeeper", "consul"])
     parser.add_argument("names", nargs="*", help="of functions; default: all")
     args = parser.parse_args()
-    for file in sorted((HERE / args.system).glob("*.py")):
-        importlib.import_module(f"{args.system}.{file.stem}")
+    load_provocations(args.system)
     if args.list:
         print(*sorted({cause for cause, _, _ in harness.PROVOCATIONS.values()}), sep="\n")
         return 0
@@ -71,8 +85,12 @@ def main():
         provoke(args, args.names[0])
         return 0
     part, parts = map(int, args.part.split("/"))
-    fitting = [name for name, (_, versions, _) in harness.PROVOCATIONS.items() if re.match(versions, args.server.name)]
-    names = args.names or fitting[part::parts]
+    names = args.names or list_fitting(args.server.name)[part::parts]
+    if args.keep and names:
+        args.keep.mkdir(parents=True, exist_ok=True)
+        names = [name for name in names if not (args.keep / f"{name}.json").exists()]
+        if not names:
+            return print(f"{args.keep} has all these logs")
     machine = ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
     options = ["--inside", f"--program={args.program}", f"--server={args.server}"] + [f"--keep={args.keep}"] * bool(args.keep)
     failed = []

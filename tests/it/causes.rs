@@ -1,6 +1,6 @@
 //! Why a server does not start: the catalogue against real servers, `inspect` with a log, and `check` on a member's machine.
 
-use crate::cluster::{Cluster, CommandResult, Home, server_dir, wait};
+use crate::cluster::{Cluster, CommandResult, Home, server_dir, variable, wait};
 use crate::needs;
 use quorate::causes::catalogue;
 use quorate::facts::BackendKind;
@@ -24,6 +24,33 @@ pub(crate) fn find_installation(system: &str, version: &str) -> PathBuf {
     programs.ancestors().find(|dir| dir.ends_with(version)).unwrap_or(&programs).to_owned()
 }
 
+pub(crate) fn read_seed() -> u32 {
+    variable("QUORATE_SEED").map_or(1, |seed| seed.parse().expect("QUORATE_SEED is a decimal u32"))
+}
+
+pub(crate) fn is_whole_matrix() -> bool {
+    variable("QUORATE_SHARE").as_deref() == Some("all")
+}
+
+/// The value of `--part`: this part, or the third of it that the seed chooses.
+fn choose_part(part: u32, parts: u32) -> String {
+    if is_whole_matrix() {
+        return format!("{part}/{parts}");
+    }
+    format!("{}/{}", part + parts * (read_seed() % 3), parts * 3)
+}
+
+#[test]
+fn a_program_that_knows_nothing_or_crashes_fails() {
+    run_python("causes/grading_test.py", &[]);
+}
+
+fn recordings_hold(system: &str) {
+    run_python("causes/replay.py", &[system]);
+}
+
+cases!(recordings_hold { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+
 #[test]
 fn every_cause_has_a_provocation() {
     for backend in BackendKind::ALL {
@@ -41,18 +68,18 @@ fn provoked_as_root(system: &str, version: &str, part: &str) {
 }
 
 cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeeper("zookeeper", "3.9.5", "0/100") } matrix {
-    etcd_0("etcd", "3.6.16", "0/3"),
-    etcd_1("etcd", "3.6.16", "1/3"),
-    etcd_2("etcd", "3.6.16", "2/3"),
-    zookeeper_0("zookeeper", "3.9.5", "0/6"),
-    zookeeper_1("zookeeper", "3.9.5", "1/6"),
-    zookeeper_2("zookeeper", "3.9.5", "2/6"),
-    zookeeper_3("zookeeper", "3.9.5", "3/6"),
-    zookeeper_4("zookeeper", "3.9.5", "4/6"),
-    zookeeper_5("zookeeper", "3.9.5", "5/6"),
-    consul_0("consul", "1.14.11", "0/3"),
-    consul_1("consul", "1.14.11", "1/3"),
-    consul_2("consul", "1.14.11", "2/3"),
+    etcd_0("etcd", "3.6.16", &choose_part(0, 3)),
+    etcd_1("etcd", "3.6.16", &choose_part(1, 3)),
+    etcd_2("etcd", "3.6.16", &choose_part(2, 3)),
+    zookeeper_0("zookeeper", "3.9.5", &choose_part(0, 6)),
+    zookeeper_1("zookeeper", "3.9.5", &choose_part(1, 6)),
+    zookeeper_2("zookeeper", "3.9.5", &choose_part(2, 6)),
+    zookeeper_3("zookeeper", "3.9.5", &choose_part(3, 6)),
+    zookeeper_4("zookeeper", "3.9.5", &choose_part(4, 6)),
+    zookeeper_5("zookeeper", "3.9.5", &choose_part(5, 6)),
+    consul_0("consul", "1.14.11", &choose_part(0, 3)),
+    consul_1("consul", "1.14.11", &choose_part(1, 3)),
+    consul_2("consul", "1.14.11", &choose_part(2, 3)),
 } sweep {
     etcd_3_4("etcd", "3.4.23", "0/1"),
     etcd_3_5("etcd", "3.5.35", "0/1"),
