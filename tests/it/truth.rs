@@ -1,7 +1,6 @@
 //! Verdicts and first fixes against the truth, in layouts that are not the lab's: see `tests/truth/`.
 
-use crate::causes::{find_installation, run_python};
-use crate::cluster::variable;
+use crate::causes::{find_installation, is_whole_matrix, read_seed, run_python};
 use crate::needs;
 
 /// The shares of a system's layouts together have each fault of its catalogue.
@@ -14,7 +13,7 @@ fn every_cause_is_a_fault_or_left_out() {
     }
 }
 
-/// A layout without a case would take its share of the faults out of `make test-all`.
+/// A layout without a case would take its share of the faults out of the live runs.
 #[test]
 fn every_layout_has_a_case() {
     for system in ["etcd", "zookeeper", "consul"] {
@@ -27,6 +26,17 @@ fn every_layout_has_a_case() {
     }
 }
 
+#[test]
+fn a_program_that_knows_nothing_or_crashes_fails() {
+    run_python("truth/grading_test.py", &[]);
+}
+
+fn recordings_hold(system: &str) {
+    run_python("truth/replay.py", &[system]);
+}
+
+cases!(recordings_hold { etcd("etcd"), zookeeper("zookeeper"), consul("consul") });
+
 #[expect(clippy::print_stderr, reason = "the share of unknown verdicts, for --no-capture")]
 fn holds_as_root(system: &str, layout: &str, faults: &str) {
     needs::root();
@@ -36,7 +46,8 @@ fn holds_as_root(system: &str, layout: &str, faults: &str) {
         _ => "1.14.11",
     };
     let server = find_installation(system, version);
-    let seed = variable("QUORATE_SEED").unwrap_or_else(|| "1".to_owned());
+    let seed = read_seed().to_string();
+    let faults = if faults == SHARE && !is_whole_matrix() { "sample" } else { faults };
     let options = ["--faults", faults, "--seed", &seed, "--server", server.to_str().expect("UTF-8")];
     eprint!("{}", run_python("truth/run.py", &[&[system, layout], &options[..]].concat()));
 }

@@ -10,9 +10,12 @@ import consul_faults
 import etcd_faults
 import zookeeper_faults
 from faults import GENERIC
-from systems import SYSTEMS
 
 TABLES = {"etcd": etcd_faults, "zookeeper": zookeeper_faults, "consul": consul_faults}
+SHARES = tomllib.loads(pathlib.Path(__file__).with_name("rounds.toml").read_text())
+UNRECORDED = pathlib.Path(__file__).with_name("recorded") / "missing.txt"
+# Rounds of each layout.
+SAMPLE = 3
 
 
 def list_faults(system):
@@ -21,20 +24,20 @@ def list_faults(system):
     return GENERIC | {name: dataclasses.replace(fault, causes=(name.split("/")[0], *fault.causes)) for name, fault in own.items()}
 
 
-def deal_share(system, seed):
-    """Gives each fault of the catalogue to one layout: of those that have it, the one with the fewest so far."""
-    chance = random.Random(f"{seed} {system}")
-    layouts = SYSTEMS[system].layouts
-    faults = TABLES[system].FAULTS
-    share = {layout: [] for layout in chance.sample(layouts, len(layouts))}
-    for name in sorted(chance.sample(list(faults), len(faults)), key=lambda name: not faults[name].only):
-        min((names for layout, names in share.items() if faults[name].exists_in(layout)), key=len).append(name)
-    return share
+def list_rounds(system, layout):
+    return [*GENERIC, *SHARES[system][layout].split()]
+
+
+def list_recorded_rounds(system, layout):
+    missing = UNRECORDED.read_text().splitlines()
+    return [name for name in list_rounds(system, layout) if f"{system} {layout} {name}" not in missing]
 
 
 def choose_faults(system, layout, choice, seed):
     possible = [name for name, fault in list_faults(system).items() if fault.exists_in(layout)]
-    groups = {"all": possible, "generic": list(GENERIC), "share": deal_share(system, seed)[layout]}
+    recorded = list_recorded_rounds(system, layout) or ["none"]
+    sample = random.Random(f"{seed} {system} {layout}").sample(recorded, min(SAMPLE, len(recorded)))
+    groups = {"all": possible, "generic": list(GENERIC), "share": SHARES[system][layout].split(), "sample": sample}
     names = [name for word in choice.split(",") for name in groups.get(word, [word])]
     if unknown := set(names) - set(possible):
         sys.exit(f"{system} has no such fault in the layout {layout}: {', '.join(sorted(unknown))}")
@@ -55,4 +58,6 @@ def print_coverage(system):
     problems = [f"{name} is neither a fault nor left out" for name in ids - set(listed)]
     problems += [f"{name} is not in the catalogue" for name in set(listed) - ids]
     problems += [f"{name} is listed twice" for name in ids if listed.count(name) > 1]
+    placed = " ".join(SHARES[system].values()).split()
+    problems += [f"{name} has no layout in rounds.toml" for name in table.FAULTS if name not in placed]
     return "\n".join(f"{table.__name__}.py: {problem}" for problem in sorted(problems)) or 0

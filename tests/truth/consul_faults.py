@@ -1,7 +1,9 @@
 """The causes of src/causes/consul.toml, for one server of a running cluster."""
 
 import base64
+import re
 
+from faults import Fault
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, exits_or_hangs, fill_disk, rejoin, runs, write_through
 from systems import OPTIONS, WRAPPER
 from world import wait
@@ -24,18 +26,46 @@ def fall_behind(victim, system):
 
 def lacks_gossip(line, changes=None, files=None, **options):
     """It still takes entries from the leader, but cannot find the leader for its own clients."""
-    return runs(line, changes, files, prepare=fall_behind, fools_peers=True, **options)
+    return runs(line, changes, files, prepare=fall_behind, **options)
 
 
 def only_gossips(line, changes=None, **options):
     """Its RPC fails. Autopilot keeps the last statistics that it got, and may go on calling the server healthy."""
     has_tried = rf"(?s)\A(?=.*{line})(?=.*agent running)(.*?entering candidate state){{2}}"
-    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, fools_peers=True, **options)
+    return runs(has_tried, changes, prepare=fall_behind, never_settles=True, **options)
 
 
 def use_certificate(name, *also):
     """The peers log what is wrong with it. The server itself may only learn that they refuse it."""
     return only_gossips("remote error", {RPC + "cert_file": f"{{root}}/{name}.pem"}, only=PEER_TLS, also=("certificate-refused", *also))
+
+
+def use_up_connections(victim, system):
+    """Another program on each peer's machine holds the one connection that its address may have, so Raft never gets one."""
+    fall_behind(victim, system)
+    peers = system.list_peers(victim)
+    # Consul dials from an ephemeral port. This rule keeps it out until the other program has connected.
+    rule = f"to {victim.peer_ip} ipproto tcp sport 32768-60999 dport 8300 unreachable"
+    for peer in peers:
+        peer.shell(f"ip rule add {rule}")
+    system.configure(victim, {"limits.rpc_max_conns_per_client": 1, "limits.rpc_handshake_timeout": "1h"})
+    victim.start_new_run()
+    wait("the agent", lambda: "agent running" in victim.read_run())
+    held = [peer.open_socket() for peer in peers]
+    for peer, connection in zip(peers, held):
+        connection.bind((peer.peer_ip, 20000))
+        connection.connect((victim.peer_ip, 8300))
+        peer.shell(f"ip rule del {rule}")
+    refusal = f"exceeded.*from=({'|'.join(peer.peer_ip for peer in peers)}):"
+    wait("the refusal of a peer", lambda: len(re.findall(refusal, victim.read_run())) >= 3)
+    wait("two elections", lambda: victim.read_run().count("entering candidate state") >= 2)
+
+    def undo():
+        victim.stop()
+        for connection in held:
+            connection.close()
+
+    return undo
 
 
 def take_snapshot(victim, system):
@@ -55,9 +85,11 @@ FAULTS = {
     "gossip-encryption-mismatch": lacks_gossip(JOIN_ENDS, {"encrypt": OTHER_KEY}, "true", never=PEER_TLS),
     "gossip-address-refused": lacks_gossip("is not allowed", {"serf_lan_allowed_cidrs": ["{own.peer_ip}/32"]}, never_settles=True),
     "datacenter-mismatch": lacks_gossip(JOIN_ENDS, {"datacenter": "dc2"}, never=PEER_TLS, never_settles=True),
-    "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}, also=("duplicate-identity",)),
+    # It is also a renamed server: a peer that gossips its old name makes it log the conflict of ids.
+    "node-name-duplicate": lacks_gossip(JOIN_ENDS, {"node_name": "n{peer.number}"}, also=("duplicate-identity", "node-id-duplicate")),
     "listens-on-loopback": runs("invalid argument", {"bind_addr": "127.0.0.1"}),
     "peer-unreachable": only_gossips(NO_VOTE, machine=block_ports(8300)),
+    "connection-limit": Fault(1, use_up_connections, outlasts_start=True, never_settles=True),
     "certificate-untrusted": only_gossips("unknown authority", {RPC + "ca_file": "{root}/other-ca.pem"}, only=PEER_TLS),
     # It also dials itself, and does not trust its own certificate.
     "certificate-refused": use_certificate("foreign", "certificate-untrusted"),
@@ -124,7 +156,6 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 LEFT_OUT = {
     "it matters only before the first leader": "bootstrap-expect-mismatch",
     "the state of autopilot then differs from run to run, so the truth is not known": "node-id-duplicate",
-    "the server works only if that of Raft is the one connection that gets in, so the truth is not known": "connection-limit",
     "it needs a server of 1.15 or later": "log-damaged offline-too-long",
     "it needs a change on two servers": "bootstrap-twice",
     "it needs data that another version of Consul wrote": "data-from-newer-version",

@@ -30,7 +30,7 @@ def use_certificate(name, **options):
 
 def fails_one_way(line, changes=None, **options):
     """etcd sends its messages over the connections in the other direction."""
-    return runs(line, changes, serves=True, never_settles=True, fools_peers=True, **options)
+    return runs(line, changes, serves=True, never_settles=True, **options)
 
 
 def write_marker(victim, system):
@@ -87,7 +87,7 @@ FAULTS = {
     "peer-proxy": fails_one_way(PROBER, {WRAPPER: "env HTTP_PROXY=127.0.0.1:3128"}, never=PEER_TLS),
     # It needs new data.
     "member-removed": Fault(1, remove_member, outlasts_start=True, is_removed=True),
-    "already-bootstrapped": exits(files=EMPTY),
+    "already-bootstrapped": exits(files=EMPTY, needs_first_id=True),
     "log-lost": exits(JOINS, EMPTY, prepare=rejoin({})),
     "log-damaged": exits(files=overwrite(FIRST_WAL, 8, 64)),
     "log-gap": exits(files="cd member/wal && touch 0000000000000002-0000000000100000.wal 0000000000000004-0000000000300000.wal"),

@@ -111,8 +111,6 @@ class Fault:
     serves: bool = False
     # Only some of its connections fail, so the members do not come to agree on whether it is healthy.
     never_settles: bool = False
-    # The peers may misreport whether the victim serves. Who cannot reach it can only pass that on.
-    fools_peers: bool = False
     # A line of shell in the victim's home: what the sentences of the fix ask for before its command.
     before_fix: str = ""
     # The victim takes writes for a cluster of its own.
@@ -121,6 +119,8 @@ class Fault:
     is_removed: bool = False
     # The victim runs, and the fix changes the cluster: only with a config file is that a whole command.
     needs_config: bool = False
+    # It runs before the faults whose fix gives a member a new id.
+    needs_first_id: bool = False
 
     def exists_in(self, layout):
         return layout in (self.only or [layout]) and layout not in self.never

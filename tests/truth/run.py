@@ -6,6 +6,7 @@ import collections
 import concurrent.futures
 import json
 import os
+import pathlib
 import random
 import re
 import shlex
@@ -16,14 +17,14 @@ import time
 import uuid
 
 import catalogue
+import expected
+import grading
 from certificates import make_certificates
+from grading import STANDPOINTS
 from systems import SYSTEMS
 from world import LAYOUTS, ROOT, SERVER, SERVER_NAME, forward, make_machines, shell, wait
 
-STANDPOINTS = ["healthy-machine", "outside-all", "outside-one", "broken-machine"]
 TRUTH = {3: "healthy", 2: "at-risk", 1: "lost", 0: "lost"}
-ABOUT_MEMBERS = {"start-failure", "quorum-lost", "quorum-margin", "leader-agreement", "unstarted-member", "split-brain", "membership-drift"}
-ABOUT_MEMBERS |= {"duplicate-identity"}
 
 
 def print_log(machine):
@@ -43,7 +44,9 @@ class Trial:
         self.system = SYSTEMS[args.system](self.machines, args.layout)
         self.acknowledged = []
         self.alone = []
+        self.keep = args.keep
         self.grades = collections.Counter()
+        self.problems = []
         port = self.system.port
         if args.layout == "balancer":
             self.addresses = dict.fromkeys(self.machines, forward(self.machines, port))
@@ -117,45 +120,41 @@ class Trial:
 
     def check(self, fault, standpoint, victim, healthy):
         place, target = self.stand(standpoint, victim, healthy, fault.needs_config)
-        checked = self.run(place, [self.program, "check", *target, "--timeout=6s", "--output=json"])
-        assert checked.stdout, checked.stderr
-        (cluster,) = json.loads(checked.stdout)["clusters"]
-        return place, cluster
+        facts = pathlib.Path(tempfile.mkdtemp(dir=ROOT)) / "facts.json"
+        checked = self.run(place, [self.program, "check", *target, f"--timeout={grading.TIMEOUT_SECONDS}s", "--output=json", f"--save-facts={facts}"])
+        return place, grading.read_answer(checked) | {"facts": json.loads(facts.read_text())[0] if facts.exists() else None}
 
-    def judge(self, name, standpoint, truth, victim, place, cluster):
+    def repeat_after_timeout(self, played, standpoint, victim, healthy):
+        """Where it reaches no majority, `check` waits only 250 ms for a quorum read. A busy machine can take longer."""
+        fault = self.faults[played["fault"]]
+        for _ in range(3):
+            answer = played["checks"][standpoint]
+            grade, why = grading.grade_check(played["fault"], fault, standpoint, played["truth"], answer)
+            is_worse = grading.is_worse(grade, grading.find_expected_grade(played, standpoint, expected.RULES))
+            if not (grade in ("partial", "unknown") and is_worse and grading.has_timed_out(answer)):
+                return
+            print(f"    {standpoint} runs again after a timeout: {why}", flush=True)
+            _, played["checks"][standpoint] = self.check(fault, standpoint, victim, healthy)
+
+    def judge(self, played, standpoint, victim, place):
+        name, truth, answer = played["fault"], played["truth"], played["checks"][standpoint]
         fault = self.faults[name]
-        quorum = cluster["quorum"]
-        failed = [finding for finding in cluster["findings"] if finding["status"] == "fail" and finding["check"] in ABOUT_MEMBERS]
-        causes = [finding["evidence"]["cause"] for finding in failed if finding["check"] == "start-failure"]
-        # It says that the cluster serves, and that it cannot tell with how many.
-        is_partial = quorum["state"] == "degraded" and quorum["failures_until_stuck"] is None and truth != "lost"
-        grade = "unknown" if quorum["state"] == "unknown" or is_partial else "right" if quorum["state"] == truth else "WRONG"
-        # From the smaller side, a split of the network looks like machines that are gone. It says so, and sends the user there.
-        is_hedged = any(f["check"] == "quorum-lost" and f.get("basis") == "inferred" and f["remedy"].startswith("Log in") for f in failed)
-        if grade == "WRONG" and name == "cut-off" and is_hedged:
-            grade = "inferred"
-        named = [found for found in causes + [f["check"] for f in failed] if found in fault.causes]
-        if truth == "healthy" and len(failed) > len(named):
-            grade = "WRONG"
-        is_hearsay = "by the report of peers only" in quorum["why"] and standpoint != "broken-machine"
-        if grade == "WRONG" and fault.fools_peers and is_hearsay:
-            grade = "reported"
-        if standpoint == "broken-machine" and fault.causes and not fault.serves and not named:
-            grade = "WRONG"
-        # A server that was only left alone has no fault of its own.
-        if set(causes) - {"peer-unreachable", *fault.causes}:
-            grade = "WRONG"
+        grade, why = grading.grade_check(name, fault, standpoint, truth, answer)
         self.grades[grade] += 1
-        print(f"{grade:8} {name:32} {standpoint:16} {truth}: {quorum['state']} {' '.join(causes)}", flush=True)
+        print(f"{grade:8} {name:32} {standpoint:16} {truth}: {why}", flush=True)
+        if not answer["report"]:
+            return
+        (cluster,) = answer["report"]["clusters"]
+        failed = grading.list_failures(cluster)
         if grade != "right":
-            print(*[quorum["why"], *(f"{f['check']}: {f['summary']} Fix: {f.get('remedy')}" for f in failed), *cluster["unreachable"]], sep="\n    ")
+            print("", *(f"{f['check']}: {f['summary']} Fix: {f.get('remedy')}" for f in failed), *cluster["unreachable"], sep="\n    ")
         if grade == "WRONG" and standpoint == "broken-machine":
             print("   ", *(finding for finding in cluster["findings"] if finding["check"] == "start-failure"))
             print_log(victim)
         if failed and grade not in ("WRONG", "reported"):
             if fault.before_fix and standpoint == "broken-machine":
                 victim.shell(f"cd {victim.home} && {fault.before_fix}")
-            self.type_fix(place, failed[0]["remedy"], truth)
+            played["fixes"] += [fix | {"standpoint": standpoint} for fix in self.type_fix(place, failed[0]["remedy"], truth)]
 
     def type_fix(self, place, remedy, truth):
         """Only whole commands: not those with a placeholder, and not those that a sentence only names."""
@@ -168,22 +167,25 @@ class Trial:
                 if typed.returncode:
                     print(f"    {remedy}", *typed.stderr.splitlines()[-4:], sep="\n    ", flush=True)
             elif command.startswith(str(ROOT)) and not self.is_still_broken:
-                self.run(place, argv)
+                typed = self.run(place, argv)
             else:
                 continue
             if truth != "lost":
                 wait("the cluster is no worse", lambda: sum(map(self.write, self.machines)) >= 2)
+            yield {"command": command, "code": typed.returncode, "stderr": typed.stderr[-2000:]}
 
     def read_logs(self):
         """The probes of `check` leave lines in the logs of healthy servers."""
         for machine in self.machines:
-            inspected = self.run([], [self.program, "inspect", machine.log])
-            self.grades["right" if "CAUSE" not in inspected.stdout else "WRONG"] += 1
+            inspected = self.run([], [self.program, "inspect", machine.log, "--output=json"])
             if inspected.returncode:
-                print(inspected.stdout)
+                print_log(machine)
+            yield grading.read_answer(inspected)
 
-    def try_fault(self, name, chance):
+    def try_fault(self, name):
         fault = self.faults[name]
+        # Not by the seed: a live round breaks the same member as its recording.
+        chance = random.Random(f"{self.system.backend} {self.layout} {name}")
         order = sorted(chance.sample(self.machines, 3), key=lambda machine: machine.number != fault.number)
         victims = order[: fault.victims]
         try:
@@ -195,10 +197,15 @@ class Trial:
             # At once, because each may wait for its whole timeout. No fix is typed until all have ended.
             with concurrent.futures.ThreadPoolExecutor(len(STANDPOINTS)) as threads:
                 reports = list(threads.map(lambda standpoint: self.check(fault, standpoint, order[0], order[2]), STANDPOINTS))
-            for standpoint, report in zip(STANDPOINTS, reports):
-                self.judge(name, standpoint, truth, order[0], *report)
-            if name == "none":
-                self.read_logs()
+            played = {"system": self.system.backend, "layout": self.layout, "fault": name, "truth": truth, "fixes": []}
+            played["checks"] = {standpoint: answer for standpoint, (_, answer) in zip(STANDPOINTS, reports)}
+            asked = {"healthy-machine": order[2], "outside-one": order[2]} | ({"broken-machine": order[0]} if truth == "healthy" else {})
+            played["at_follower"] = [standpoint for standpoint, machine in asked.items() if not self.system.knows_peers(machine)]
+            for standpoint in STANDPOINTS:
+                self.repeat_after_timeout(played, standpoint, order[0], order[2])
+            for standpoint, (place, _) in zip(STANDPOINTS, reports):
+                self.judge(played, standpoint, order[0], place)
+            played["logs"] = list(self.read_logs()) if name == "none" else []
             for step in filter(None, undo):
                 step()
             self.alone = []
@@ -207,14 +214,23 @@ class Trial:
             print(f"{name} failed on {order[0].home}")
             print_log(order[0])
             raise
+        if self.keep:
+            name_kept_file(self.keep, self.system.backend, self.layout, name).write_text(json.dumps(played))
+        self.problems += grading.judge_round(played, fault, expected.RULES)
+
+
+def name_kept_file(directory, system, layout, fault):
+    return pathlib.Path(directory, f"{system}.{layout}.{fault.replace('/', '+')}.json")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", type=os.path.abspath)
     parser.add_argument("--server", help="its directory")
-    parser.add_argument("--seed", type=int, default=1, help="chooses the order of the faults, their members, and the share")
-    parser.add_argument("--faults", default="all", help="all, generic, share or names of faults, separated by commas")
+    parser.add_argument("--seed", type=int, default=1, help="chooses the sample")
+    parser.add_argument("--order", type=int, default=1, help="chooses the order of the faults")
+    parser.add_argument("--faults", default="all", help="all, generic, share, sample or names of faults, separated by commas")
+    parser.add_argument("--keep", type=os.path.abspath, help="a directory for the rounds; a round that is there does not run again")
     parser.add_argument("--list", action="store_true", help="print what becomes of each id of the catalogue; needs no root")
     parser.add_argument("--layouts", action="store_true", help="print the layouts of the system; needs no root")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
@@ -228,20 +244,25 @@ def main():
     if not (args.program and args.server and args.layout in SYSTEMS[args.system].layouts):
         parser.error(f"give --program, --server and one of these layouts: {', '.join(SYSTEMS[args.system].layouts)}")
     faults = catalogue.choose_faults(args.system, args.layout, args.faults, args.seed)
+    if args.keep:
+        os.makedirs(args.keep, exist_ok=True)
+        faults = [fault for fault in faults if not name_kept_file(args.keep, args.system, args.layout, fault).exists()]
+        if not faults:
+            return print(f"{args.keep} has all these rounds")
     if not args.inside:
-        namespaces = ["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
+        namespaces = ["unshare", "--mount", "--net", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
         os.execvp("unshare", [*namespaces, sys.executable, "-B", __file__, "--inside", *sys.argv[1:]])
     os.umask(0o022)
-    shell(f"ip link set lo up && mount -t tmpfs -o mode=755 tmpfs {ROOT} && mount -t tmpfs tmpfs /run")
+    shell(f"ip link set lo up && hostname operator && mount -t tmpfs -o mode=755 tmpfs {ROOT} && mount -t tmpfs tmpfs /run")
     shell(f"mkdir {SERVER} && mount --bind -o ro {args.server} {SERVER}")
-    chance = random.Random(f"{args.seed} {args.system} {args.layout}")
+    chance = random.Random(f"{args.order} {args.system} {args.layout}")
     trial = Trial(args)
-    for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: fault != "none"):
+    for fault in sorted(chance.sample(faults, len(faults)), key=lambda fault: (fault != "none", not trial.faults[fault].needs_first_id)):
         began = time.monotonic()
-        trial.try_fault(fault, chance)
+        trial.try_fault(fault)
         print(f"    {fault} took {time.monotonic() - began:.0f} s", flush=True)
     print(f"{args.system} {args.layout}, seed {args.seed}:", dict(trial.grades))
-    return 1 if trial.grades["WRONG"] or not trial.grades["right"] else 0
+    return "\n".join(trial.problems) or 0
 
 
 if __name__ == "__main__":

@@ -62,6 +62,10 @@ class System:
     def list_peers(self, machine):
         return [peer for peer in self.machines if peer is not machine]
 
+    def knows_peers(self, machine):
+        """Whether this member alone can report which of the others serve."""
+        return True
+
     def wait_until_settled(self, running, ignored=()):
         """Until the members have noticed who runs. What they report of each other lags by a moment."""
 
@@ -141,6 +145,9 @@ class Etcd(System):
 
     def has(self, machine, key):
         return "kvs" in self.call(machine, "kv/range", {"key": base64.b64encode(key.encode()).decode()})
+
+    def knows_peers(self, machine):
+        return b"\netcd_server_is_leader 1" in (self.succeeds(self.request, machine, "GET", "/metrics") or b"")
 
     def wait_until_settled(self, running, ignored=()):
         def has_noticed(machine):
@@ -274,6 +281,9 @@ class Zookeeper(System):
         with self.connect(machine) as connection, connection.makefile("rb") as answer:
             connection.sendall(b"mntr")
             return metric in answer.read().decode()
+
+    def knows_peers(self, machine):
+        return self.succeeds(self.reports, machine, "zk_server_state\tleader")
 
     def list_peers(self, machine):
         """Of a member that is stopped. The leader comes first."""

@@ -2,6 +2,7 @@
 
 import time
 
+from faults import Fault
 from steps import AS_NOBODY, ELSEWHERE, GIVE_TO_NOBODY, PEER_TLS, block_ports, exits, fill_disk, overwrite, rejoin, runs, write_through
 from systems import JAAS, OPTIONS, REQUIRE_SASL, WRAPPER
 from world import wait
@@ -63,8 +64,32 @@ def get_ahead_without_logs(victim, system):
     system.configure(victim, {})
 
 
+def use_up_connections(victim, system):
+    """From an address that neither the oracle nor quorate uses, so the member serves both."""
+    victim.stop()
+    system.configure(victim, {"maxClientCnxns": 20, OPTIONS: "-Dzookeeper.nio.sessionlessCnxnTimeout=600000"})
+    victim.start_new_run()
+    write_through(victim, system)
+    held = []
+
+    def is_refused():
+        held.append(victim.open_socket())
+        held[-1].bind(("127.0.0.2", 0))
+        held[-1].connect(("127.0.0.1", system.port))
+        return "Too many connections" in victim.read_run()
+
+    def undo():
+        victim.stop()
+        for connection in held:
+            connection.close()
+
+    wait("a connection is refused", is_refused)
+    return undo
+
+
 FAULTS = {
     # It runs.
+    "connection-limit": Fault(1, use_up_connections, outlasts_start=True, serves=True, never=TLS_NAME),
     "peer-unreachable": looks_for_leader(machine=block_ports(2888, 3888)),
     "peer-name-unresolved": runs("UnknownHostException", {LEADER: "a.invalid:2888:3888", FOLLOWER: "b.invalid:2888:3888"}),
     # The member with the higher number opens the connection that is kept.
@@ -138,6 +163,6 @@ AS_GENERIC = {"config-invalid": "wrong-setting", "port-in-use": "port-in-use", "
 LEFT_OUT = {
     "it arises only while the other members have no quorum without this one": "empty-member-waits init-limit",
     "only a standalone server exits for it": "admin-server-port",
-    "clients bring it about, with many connections": "connection-limit open-files",
+    "clients bring it about, with many connections": "open-files",
     "its data would stay in the ensemble, and be too large for the limits that later faults set": "heap-too-small",
 }
