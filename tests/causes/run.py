@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Brings about the causes of src/causes/SYSTEM.toml on real servers, and holds `quorate inspect` against them. Needs root."""
+"""Brings about the causes of crates/checks/src/causes/SYSTEM.toml on real servers, and holds `quorate inspect` against them. Needs root."""
 
 import argparse
 import importlib

@@ -1,4 +1,4 @@
-"""Which causes of src/causes/ are faults, and which of them a run takes."""
+"""Which causes of crates/checks/src/causes/ are faults, and which of them a run takes."""
 
 import dataclasses
 import pathlib
@@ -47,7 +47,7 @@ def choose_faults(system, layout, choice, seed):
 def print_coverage(system):
     """Fails unless each id of the catalogue is either a fault or left out, and the tables have no other id."""
     table = TABLES[system]
-    file = pathlib.Path(__file__).parents[2] / f"src/causes/{system}.toml"
+    file = pathlib.Path(__file__).parents[2] / f"crates/checks/src/causes/{system}.toml"
     ids = {cause["id"] for cause in tomllib.loads(file.read_text())["cause"]}
     rows = [(name, "fault") for name in {name.split("/")[0] for name in table.FAULTS}]
     rows += [(name, f"generic fault {generic}") for name, generic in table.AS_GENERIC.items()]

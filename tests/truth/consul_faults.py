@@ -1,4 +1,4 @@
-"""The causes of src/causes/consul.toml, for one server of a running cluster."""
+"""The causes of crates/checks/src/causes/consul.toml, for one server of a running cluster."""
 
 import base64
 import re

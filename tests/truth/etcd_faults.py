@@ -1,4 +1,4 @@
-"""The causes of src/causes/etcd.toml, for one member of a running cluster."""
+"""The causes of crates/checks/src/causes/etcd.toml, for one member of a running cluster."""
 
 import shutil
 import time

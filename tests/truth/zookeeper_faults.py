@@ -1,4 +1,4 @@
-"""The causes of src/causes/zookeeper.toml, for one member of a running ensemble."""
+"""The causes of crates/checks/src/causes/zookeeper.toml, for one member of a running ensemble."""
 
 import time
 
