@@ -16,7 +16,6 @@ import harness
 from run import list_fitting, load_provocations
 
 RECORDED = pathlib.Path(__file__).with_name("recorded")
-UNRECORDED = RECORDED / "missing.txt"
 # Each provocation that one of these versions has must be recorded.
 VERSIONS = {"etcd": ["3.6.16"], "zookeeper": ["3.9.5"], "consul": ["1.14.11", "1.14.11-wal"]}
 JUDGES = {"provoked": grading.judge_provoked, "cured": grading.judge_cured}
@@ -94,8 +93,6 @@ def record_logs(program, system, directory):
         recordings = read_recordings(system) | kept
         text = json.dumps({name: recordings[name] for name in names if name in recordings})
         (RECORDED / f"{system}.json.xz").write_bytes(lzma.compress(text.encode()))
-        done = {f"{system} {name}\n" for name in recordings}
-        UNRECORDED.write_text("".join(line for line in UNRECORDED.read_text().splitlines(True) if line not in done))
     return problems
 
 
@@ -113,8 +110,7 @@ def main():
     load_provocations(args.system)
     if args.record:
         return "\n".join(record_logs(args.program, args.system, args.record)) or 0
-    missing = UNRECORDED.read_text().splitlines()
-    names = [name for name in list_required(args.system) if f"{args.system} {name}" not in missing]
+    names = list_required(args.system)
     return "\n".join(judge_recordings(args.program, names, read_recordings(args.system))) or 0
 
 
