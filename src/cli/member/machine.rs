@@ -250,7 +250,7 @@ async fn find_machines(
             let id = same.or_else(|| machine.find_server_id(new.peer_urls.first()?));
             // Where only a start command names the zoo.cfg, the `myid` tells.
             let id = id.or_else(|| {
-                machine.identity.clone().filter(|_| machine.site.server_config.known().is_none())
+                machine.identity.clone().filter(|_| machine.site.zookeeper.config.known().is_none())
             });
             Some(id.ok_or_else(|| {
                 let file = machine.site.data_dir.join("myid");

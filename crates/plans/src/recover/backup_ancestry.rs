@@ -32,7 +32,7 @@ impl Situation {
     /// Of a server of ZooKeeper or Consul.
     pub(super) fn find_member_data(&self, member: &Member) -> MemberData<'_> {
         let of_consul = self.sites.get(&member.name).and_then(|site| site.consul.landmarks.as_ref());
-        let landmarks = match (self.server_files.get(&member.name), of_consul) {
+        let landmarks = match (self.zookeeper.server_files.get(&member.name), of_consul) {
             (Some(files), _) => match files.known() {
                 Some(files) if files.find_harmful_damage().is_some() => {
                     Err("its files are damaged".to_owned())
@@ -49,7 +49,7 @@ impl Situation {
     }
 
     fn find_backup_landmarks(&self) -> Option<&Landmarks> {
-        match (&self.backup, self.files_backup.as_ref().map(|backup| &backup.files)) {
+        match (&self.etcd.backup, self.files_backup.as_ref().map(|backup| &backup.files)) {
             (Some(given), _) => Some(&given.copy.database.as_ref()?.landmarks),
             (None, Some(FileFacts::Zookeeper(files))) => Some(&files.landmarks),
             (None, Some(FileFacts::Consul(files))) => Some(&files.snapshot.as_ref()?.landmarks),
@@ -74,7 +74,7 @@ impl Situation {
         let backup =
             self.find_backup_landmarks().ok_or_else(|| refuse_unproven("the backup was not read"))?;
         let no_revisions = KeyWrites::default();
-        let old_revisions = self.backup.as_ref().map_or(&no_revisions, |given| &given.old_revisions);
+        let old_revisions = self.etcd.backup.as_ref().map_or(&no_revisions, |given| &given.old_revisions);
         let is_restored = self.is_raised_by_undone_run(state.position.max(log.until), backup.position);
         match judge_ancestry((*state, log), (backup, old_revisions), is_restored) {
             Ancestry::Ancestor => Ok(()),

@@ -32,7 +32,7 @@ impl Situation {
 
     /// The size of a backup shows in the room that is required for it.
     fn find_data_bytes(&self, steps: &[Step]) -> u64 {
-        if self.backup.is_none() && self.files_backup.is_none() {
+        if self.etcd.backup.is_none() && self.files_backup.is_none() {
             let disks = self.sites.values().filter_map(|site| site.disk.known()?.as_ref());
             return disks.map(|disk| disk.db_bytes).max().unwrap_or(0);
         }

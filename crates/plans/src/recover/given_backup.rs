@@ -97,15 +97,12 @@ impl ReadBackup {
     }
 
     pub(super) fn add_to(&self, situation: Situation) -> Situation {
-        let mut situation = Situation {
-            backup: self.etcd.clone(),
-            files_backup: self.files.clone(),
-            backup_origin: self.origin.clone(),
-            ..situation
-        };
+        let mut situation =
+            Situation { files_backup: self.files.clone(), backup_origin: self.origin.clone(), ..situation };
+        situation.etcd.backup = self.etcd.clone();
         super::reseed::adopt_listed_ids(&mut situation);
         if let Some((old_revisions, given)) =
-            self.read_old_revisions(&situation).zip(situation.backup.as_mut())
+            self.read_old_revisions(&situation).zip(situation.etcd.backup.as_mut())
         {
             given.old_revisions = old_revisions;
         }

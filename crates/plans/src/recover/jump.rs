@@ -36,13 +36,13 @@ impl Situation {
     /// The epoch of fencing tokens after this recovery. Seconds are above every epoch that an earlier recovery or a person has
     /// set, also if the data that is left does not contain that one. A clock that is behind does not lower the epoch.
     pub(super) fn next_lock_epoch(&self) -> u64 {
-        read_clock(self.now).max(self.stored_lock_epoch.saturating_add(1))
+        read_clock(self.now).max(self.consul.stored_lock_epoch.saturating_add(1))
     }
 
     /// `usual`: more than the lost servers can be ahead of a survivor.
     pub(super) fn plan_jump(&self, from: u64, per_second: u64, usual: u64) -> Jump {
         let until_limit = find_clock_limit(self.now, per_second).saturating_sub(from);
-        choose_jump(until_limit, usual, self.backup.is_some() || self.files_backup.is_some())
+        choose_jump(until_limit, usual, self.etcd.backup.is_some() || self.files_backup.is_some())
     }
 
     /// A raft term of Consul above that of every lost server. Terms also grow without a quorum, so a survivor's own says little.

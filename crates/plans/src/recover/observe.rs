@@ -2,7 +2,7 @@
 
 use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
-use super::situation::Situation;
+use super::situation::{ConsulSituation, EtcdSituation, Situation, ZookeeperSituation};
 use crate::backend::consul::{Consul, LockUse};
 use crate::backend::open_backend;
 use crate::facts::{BackendKind, Facts, Observed};
@@ -97,15 +97,15 @@ pub(super) async fn complete_situation(
     let members = &facts.common.members;
     let run_id = new_run_id(now)?;
     let run_dir = run_dirs.run_dir(&run_id);
-    let mut server_files = BTreeMap::new();
-    let mut other_histories = Vec::new();
+    let mut zookeeper = ZookeeperSituation::default();
     let mut lock_use = LockUse::default();
     match target.backend {
         BackendKind::Etcd => {}
         BackendKind::Zookeeper if operator.replaces_data => {}
         BackendKind::Zookeeper => {
-            server_files = gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
-            other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
+            zookeeper.server_files =
+                gather::read_server_files(hosts, &sites, &copies, members, scratch).await;
+            zookeeper.other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
             if operator.snapshot.is_some() && !operator.replaces_data && may_need_recovery(&facts) {
@@ -133,25 +133,25 @@ pub(super) async fn complete_situation(
         assume_no_jobs: operator.assume_no_jobs,
         replacements: operator.replacements.to_vec(),
         alone: operator.alone,
-        restart_survivor: operator.restart_survivor,
-        can_repeat_tokens: lock_use.can_repeat_tokens,
-        stored_lock_epoch: lock_use.epoch,
         has_login: target.auth.is_some() || target.tls.cert.is_some(),
         account: target.auth.as_ref().and_then(crate::target::Auth::to_account),
         has_certificate: target.tls.cert.is_some(),
-        etcdctl: here.etcdctl.clone(),
         sites,
         missing_keys: gather::list_missing_keys(&target.members),
         copies,
-        server_files,
-        other_histories,
         program_here,
-        backup: None,
         files_backup: None,
         backup_origin: None,
         replaces_data: operator.replaces_data,
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
+        etcd: EtcdSituation { etcdctl: here.etcdctl.clone(), backup: None },
+        zookeeper,
+        consul: ConsulSituation {
+            restart_survivor: operator.restart_survivor,
+            can_repeat_tokens: lock_use.can_repeat_tokens,
+            stored_lock_epoch: lock_use.epoch,
+        },
     })
 }
 

@@ -69,7 +69,7 @@ mod tests {
         situation.sites.retain(|name, _| name == "n1");
         let site = situation.sites.get_mut("n1").expect("a site");
         site.free = Observed::Known(1);
-        site.tool = Observed::unknown("not on PATH");
+        site.etcd.tool = Observed::unknown("not on PATH");
         let refusal = plan_recovery(&situation).expect_err("refused");
         let rules: Vec<RefusalRule> = refusal.list_reasons().map(|reason| reason.rule).collect();
         assert_eq!(rules, [RefusalRule::NotProvenDead, RefusalRule::NoSpace, RefusalRule::NoTool]);

@@ -58,7 +58,7 @@ impl Situation {
         for (name, copy) in self.copies.iter().filter(|(name, _)| is_stopped(name)) {
             let dir = copy.at.dir.display();
             match copy.position {
-                _ if self.other_histories.contains(name) => entries.push(format!(
+                _ if self.zookeeper.other_histories.contains(name) => entries.push(format!(
                     "The disk of {name} has the data from before the other servers started empty, and is not used. `quorate inspect {dir}` on {} shows what it has.",
                     copy.at.host
                 )),

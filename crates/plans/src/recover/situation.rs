@@ -40,39 +40,25 @@ pub struct Situation {
     pub assume_no_jobs: bool,
     /// Whether the survivor is to go on as the only voter, even if lost members could start again. Never with a backup.
     pub alone: bool,
-    /// Consul: whether the survivor is to restart with a new epoch of fencing tokens. `None` leaves it to the plan.
-    pub restart_survivor: Option<bool>,
-    /// Consul: whether a client could take a lock with an old epoch once there is a leader. `None` if no server can report it.
-    pub can_repeat_tokens: Option<bool>,
-    /// Consul: the highest epoch of fencing tokens that a server reports, or 0.
-    pub stored_lock_epoch: u64,
     /// New members that join in the place of dead ones. Their sites are known by their names.
     pub replacements: Vec<Replacement>,
     /// Whether a user with a password, or a client certificate, is given.
     pub has_login: bool,
-    /// ZooKeeper: the user and the password.
+    /// The user and the password.
     pub account: Option<(String, crate::target::Secret)>,
     /// Whether a client certificate is given.
     pub has_certificate: bool,
-    /// How the operator calls `etcdctl` for this cluster: with credentials, and possibly behind another command.
-    pub etcdctl: Vec<String>,
     /// By name: members whose host is known.
     pub sites: BTreeMap<String, Site>,
     /// By name: members with a host that have no site, and the keys of the config file that they lack.
     pub missing_keys: BTreeMap<String, Vec<&'static str>>,
     /// By name: how far the data goes of members whose host answers.
     pub copies: BTreeMap<String, SeenCopy>,
-    /// What the files of ZooKeeper servers hold, by member.
-    pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
-    /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
-    pub other_histories: Vec<String>,
     /// The server's program on this machine, with its version: it replays what is on other hosts.
     pub program_here: Observed<(PathBuf, String)>,
-    /// A snapshot that is to be used instead of what is left.
-    pub backup: Option<GivenSnapshot>,
-    /// The same for ZooKeeper and Consul.
+    /// A backup that is to be used instead of what is left, where a recovery reseeds.
     pub files_backup: Option<GivenBackup>,
-    /// Of either.
+    /// Of that backup, or of the snapshot of etcd.
     pub backup_origin: Option<BackupOrigin>,
     /// Whether the operator wants the backup although members have newer data, or serve.
     pub replaces_data: bool,
@@ -80,6 +66,36 @@ pub struct Situation {
     pub bump: u64,
     /// Whether the plan must do without what only quorate can do.
     pub for_scripts: bool,
+    // Those of the other systems are empty.
+    pub etcd: EtcdSituation,
+    pub zookeeper: ZookeeperSituation,
+    pub consul: ConsulSituation,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct EtcdSituation {
+    /// How the operator calls `etcdctl` for this cluster: with credentials, and possibly behind another command.
+    pub etcdctl: Vec<String>,
+    /// A snapshot that is to be used instead of what is left.
+    pub backup: Option<GivenSnapshot>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct ZookeeperSituation {
+    /// What the files of ZooKeeper servers hold, by member.
+    pub server_files: BTreeMap<String, Observed<Box<ZookeeperFiles>>>,
+    /// Stopped ZooKeeper servers whose last write is from before the running ones started without data.
+    pub other_histories: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct ConsulSituation {
+    /// Whether the survivor is to restart with a new epoch of fencing tokens. `None` leaves it to the plan.
+    pub restart_survivor: Option<bool>,
+    /// Whether a client could take a lock with an old epoch once there is a leader. `None` if no server can report it.
+    pub can_repeat_tokens: Option<bool>,
+    /// The highest epoch of fencing tokens that a server reports, or 0.
+    pub stored_lock_epoch: u64,
 }
 
 /// A backup of ZooKeeper or Consul that was read completely.
@@ -177,9 +193,9 @@ impl Situation {
     /// of the PATH.
     fn complete_commands(&self, mut steps: Vec<Step>) -> Vec<Step> {
         let mut local = self.sites.values().filter(|site| site.spec == HostSpec::Local);
-        let tool = local.find_map(|site| Some(&site.tool.known()?.0));
+        let tool = local.find_map(|site| Some(&site.etcd.tool.known()?.0));
         let program = tool.map(|tool| tool.with_file_name("etcdctl").display().to_string());
-        let call: Vec<String> = (self.etcdctl.iter())
+        let call: Vec<String> = (self.etcd.etcdctl.iter())
             .map(|word| program.as_ref().filter(|_| word == "etcdctl").unwrap_or(word).clone())
             .collect();
         for argv in steps.iter_mut().flat_map(|step| &mut step.commands) {

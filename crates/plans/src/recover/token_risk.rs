@@ -29,7 +29,7 @@ impl Situation {
     /// Refuses the plan, or records the confirmation of the operator in it.
     pub(super) fn confirm_token_risk(&self, plan: &mut Plan, risk: Option<TokenRisk>) -> Result<(), Refusal> {
         let Some(TokenRisk { why, remedy }) = risk else { return Ok(()) };
-        let option = match self.restart_survivor {
+        let option = match self.consul.restart_survivor {
             _ if self.assume_no_jobs => "--assume-no-jobs",
             Some(false) => "--restart-survivor=no",
             _ => {

@@ -221,8 +221,8 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     }
     let (process, dirs) = server::find_server(site, host, deadline).await;
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
-    site.quota = dirs.quota;
-    site.client_cert_auth = dirs.client_cert_auth;
+    site.etcd.quota = dirs.quota;
+    site.etcd.client_cert_auth = dirs.client_cert_auth;
     let wal_dir = match &member.wal_dir {
         Some(declared) if process.is_none() => {
             server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
@@ -270,7 +270,7 @@ async fn find_programs(
     if let (None, Some(why)) = (site.program.known(), why_not) {
         site.program = Observed::unknown(why);
     }
-    site.tool = match site.program.known() {
+    site.etcd.tool = match site.program.known() {
         Some((program, version)) => {
             find_restore_tool(host, member.program.is_some(), program, version, &files, deadline).await
         }
@@ -279,11 +279,11 @@ async fn find_programs(
     // Copies would be beside the data directory, where no other user may be able to replace them.
     let above = site.data_dir.parent().unwrap_or(&site.data_dir);
     if trusted::resolve_program(host, above, deadline).await.is_ok() {
-        let found = [&site.program, &site.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
+        let found = [&site.program, &site.etcd.tool].into_iter().filter_map(|found| Some(&found.known()?.0));
         site.image_programs = found.filter(|program| files.contains(program)).cloned().collect();
     }
-    if site.tool.known().is_none() {
-        site.image = launch::read_image(&site.service.manager, host, deadline).await;
+    if site.etcd.tool.known().is_none() {
+        site.etcd.image = launch::read_image(&site.service.manager, host, deadline).await;
     }
 }
 

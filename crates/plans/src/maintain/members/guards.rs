@@ -18,7 +18,7 @@ impl Machine {
 
     /// The number of the ZooKeeper server that its own member list has at this address.
     pub fn find_server_id(&self, quorum_address: &str) -> Option<String> {
-        let list = self.site.server_config.known()?.read_member_list()?;
+        let list = self.site.zookeeper.config.known()?.read_member_list()?;
         list.servers.into_iter().find(|(_, server)| server.quorum == quorum_address).map(|(id, _)| id)
     }
 }
@@ -131,7 +131,7 @@ impl Joining<'_> {
             );
         }
         // With another list, such as none in the zoo.cfg of a new package, the server serves an empty tree by itself.
-        let Some(config) = site.server_config.known() else { return Ok(()) };
+        let Some(config) = site.zookeeper.config.known() else { return Ok(()) };
         let listed = config.read_member_list().unwrap_or_default().servers;
         let voters = upkeep.facts.common.voters();
         if listed.contains_key(id)

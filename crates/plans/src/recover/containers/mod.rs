@@ -96,7 +96,7 @@ pub(super) async fn observe_containers(
     let reading = if operator.replaces_data { FileReading::Local } else { FileReading::All(scratch.path()) };
     let mut sites = gather::inspect_sites(&hosts, target.backend, &target.members, reading).await;
     for (name, config) in configs {
-        sites.entry(name).and_modify(|site| site.server_config = crate::facts::Observed::Known(config));
+        sites.entry(name).and_modify(|site| site.zookeeper.config = crate::facts::Observed::Known(config));
     }
     check_sites(&target, &sites).map_err(PlanningError::Refused)?;
     // Without copies no member is given up: the plan for machines stops them all.

@@ -21,14 +21,14 @@ pub(super) fn choose_recovery<'a>(
 ) -> Result<RecoveryChoice<'a>, Refusal> {
     let etcd =
         situation.facts.native.etcd().ok_or_else(|| refuse_undecided("these facts are not from etcd"))?;
-    if let Some(backup) = &situation.backup {
+    if let Some(backup) = &situation.etcd.backup {
         backup.check_whole()?;
     }
     let quorum = quorum::assess_quorum(common);
     check_quorum_state(situation, &quorum)?;
     let cluster_id = match (
         common.cluster_ids.as_slice(),
-        situation.backup.as_ref().and_then(GivenSnapshot::find_cluster_id),
+        situation.etcd.backup.as_ref().and_then(GivenSnapshot::find_cluster_id),
     ) {
         ([id], _) => id.clone(),
         ([], Some(id)) => id,
@@ -49,19 +49,19 @@ pub(super) fn choose_recovery<'a>(
     }
     let (mut survivors, damaged): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|survivor| survivor.database_damage().is_none());
-    if let Some(backup) = &situation.backup {
+    if let Some(backup) = &situation.etcd.backup {
         backup.check_suitable(situation, common, &survivors)?;
     }
-    if survivors.is_empty() && situation.backup.is_none() {
+    if survivors.is_empty() && situation.etcd.backup.is_none() {
         return Err(refuse_all_damaged(situation, &damaged));
     }
     let (seed, seed_site) = choose_seed(situation, common, &survivors, &assumed)?;
-    if let Some(backup) = &situation.backup {
+    if let Some(backup) = &situation.etcd.backup {
         survivors =
             vec![Survivor { member: seed, site: Some(seed_site), status: None, copy: Some(&backup.copy) }];
     }
     let source = survivors.first().ok_or_else(|| refuse_no_survivor(situation))?;
-    let mut method = match &situation.backup {
+    let mut method = match &situation.etcd.backup {
         Some(_) => SnapshotMethod::File,
         None => source.choose_method(
             etcd.auth_enabled.known() == Some(&true),

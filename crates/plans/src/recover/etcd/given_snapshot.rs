@@ -27,7 +27,7 @@ pub struct GivenSnapshot {
 impl Situation {
     /// Whether the snapshot is of this cluster, from before a recovery gave it a new id.
     pub(in crate::recover) fn has_backup_from_before_recovery(&self) -> bool {
-        let (Some(backup), [id]) = (&self.backup, self.facts.common.cluster_ids.as_slice()) else {
+        let (Some(backup), [id]) = (&self.etcd.backup, self.facts.common.cluster_ids.as_slice()) else {
             return false;
         };
         let ids = backup.list_possible_ids();
@@ -37,7 +37,7 @@ impl Situation {
     /// Whether the snapshot is of this cluster, from before or after a recovery that left no marker where this machine looks.
     /// Ids that only this machine remembers count for less than those that a member or a disk has.
     pub(in crate::recover) fn has_backup_with_other_id(&self, common: &CommonFacts) -> bool {
-        let (Some(backup), Some(origin)) = (&self.backup, &self.backup_origin) else { return false };
+        let (Some(backup), Some(origin)) = (&self.etcd.backup, &self.backup_origin) else { return false };
         let mut known = common.members.iter().filter(|own| has_member_id(own)).peekable();
         let has_other_id = match (&backup.cluster_id, common.cluster_ids.as_slice()) {
             (Some(saved), [own]) => saved != own,

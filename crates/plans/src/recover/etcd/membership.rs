@@ -18,7 +18,12 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
     // A recovery lies between the remembered ids and those of the backup. Either can be the older ones, so a remembered member
     // that the backup lacks keeps the list: it must still be proven dead.
     let is_in_backup = |member: &Member| {
-        situation.backup.iter().flat_map(|backup| backup.members()).any(|theirs| theirs.name == member.name)
+        situation
+            .etcd
+            .backup
+            .iter()
+            .flat_map(|backup| backup.members())
+            .any(|theirs| theirs.name == member.name)
     };
     let is_outdated = is_only_remembered(situation)
         && situation.has_backup_with_other_id(&common)
@@ -28,7 +33,7 @@ pub(super) fn determine_membership(situation: &Situation) -> CommonFacts {
             copy.membership.members.iter().map(|known| member_from_copy(known, situation)).collect();
         common.members.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
         common.membership = Observed::Known(MembershipSource::Declared);
-    } else if let Some(backup) = &situation.backup
+    } else if let Some(backup) = &situation.etcd.backup
         && (is_outdated || !common.members.iter().any(has_member_id))
     {
         common.members = backup.members().iter().map(|known| member_from_copy(known, situation)).collect();

@@ -18,7 +18,8 @@ pub(super) fn check_room(
 ) -> Result<(), Refusal> {
     let db = source.db_bytes();
     // Before and after the recovery, and one with a higher revision for an old tool.
-    let snapshots = 2 + u64::from(site.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
+    let snapshots =
+        2 + u64::from(site.etcd.tool.known().is_some_and(|(_, version)| !can_bump_revision(version)));
     let here = db * snapshots + fetched_bytes(source, method);
     check_free_space(&situation.run_dir, situation.run_dir_free.known().copied(), here).ok_or_else(
         || refuse_undecided(&describe_unknown_space("copies", situation.run_dir_free.reason())),
@@ -64,13 +65,13 @@ pub(super) fn find_tool(
             check_server_version(situation.program_here.known(), &agreed)?;
         }
     }
-    let (tool, found) = site.tool.known().ok_or_else(|| {
+    let (tool, found) = site.etcd.tool.known().ok_or_else(|| {
         Refusal::new(
             RefusalRule::NoTool,
             format!(
                 "no restore tool for etcd {version} on {}: {}",
                 site.host,
-                site.tool.reason().unwrap_or("")
+                site.etcd.tool.reason().unwrap_or("")
             ),
             program_source(site).unwrap_or_else(|| {
                 "Put etcdutl (for 3.4: etcdctl) of the server's minor version beside the server's program.".into()
@@ -83,7 +84,7 @@ pub(super) fn find_tool(
 
 /// How to get the programs of a static pod that is not running now.
 pub(super) fn program_source(site: &Site) -> Option<String> {
-    let image = shell_join(std::slice::from_ref(site.image.as_ref()?));
+    let image = shell_join(std::slice::from_ref(site.etcd.image.as_ref()?));
     Some(format!(
         "Wait until the kubelet has started etcd again, which can take 5 minutes, and make a new plan. Or copy its \
          programs from the image of its pod. On {}: `ctr -n k8s.io images mount {image} /mnt && cp /mnt/usr/local/bin/etcd* /usr/local/bin/ \

@@ -37,7 +37,7 @@ struct OutdatedMember<'a> {
 pub(super) fn plan_restart(situation: &Situation, common: &CommonFacts) -> Result<Option<Plan>, Refusal> {
     let quorum = quorum::assess_quorum(common);
     let [cluster_id] = common.cluster_ids.as_slice() else { return Ok(None) };
-    if quorum.state != QuorumState::Lost || situation.backup.is_some() {
+    if quorum.state != QuorumState::Lost || situation.etcd.backup.is_some() {
         return Ok(None);
     }
     let mut restart = RestartChoice {

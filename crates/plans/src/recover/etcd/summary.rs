@@ -44,7 +44,7 @@ impl RecoveryChoice<'_> {
             .situation
             .sites
             .iter()
-            .filter(|(name, _)| self.situation.backup.is_some() && !is_listed(name));
+            .filter(|(name, _)| self.situation.etcd.backup.is_some() && !is_listed(name));
         let describe = |(name, site): (&String, &Site)| MemberPlan {
             name: name.clone(),
             id: String::new(),
@@ -291,7 +291,7 @@ self.bump
                 }
             ),
             SnapshotMethod::File => {
-                let backup = self.situation.backup.as_ref();
+                let backup = self.situation.etcd.backup.as_ref();
                 let data = backup.map_or_else(String::new, super::GivenSnapshot::description);
                 match backup.and_then(|backup| backup.cluster_id.as_ref()) {
                     Some(id) => {

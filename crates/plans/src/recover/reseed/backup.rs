@@ -39,7 +39,8 @@ fn has_later_write(situation: &Situation) -> bool {
     let Some(taken_at) = situation.backup_origin.as_ref().and_then(|origin| origin.taken_at) else {
         return false;
     };
-    let logs = situation.server_files.values().filter_map(Observed::known).flat_map(|files| &files.logs);
+    let logs =
+        situation.zookeeper.server_files.values().filter_map(Observed::known).flat_map(|files| &files.logs);
     let mut times = logs.filter_map(|log| log.last_time.as_ref()?.parse::<Timestamp>().ok());
     times.any(|time| time.duration_since(taken_at) > CLOCK_DIFFERENCE)
 }

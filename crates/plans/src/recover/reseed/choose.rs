@@ -109,7 +109,7 @@ fn check_lost_members<'a>(
                 let booted_s = site.about_to_start_s.unwrap_or_default();
                 waiting.push(Err(refuse_starting_server(&name, site, booted_s)));
             }
-            Some(_) if !is_assumed && situation.other_histories.contains(&member.name) => {
+            Some(_) if !is_assumed && situation.zookeeper.other_histories.contains(&member.name) => {
                 return Err(refuse_other_history(&name));
             }
             Some((site, Observed::Known(false))) if !is_assumed => match &site.disk {

@@ -16,8 +16,8 @@ impl<'a> ReseedChoice<'a> {
         &self,
         data: &dyn Reseed<'a>,
     ) -> Result<Option<StoppedSurvivor<'a>>, Refusal> {
-        let asked = self.situation.restart_survivor;
-        let is_wanted = asked.unwrap_or(self.situation.can_repeat_tokens != Some(false));
+        let asked = self.situation.consul.restart_survivor;
+        let is_wanted = asked.unwrap_or(self.situation.consul.can_repeat_tokens != Some(false));
         if !is_wanted || !self.sets_tokens_back(data) || self.alone.is_some() {
             return Ok(None);
         }
@@ -32,7 +32,7 @@ impl<'a> ReseedChoice<'a> {
     }
 
     pub(super) fn find_survivor_risk(&self, data: &dyn Reseed<'_>) -> Option<TokenRisk> {
-        let is_safe = self.situation.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
+        let is_safe = self.situation.consul.can_repeat_tokens == Some(false) || self.appends_lock_epoch();
         if is_safe || !self.sets_tokens_back(data) {
             return None;
         }

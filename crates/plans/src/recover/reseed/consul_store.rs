@@ -103,7 +103,7 @@ mod tests {
             (None, "", "", "wal", None),
         ] {
             let mut situation = consul_situation(false);
-            situation.can_repeat_tokens = Some(false);
+            situation.consul.can_repeat_tokens = Some(false);
             situation.facts.common.members[0].version = Observed::Known("1.18.2".into());
             situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![of_survivor.into()];
             situation.sites.get_mut("n3").expect("a site").program = Observed::unknown("not found");

@@ -20,7 +20,7 @@ pub fn adopt_listed_ids(situation: &mut Situation) {
     if situation.facts.common.backend.profile().members.joining != JoinMethod::ByNumber || is_known {
         return;
     }
-    let config = |member: &Member| sites.get(&member.name)?.server_config.known()?.read_member_list();
+    let config = |member: &Member| sites.get(&member.name)?.zookeeper.config.known()?.read_member_list();
     let is_all_lost = members.iter().all(|member| !member.reachable);
     let list = members.iter().filter(|member| member.reachable || is_all_lost).find_map(config);
     match &list {
@@ -96,7 +96,7 @@ mod tests {
             sasl: None,
             owner,
         };
-        situation.sites.get_mut("n1").expect("a site").server_config = Observed::Known(config);
+        situation.sites.get_mut("n1").expect("a site").zookeeper.config = Observed::Known(config);
         adopt_listed_ids(&mut situation);
         situation
     }

@@ -214,7 +214,7 @@ impl ReseedSteps<'_> {
             self.change_name(&format!("aside-last-seen-{name}"), site, &path, change);
         }
         // A ZooKeeper server that finds an uncommitted member list waits for a quorum of that list too.
-        if let Some(config) = site.server_config.known().filter(|config| config.has_next) {
+        if let Some(config) = site.zookeeper.config.known().filter(|config| config.has_next) {
             let next = PathBuf::from(format!("{}{NEXT_DYNAMIC_SUFFIX}", config.path.display()));
             let change = site.set_aside(&next, run_path(&next, run, ""));
             self.change_name(&format!("aside-next-{name}"), site, &next, change);

@@ -29,7 +29,7 @@ fn zookeeper_situation() -> Situation {
         start: Some(ZookeeperReplay { last_zxid: "0x500000009".into(), ..Default::default() }),
         ..ZookeeperFiles::default()
     };
-    situation.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
+    situation.zookeeper.server_files.insert("n1".into(), Observed::Known(Box::new(files)));
     situation
 }
 
@@ -85,7 +85,7 @@ fn members_that_may_still_have_data_are_not_overwritten() {
         }
     });
     assert!(unreadable.why.contains("digest.enabled=false"), "{unreadable}");
-    let unread = refused(&|situation| drop(situation.server_files.remove("n1")));
+    let unread = refused(&|situation| drop(situation.zookeeper.server_files.remove("n1")));
     assert!(unread.why.contains("the files of n1 were not read"), "{unread}");
     let nowhere = refused(&|situation| {
         situation.assumed_dead = vec!["n2".into(), "n3".into()];
@@ -134,10 +134,12 @@ fn what_only_an_observer_has_is_kept() {
             situation.facts.common.members.push(observer);
             let site = situation.sites["n1"].clone();
             situation.sites.insert("n4".into(), Site { data_dir: "/data/n4".into(), ..site });
-            let Observed::Known(files) = &situation.server_files["n1"] else { unreachable!("it was read") };
+            let Observed::Known(files) = &situation.zookeeper.server_files["n1"] else {
+                unreachable!("it was read")
+            };
             let mut files = files.clone();
             files.start.as_mut().expect("a data directory").last_zxid = "0x50000000a".into();
-            situation.server_files.insert("n4".into(), Observed::Known(files));
+            situation.zookeeper.server_files.insert("n4".into(), Observed::Known(files));
             change(situation);
         })
     };
@@ -149,7 +151,8 @@ fn what_only_an_observer_has_is_kept() {
         (site.running, site.disk, site.process) = (Observed::Known(false), Observed::Known(None), None);
     };
     assert!(copied(&with_observer(&lose_voter).expect("a plan")), "no voter is left");
-    let unread = with_observer(&|situation| drop(situation.server_files.remove("n4"))).expect_err("refused");
+    let unread =
+        with_observer(&|situation| drop(situation.zookeeper.server_files.remove("n4"))).expect_err("refused");
     assert!(unread.why.contains("the files of n4 were not read"), "{unread}");
 }
 
@@ -179,7 +182,7 @@ fn configure_server<'a>(situation: &'a mut Situation, name: &str, settings: &str
     let list: String = members.map(|member| format!("server.{}={}:1:2\n", member.id, member.name)).collect();
     let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };
     let site = situation.sites.get_mut(name).expect("a site");
-    site.server_config = Observed::Known(ServerConfig {
+    site.zookeeper.config = Observed::Known(ServerConfig {
         is_replaceable: true,
         path: "/etc/zoo.cfg".into(),
         text: format!("{settings}{list}"),
@@ -190,7 +193,7 @@ fn configure_server<'a>(situation: &'a mut Situation, name: &str, settings: &str
         sasl: None,
         owner,
     });
-    let Observed::Known(config) = &mut site.server_config else { unreachable!("it was set") };
+    let Observed::Known(config) = &mut site.zookeeper.config else { unreachable!("it was set") };
     config
 }
 
@@ -218,7 +221,7 @@ fn keep_only_backup(situation: &mut Situation, files: FileFacts) {
 fn a_backup_of_zookeeper_needs_the_options_that_it_was_written_with() {
     let plan_with = |settings: &str, longest_bytes| {
         plan(|situation| {
-            let mut files = situation.server_files["n1"].known().expect("it was read").clone();
+            let mut files = situation.zookeeper.server_files["n1"].known().expect("it was read").clone();
             let (has_digest, has_last_zxid) = (Some(false), Some(true));
             files.snapshots = vec![ZookeeperSnapshotFile { has_digest, has_last_zxid, ..Default::default() }];
             files.logs = vec![ZookeeperLogFile { longest_bytes, ..Default::default() }];
@@ -316,7 +319,9 @@ fn failed_elections_do_not_make_a_consul_log_better() {
 #[test]
 fn a_consul_survivor_restarts_unless_no_locks_are_used() {
     let plan_with = |can_repeat_tokens, restart_survivor, log: &str| {
-        let mut situation = Situation { can_repeat_tokens, restart_survivor, ..consul_situation(false) };
+        let mut situation = consul_situation(false);
+        situation.consul.can_repeat_tokens = can_repeat_tokens;
+        situation.consul.restart_survivor = restart_survivor;
         situation.sites.get_mut("n1").expect("a site").consul.raft_files = vec![log.into()];
         plan_recovery(&situation)
     };
@@ -354,7 +359,8 @@ fn assert_needs_stopped_jobs(mut situation: Situation, why: &str) {
 #[test]
 fn a_consul_survivor_without_a_new_epoch_needs_stopped_jobs() {
     for (can_repeat_tokens, alone) in [(Some(true), false), (None, false), (Some(true), true), (None, true)] {
-        let mut situation = Situation { can_repeat_tokens, alone, ..consul_situation(false) };
+        let mut situation = Situation { alone, ..consul_situation(false) };
+        situation.consul.can_repeat_tokens = can_repeat_tokens;
         let site = situation.sites.get_mut("n1").expect("a site");
         site.consul.raft_files = vec!["peers.info".into()];
         assert_needs_stopped_jobs(situation, "has no log");

@@ -93,7 +93,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<CopiedData<'a
 }
 
 fn last_transactions(situation: &Situation, source: &Member) -> Vec<String> {
-    let files = situation.server_files.get(&source.name).and_then(Observed::known);
+    let files = situation.zookeeper.server_files.get(&source.name).and_then(Observed::known);
     let last = files.and_then(|files| files.logs.iter().rfind(|log| log.transactions > 0));
     last.map(|log| log.last_transactions.clone()).unwrap_or_default()
 }
@@ -140,7 +140,7 @@ struct FilesRank {
 /// `None` unless its log continues that of the survivors, and a copy of its files starts. A full disk leaves an empty epoch file.
 /// The copy then has no epoch files, and its server takes the epochs from the last transaction.
 fn rank_stopped_server(situation: &Situation, member: &Member, site: &Site) -> Option<FilesRank> {
-    let mut files = situation.server_files.get(&member.name)?.known()?.clone();
+    let mut files = situation.zookeeper.server_files.get(&member.name)?.known()?.clone();
     check_log_is_known(member, &files, Some(site)).ok()?;
     let epochs = files.epochs.unwrap_or_default();
     let has_no_number = |file: &str| {

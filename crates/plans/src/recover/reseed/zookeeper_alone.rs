@@ -41,10 +41,10 @@ pub(super) fn check_config(chosen: &ReseedChoice<'_>, survivor: &StoppedSurvivor
     if chosen.common.votes != crate::facts::VoteRule::Majority {
         return refuse(format!("the ensemble of {name} has groups, which one server cannot make"));
     }
-    match survivor.site.server_config.known() {
+    match survivor.site.zookeeper.config.known() {
         None => refuse(format!(
             "the zoo.cfg of {name} is not known: {}",
-            survivor.site.server_config.reason().unwrap_or_default()
+            survivor.site.zookeeper.config.reason().unwrap_or_default()
         )),
         Some(config) if !config.is_replaceable => refuse(format!(
             "{name} runs in a container, and it is not known whether it would read a new {} after a restart",
@@ -88,7 +88,7 @@ fn check_writable(config: &ServerConfig, survivor: &StoppedSurvivor<'_>) -> Resu
 impl ReseedSteps<'_> {
     pub(super) fn prepare_lone_zookeeper(&mut self, survivor: StoppedSurvivor<'_>, data: &CopiedData<'_>) {
         let StoppedSurvivor { member, site } = survivor;
-        let Some(config) = site.server_config.known() else { return };
+        let Some(config) = site.zookeeper.config.known() else { return };
         self.hold_server(member, site, "It reads its list of members only when it starts.");
         self.set_old_data_aside(member, site);
         self.seed_server(member, site, data);

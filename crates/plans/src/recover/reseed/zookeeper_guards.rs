@@ -39,7 +39,7 @@ impl ServerConfig {
 
 /// With another list, such as none in the `zoo.cfg` of a new package, the server serves its copy apart from the others.
 fn check_member_list(member: &Member, site: &Site, common: &CommonFacts) -> Result<(), Refusal> {
-    let Some(config) = site.server_config.known() else { return Ok(()) };
+    let Some(config) = site.zookeeper.config.known() else { return Ok(()) };
     let list = config.read_member_list().unwrap_or_default();
     let listed: BTreeSet<&str> =
         list.servers.iter().filter(|(_, server)| !server.observer).map(|(id, _)| id.as_str()).collect();
@@ -68,7 +68,7 @@ pub(super) fn check_reads_backup(
     site: &Site,
     files: &ZookeeperFiles,
 ) -> Result<(), Refusal> {
-    let Some(config) = site.server_config.known() else { return Ok(()) };
+    let Some(config) = site.zookeeper.config.known() else { return Ok(()) };
     let Some(option) = find_missing_option(config, files) else { return Ok(()) };
     Err(Refusal::new(
         RefusalRule::CannotStart,
@@ -110,7 +110,7 @@ fn check_server_id(member: &Member, site: &Site) -> Result<(), Refusal> {
         return Ok(());
     }
     let name = member.label();
-    let instead = match (site.identity.known(), site.server_config.known()) {
+    let instead = match (site.identity.known(), site.zookeeper.config.known()) {
         (Some(Some(_)), None) => format!(
             "No server reports the list, and the zoo.cfg of {name} was not found. Start a server that has its data, or set \
              `service` in the config file to the systemd unit or static pod that names the zoo.cfg. Otherwise recover by \
@@ -180,7 +180,7 @@ const SNAPSHOT_SETTINGS: [(&str, &str); 4] = [
 
 /// Refuses when the start of a server shows that it reads snapshots differently from the survivor.
 fn check_snapshot_settings(member: &Member, site: &Site, survivor: &Site) -> Result<(), Refusal> {
-    let (Some(own), Some(other)) = (site.server_config.known(), survivor.server_config.known()) else {
+    let (Some(own), Some(other)) = (site.zookeeper.config.known(), survivor.zookeeper.config.known()) else {
         return Ok(());
     };
     for (key, default) in SNAPSHOT_SETTINGS {

@@ -6,7 +6,7 @@ use crate::site::{SaslAccounts, ServerConfig};
 
 pub(super) fn check_login(situation: &Situation) -> Result<(), Refusal> {
     for (name, site) in &situation.sites {
-        let Some(config) = site.server_config.known() else { continue };
+        let Some(config) = site.zookeeper.config.known() else { continue };
         let Some(why) = find_login_problem(config, situation) else { continue };
         let instead = match config.sasl {
             Some(SaslAccounts::Kerberos) => {

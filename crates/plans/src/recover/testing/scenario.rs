@@ -73,7 +73,8 @@ pub(in crate::recover) fn build_scenario(backend: BackendKind, dice: &mut Dice) 
     let mut situation = build_situation(backend, part, &members);
     let has_one_survivor = members[1].fate != Fate::Survives;
     situation.alone = backend != BackendKind::Etcd && has_one_survivor && dice.one_in(5);
-    situation.restart_survivor = (backend == BackendKind::Consul && !situation.alone).then(|| dice.one_in(2));
+    situation.consul.restart_survivor =
+        (backend == BackendKind::Consul && !situation.alone).then(|| dice.one_in(2));
     let planned = match backend {
         BackendKind::Etcd => etcd::plan_recovery(&situation),
         BackendKind::Zookeeper | BackendKind::Consul => reseed::plan_recovery(&situation),
@@ -184,10 +185,10 @@ fn add_zookeeper_files(situation: &mut Situation, members: &[ModelMember]) {
             }),
             ..ZookeeperFiles::default()
         };
-        situation.server_files.insert(format!("n{number}"), Observed::Known(Box::new(files)));
+        situation.zookeeper.server_files.insert(format!("n{number}"), Observed::Known(Box::new(files)));
     }
     let owner = Ownership { uid: 0, gid: 0, mode: 0o755 };
-    situation.sites.get_mut("n1").expect("a site").server_config = Observed::Known(ServerConfig {
+    situation.sites.get_mut("n1").expect("a site").zookeeper.config = Observed::Known(ServerConfig {
         is_replaceable: true,
         path: ZOO_CFG.into(),
         text: (1..=members.len()).map(|number| format!("server.{number}=n{number}:1:2\n")).collect(),

@@ -9,9 +9,9 @@ use crate::offline::{EtcdFiles, FileDamage};
 use crate::plan::model::OLD_CLUSTER;
 use crate::plan::{LOCAL_HOST, Ownership, ProcessSpec, ServiceSpec};
 use crate::recover::earlier_runs::EarlierRuns;
-use crate::recover::situation::Situation;
+use crate::recover::situation::{ConsulSituation, EtcdSituation, Situation};
 use crate::service::{ServiceManager, ServiceState};
-use crate::site::{MemberDisk, Site};
+use crate::site::{EtcdSite, MemberDisk, Site};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -48,8 +48,6 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         machine: "m1".into(),
         earlier_runs: EarlierRuns::default(),
         copies: BTreeMap::new(),
-        server_files: BTreeMap::new(),
-        other_histories: Vec::new(),
         program_here: Observed::unknown("not asked"),
         sites: sites.collect(),
         missing_keys: BTreeMap::new(),
@@ -96,14 +94,12 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         has_login: false,
         has_certificate: false,
         account: None,
-        etcdctl: vec!["etcdctl".into()],
-        backup: None,
+        etcd: EtcdSituation { etcdctl: vec!["etcdctl".into()], backup: None },
+        zookeeper: Default::default(),
+        consul: ConsulSituation { can_repeat_tokens: Some(false), ..Default::default() },
         files_backup: None,
         backup_origin: None,
         alone: false,
-        restart_survivor: None,
-        can_repeat_tokens: Some(false),
-        stored_lock_epoch: 0,
         bump: 1000,
         for_scripts: false,
         replaces_data: false,
@@ -167,7 +163,6 @@ fn sample_site(name: &str) -> Site {
         wal_is_there: false,
         wal_unknown: None,
         identity: Observed::Known(None),
-        server_config: Observed::unknown("there is none"),
         disk: Observed::Known(Some(MemberDisk {
             db_bytes: 1 << 20,
             owner: Ownership { uid: 0, gid: 0, mode: 0o700 },
@@ -182,10 +177,11 @@ fn sample_site(name: &str) -> Site {
         mount_owners: Vec::new(),
         free: Observed::Known(1 << 40),
         program: Observed::Known(("/bin/etcd".into(), "3.6.16".into())),
-        tool: Observed::Known(("/bin/etcdutl".into(), "3.6.16".into())),
-        quota: None,
-        client_cert_auth: None,
-        image: None,
+        etcd: EtcdSite {
+            tool: Observed::Known(("/bin/etcdutl".into(), "3.6.16".into())),
+            ..EtcdSite::default()
+        },
+        zookeeper: Default::default(),
         liveness_probe: None,
         image_programs: Vec::new(),
     }

@@ -29,7 +29,7 @@ use std::process::Stdio;
 
 impl Trial<'_> {
     pub(super) async fn try_etcd(&self, files: &TrialFiles, report: &mut TrialReport) -> Result<(), Failure> {
-        let database = self.situation.backup.as_ref().and_then(|given| given.copy.database.as_ref());
+        let database = self.situation.etcd.backup.as_ref().and_then(|given| given.copy.database.as_ref());
         let database = database.ok_or_else(|| self.refuse("it has no database"))?;
         let path = files.backup.path();
         let accounts = read_file_accounts(path).map_err(|why| self.refuse(&why.to_string()))?;
@@ -86,12 +86,12 @@ impl Trial<'_> {
     /// The server of the trial always has `--client-cert-auth`, so it does not prove this.
     fn check_certificate_login(&self, report: &mut TrialReport) -> Result<(), Failure> {
         let sites = &self.situation.sites;
-        if let Some((name, _)) = sites.iter().find(|(_, site)| site.client_cert_auth == Some(false)) {
+        if let Some((name, _)) = sites.iter().find(|(_, site)| site.etcd.client_cert_auth == Some(false)) {
             return Err(self.refuse_login(&format!(
                 "it has authentication on, and {name} lacks --client-cert-auth, so a certificate is not a login there"
             )));
         }
-        if sites.values().any(|site| site.client_cert_auth.is_none()) {
+        if sites.values().any(|site| site.etcd.client_cert_auth.is_none()) {
             report.notes.push(
                 "It is not known whether every member has --client-cert-auth. Without it, the run needs --user and --password-file.".to_owned(),
             );
@@ -153,7 +153,7 @@ impl Trial<'_> {
         let etcd =
             Etcd::open(Target { auth: self.login().cloned(), ..server.target.clone() }).map_err(undecided)?;
         let endpoint = server.endpoint();
-        let databases = self.situation.backup.iter().filter_map(|given| given.copy.database.as_ref());
+        let databases = self.situation.etcd.backup.iter().filter_map(|given| given.copy.database.as_ref());
         let alarms: Vec<_> = databases.flat_map(|database| &database.alarms).collect();
         server.start()?;
         let write = async || {

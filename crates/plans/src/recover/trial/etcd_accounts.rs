@@ -64,7 +64,7 @@ pub(super) fn has_authentication(situation: &Situation) -> Option<bool> {
 }
 
 pub(super) fn warn_about_authentication(situation: &Situation) -> Option<String> {
-    let is_on = situation.backup.as_ref()?.copy.database.as_ref()?.auth.enabled == Some(true);
+    let is_on = situation.etcd.backup.as_ref()?.copy.database.as_ref()?.auth.enabled == Some(true);
     // A cluster that is lost has had it if the operator has a password for it.
     describe_switch(has_authentication(situation), situation.account.is_some(), is_on)
 }

@@ -17,7 +17,7 @@ const GROWTH_BYTES: u64 = 64 << 10;
 pub(super) fn find_quota(situation: &Situation) -> Option<Quota> {
     let members = situation.facts.native.etcd().into_iter().flat_map(|etcd| &etcd.members);
     let reported = members.filter_map(|member| member.quota(member.status.known()?).known().copied());
-    let configured = situation.sites.values().filter_map(|site| site.quota);
+    let configured = situation.sites.values().filter_map(|site| site.etcd.quota);
     reported.chain(configured).min_by_key(|quota| match quota {
         Quota::Bytes(bytes) => *bytes,
         Quota::Disabled => u64::MAX,
@@ -99,8 +99,12 @@ impl Trial<'_> {
                 format_bytes(needed)
             ));
             // The plan describes the copy, which has a digest.
-            let given =
-                self.situation.backup.as_ref().filter(|given| given.copy.kind == EtcdFilesKind::Database);
+            let given = self
+                .situation
+                .etcd
+                .backup
+                .as_ref()
+                .filter(|given| given.copy.kind == EtcdFilesKind::Database);
             report.notes.extend(given.map(|given| given.description()));
             report.compacted = Some(compacted);
         }

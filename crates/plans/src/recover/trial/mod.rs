@@ -97,7 +97,7 @@ impl Trial<'_> {
     }
 
     fn find_backup(&self) -> Option<&Path> {
-        let snapshot = self.situation.backup.as_ref().map(|given| given.path.as_path());
+        let snapshot = self.situation.etcd.backup.as_ref().map(|given| given.path.as_path());
         snapshot.or(self.situation.files_backup.as_ref().map(|given| given.path.as_path()))
     }
 
@@ -115,13 +115,13 @@ impl Trial<'_> {
 impl Situation {
     /// What the checks of a file judge.
     pub fn describe_backup(&self) -> Option<FileFacts> {
-        let snapshot = self.backup.as_ref().map(|given| FileFacts::Etcd(Box::new(given.copy.clone())));
+        let snapshot = self.etcd.backup.as_ref().map(|given| FileFacts::Etcd(Box::new(given.copy.clone())));
         snapshot.or_else(|| Some(self.files_backup.as_ref()?.files.clone()))
     }
 
     /// The backup stays the same in all that shows whose it is.
     pub(super) fn with_compacted(mut self, files: Option<&EtcdFiles>) -> Situation {
-        if let (Some(given), Some(files)) = (&mut self.backup, files) {
+        if let (Some(given), Some(files)) = (&mut self.etcd.backup, files) {
             let original = std::mem::replace(&mut given.copy, files.clone());
             (given.path, given.packed) = (files.path.clone().into(), None);
             if let (Some(copy), Some(original)) = (&mut given.copy.database, original.database) {

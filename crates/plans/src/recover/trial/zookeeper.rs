@@ -64,7 +64,7 @@ impl Trial<'_> {
 
     /// The tightest of the members.
     fn find_record_limits(&self) -> Option<(u64, u64)> {
-        let configs = self.situation.sites.values().filter_map(|site| site.server_config.known());
+        let configs = self.situation.sites.values().filter_map(|site| site.zookeeper.config.known());
         configs
             .map(|config| config.read_record_limits())
             .min_by_key(|(limit, extra)| limit.saturating_add(*extra))

@@ -145,7 +145,7 @@ async fn inspect_etcd(site: &mut Site, member: &DeclaredMember, host: &VolumeHos
         site.locked_by = find_lock_holder(site, host, deadline).await;
     }
     site.program = find_version(host, &["etcd"], "--version").await;
-    site.tool = match site.program.known() {
+    site.etcd.tool = match site.program.known() {
         Some((_, version)) => find_version(host, restore_tool_names(version), "version").await,
         None => site.program.clone(),
     };

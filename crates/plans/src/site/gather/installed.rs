@@ -66,7 +66,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
     {
         let config =
             read_server_config(found, pod.as_ref().map(|(_, container)| container), host, deadline).await;
-        site.server_config = config.map_or_else(Observed::unknown, Observed::Known);
+        site.zookeeper.config = config.map_or_else(Observed::unknown, Observed::Known);
     }
     if site.backend.profile().files.log == LogFormat::RaftStore {
         super::consul::inspect_consul(site, member, host, deadline).await;

@@ -138,7 +138,7 @@ impl OwnCluster {
 
 impl OwnMember {
     fn new(name: &str, site: &Site, declared: &DeclaredMember) -> OwnMember {
-        let config = site.server_config.known().map(|config| config.path.clone());
+        let config = site.zookeeper.config.known().map(|config| config.path.clone());
         let logs = site.wal_dir.iter().chain(&declared.wal_dir).cloned();
         OwnMember {
             name: name.to_owned(),
@@ -147,7 +147,7 @@ impl OwnMember {
             data_dirs: std::iter::once(site.data_dir.clone()).chain(declared.data_dir.clone()).collect(),
             other_paths: logs.chain(config).collect(),
             program: site.program.known().map(|(path, _)| path.clone()),
-            tool: site.tool.known().map(|(path, _)| path.clone()),
+            tool: site.etcd.tool.known().map(|(path, _)| path.clone()),
         }
     }
 }

@@ -40,14 +40,14 @@ impl RecoverySteps<'_> {
         let c = self.chosen;
         let Some(site) = c.source().site.filter(|_| c.method.needs_stopped_server()) else { return };
         let at = MemberSite { member: c.source().member, site };
-        if site.is_container() && c.situation.backup.is_none() {
+        if site.is_container() && c.situation.etcd.backup.is_none() {
             self.copy_running_member(at);
         }
         // Where it is another member's place that the new cluster begins at, that one has been stopped with the others.
         if at.member.id == c.seed.member.id {
             self.hold_server(at.member, site, "Its files are read now, and its directory is renamed later.");
         }
-        if let Some(backup) = &c.situation.backup {
+        if let Some(backup) = &c.situation.etcd.backup {
             return self.copy_backup(backup);
         }
         let files = c.working_files(at);

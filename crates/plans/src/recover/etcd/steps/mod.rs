@@ -22,7 +22,7 @@ pub(super) fn build_steps(chosen: &RecoveryChoice<'_>) -> Vec<Step> {
     if chosen.method == SnapshotMethod::Live {
         list.save_live_snapshot();
     }
-    match chosen.situation.backup.as_ref().filter(|_| chosen.situation.replaces_data) {
+    match chosen.situation.etcd.backup.as_ref().filter(|_| chosen.situation.replaces_data) {
         // The cluster serves until the new data is verified.
         Some(backup) => {
             list.copy_backup(backup);
@@ -106,7 +106,7 @@ mod tests {
     fn programs_of_an_image_are_copied_before_a_server_is_stopped() {
         let mut situation = sample_situation();
         let site = situation.sites.get_mut("n1").expect("a site");
-        site.image_programs = site.tool.known().map(|(tool, _)| tool.clone()).into_iter().collect();
+        site.image_programs = site.etcd.tool.known().map(|(tool, _)| tool.clone()).into_iter().collect();
         let plan = plan_recovery(&situation).expect("a plan");
         let find =
             |what: &dyn Fn(&AnyOperation) -> bool| plan.steps.iter().position(|step| what(&step.action));
