@@ -12,7 +12,7 @@ pub struct StartFacts {
     /// Consul's `raft/peers.json`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_peers_file: bool,
-    /// The members that answer, and whose history has begun anew since its own ended.
+    /// The members that answer, and whose history has begun again since its own ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub later_histories: Vec<String>,
     /// The unfinished recovery that has left its mark beside its data. Only the executor reads this: `check` reports the run itself.

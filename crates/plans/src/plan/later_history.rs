@@ -20,7 +20,7 @@ pub(crate) fn begins_later(first: &TxnHeader, last: &TxnHeader) -> bool {
     first.zxid.0 <= last.zxid.0 && first.time_ms > last.time_ms.saturating_add(skew)
 }
 
-/// The members that answer, and whose log has begun anew since that of this stopped member ended. A log that cannot be read in time
+/// The members that answer, and whose log has begun again since that of this stopped member ended. A log that cannot be read in time
 /// is left out. Raft entries have no time, so there it shows only while the stopped member is ahead of the leader.
 pub(crate) async fn list_later_histories(
     name: &str,

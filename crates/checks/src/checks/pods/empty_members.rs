@@ -64,14 +64,14 @@ fn judge_volumes(
         )
         .with_remedy(COMPARE),
         (true, _) => return None,
-        (false, true) if has_begun_anew(all) && found.old.iter().all(|old| workload.has_data_of_leader(old, all)) => {
+        (false, true) if has_begun_again(all) && found.old.iter().all(|old| workload.has_data_of_leader(old, all)) => {
             Problem::new(
                 Severity::Critical,
                 "{new} began a new ensemble on empty volumes {age} ago, and {old} has joined it: the old data is gone",
             )
             .with_remedy(RESTORE)
         }
-        (false, true) if has_begun_anew(all) => Problem::new(
+        (false, true) if has_begun_again(all) => Problem::new(
             Severity::Critical,
             "{new} began a new ensemble on empty volumes {age} ago, and {old} follows it with other data: the old data is only there",
         )
@@ -107,7 +107,7 @@ fn judge_volumes(
 }
 
 /// A ZooKeeper leader that the old members have elected has a higher epoch than the first.
-fn has_begun_anew(facts: &Facts) -> bool {
+fn has_begun_again(facts: &Facts) -> bool {
     let servers = facts.native.zookeeper().into_iter().flat_map(|zookeeper| zookeeper.responding_members());
     servers.filter_map(|server| server.srvr.known()).any(|srvr| srvr.mode == "leader" && srvr.epoch() == 1)
 }
