@@ -401,19 +401,8 @@ mod tests {
             (name.to_owned(), DeclaredMember { host: Some(HostSpec::Local), ..DeclaredMember::default() })
         };
         let target = Target {
-            name: "sample".into(),
-            backend: BackendKind::Etcd,
-            endpoints: Vec::new(),
-            tls: Default::default(),
-            auth: None,
-            kubernetes_prefix: None,
-            snapshots: None,
             members: ["n1", "n3"].map(declare).into(),
-            found_here: false,
-            containers: None,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
+            ..Target::new("sample".into(), BackendKind::Etcd, Vec::new())
         };
         let mut facts = etcd_cluster(3).stop_member("n3").0;
         mark_machines_unread(&target, &mut facts, "it took too long");

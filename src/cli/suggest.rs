@@ -136,21 +136,7 @@ mod tests {
 
     fn make_target(name: &str) -> Target {
         let endpoints = vec!["https://10.0.0.1:2379".to_owned()];
-        Target {
-            name: name.to_owned(),
-            backend: BackendKind::Etcd,
-            endpoints,
-            tls: Default::default(),
-            auth: None,
-            kubernetes_prefix: None,
-            snapshots: None,
-            members: Default::default(),
-            found_here: false,
-            containers: None,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
-        }
+        Target::new(name.to_owned(), BackendKind::Etcd, endpoints)
     }
 
     #[test]

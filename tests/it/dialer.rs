@@ -17,22 +17,17 @@ fn observe_by_route(cluster: &Cluster, backend: BackendKind, host: &str) -> Fact
     let through = format!("127.0.0.1:{}", address.port).parse::<std::net::SocketAddr>().expect("a socket");
     let file = |name: &str| cluster.lab["tls"][name].as_str().map(Into::into);
     let target = Target {
-        name: "routed".into(),
-        backend,
-        endpoints: vec![real.replace(&address.authority(), &format!("{host}:{CLOSED_PORT}"))],
         tls: TlsFiles { ca: file("ca"), cert: file("cert"), key: file("key"), ..TlsFiles::default() },
         auth: cluster.lab["token_file"].as_str().map(|file| {
             let token = std::fs::read_to_string(file).expect("a token");
             Auth::Token { token: Secret::new(token.trim()), file: None }
         }),
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
         dialer: Dialer::default().with_route(host, CLOSED_PORT, through),
+        ..Target::new(
+            "routed".into(),
+            backend,
+            vec![real.replace(&address.authority(), &format!("{host}:{CLOSED_PORT}"))],
+        )
     };
     crate::consul::run(
         open_backend(&target).expect("opens").observe(&observe_options(None, jiff::Timestamp::now())),

@@ -120,6 +120,25 @@ pub struct ContainerInstance {
 const FORWARDING_ALLOWANCE: Duration = Duration::from_secs(3);
 
 impl Target {
+    /// Reached directly, without credentials or declared members.
+    pub fn new(name: String, backend: BackendKind, endpoints: Vec<String>) -> Target {
+        Target {
+            name,
+            backend,
+            endpoints,
+            tls: TlsFiles::default(),
+            auth: None,
+            proxy_login: None,
+            lock_scope: LockScope::default(),
+            kubernetes_prefix: None,
+            snapshots: None,
+            members: BTreeMap::new(),
+            found_here: false,
+            dialer: Dialer::default(),
+            containers: None,
+        }
+    }
+
     /// A default time limit for a query of all members.
     pub fn extend_timeout(&self, usual: Duration) -> Duration {
         let is_forwarded = self.containers.is_some() || self.members.values().any(|member| member.has_tunnel);
@@ -340,19 +359,8 @@ mod tests {
     fn a_tunnel_to_one_member_extends_the_default_time_limit() {
         let member = |has_tunnel| DeclaredMember { has_tunnel, ..DeclaredMember::default() };
         let mut target = Target {
-            name: "prod".into(),
-            backend: BackendKind::Zookeeper,
-            endpoints: Vec::new(),
-            tls: TlsFiles::default(),
-            auth: None,
-            proxy_login: None,
-            lock_scope: LockScope::default(),
-            kubernetes_prefix: None,
-            snapshots: None,
             members: BTreeMap::from([("n1".into(), member(false))]),
-            found_here: false,
-            dialer: Dialer::default(),
-            containers: None,
+            ..Target::new("prod".into(), BackendKind::Zookeeper, Vec::new())
         };
         assert_eq!(target.extend_timeout(Duration::from_secs(2)), Duration::from_secs(2));
         target.members.insert("n2".into(), member(true));

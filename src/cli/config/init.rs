@@ -303,21 +303,7 @@ mod tests {
             member.endpoint = None;
             member.client_urls = vec!["unix://etcd".into(), "http://balancer:2379".into()];
         }
-        let target = Target {
-            name: "test".into(),
-            backend: facts.common.backend,
-            endpoints: Vec::new(),
-            tls: Default::default(),
-            auth: None,
-            kubernetes_prefix: None,
-            snapshots: None,
-            members: BTreeMap::new(),
-            found_here: false,
-            containers: None,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
-        };
+        let target = Target::new("test".into(), facts.common.backend, Vec::new());
         let text = draw_config("c", &target, &facts, &BTreeMap::new(), &BTreeMap::new(), "2026-01-01");
         let config = parse_config(&text, Path::new("quorate.toml")).expect(&text);
         assert_eq!((config.clusters["c"].members.len(), config.clusters["c"].endpoints.len()), (3, 1));

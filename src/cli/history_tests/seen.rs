@@ -102,21 +102,7 @@ fn build_site(backend: BackendKind, at: usize, server: Server) -> Site {
 /// `None` if it is refused.
 pub(super) fn make_plan(backend: BackendKind, view: &View, work: Work) -> Option<Plan> {
     let facts = build_facts(backend, view);
-    let target = Target {
-        name: "sample".into(),
-        backend,
-        endpoints: Vec::new(),
-        tls: Default::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let target = Target::new("sample".into(), backend, Vec::new());
     let upkeep = Upkeep { target: &target, facts: &facts, run_id: "r".into(), run_dir: "/state".into() };
     let site = |at: usize| build_site(backend, at, view.servers[at]);
     let Work::Replace(at) = work else {

@@ -151,21 +151,7 @@ fn run_changes(
         members,
         asked: RefCell::new(0),
     };
-    let target = Target {
-        name: "sample".into(),
-        backend: BackendKind::Etcd,
-        endpoints: Vec::new(),
-        tls: TlsFiles::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: BTreeMap::new(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let target = Target::new("sample".into(), BackendKind::Etcd, Vec::new());
     let question = ConsentRequest { what: "", word: "x", yes: true };
     let consent = Consent::obtain(question, |_| Ok(None)).expect("consent");
     let (timeout, settle) = (Duration::from_millis(700), Duration::from_millis(400));

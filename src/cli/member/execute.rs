@@ -257,21 +257,7 @@ mod tests {
         let add = MembershipChange::Add { name: Some("n9".into()), peer_urls, learner: true };
         let planned = plan_changes(&facts.common, &[MembershipChange::Remove { id: "3".into() }, add]);
         let mut report = ChangeReport::new(facts.taken_at, &facts, &planned, false);
-        let target = Target {
-            name: "sample".into(),
-            backend: facts.common.backend,
-            endpoints: Vec::new(),
-            tls: TlsFiles::default(),
-            auth: None,
-            kubernetes_prefix: None,
-            snapshots: None,
-            members: Default::default(),
-            found_here: false,
-            containers: None,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
-        };
+        let target = Target::new("sample".into(), facts.common.backend, Vec::new());
         let explain =
             |report: &ChangeReport| explain_incomplete_replacement(&target, report, Failure::refused("no"));
         assert_eq!(explain(&report).kind, FailureKind::Refused);

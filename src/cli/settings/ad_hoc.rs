@@ -175,18 +175,10 @@ fn make_target(
         endpoints.push(endpoint);
     }
     Ok(Target {
-        name: ad_hoc_name(&endpoints),
-        backend,
-        endpoints,
         tls: credentials::ad_hoc_tls(backend, args, context),
         auth: credentials::ad_hoc_auth(backend, args, context)?,
         proxy_login: credentials::ad_hoc_proxy_login(backend, context),
         lock_scope: LockScope { chroot, ..credentials::ad_hoc_scope(backend, context) },
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        containers: None,
-        dialer: Default::default(),
+        ..Target::new(ad_hoc_name(&endpoints), backend, endpoints)
     })
 }

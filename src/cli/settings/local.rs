@@ -103,19 +103,12 @@ fn make_target(servers: &[InstalledServer], args: &TargetArgs, context: &Context
         found.clone()
     };
     Ok(Target {
-        name: ad_hoc_name(&endpoints),
-        backend,
-        endpoints,
         tls: given.or(&found),
         proxy_login: credentials::ad_hoc_proxy_login(backend, context),
         lock_scope: credentials::ad_hoc_scope(backend, context),
         auth: credentials::ad_hoc_auth(backend, args, context)?,
-        kubernetes_prefix: None,
-        snapshots: None,
         members: servers.iter().map(|server| (server.name.clone(), server.member.clone())).collect(),
-        found_here: false,
-        containers: None,
-        dialer: Default::default(),
+        ..Target::new(ad_hoc_name(&endpoints), backend, endpoints)
     })
 }
 

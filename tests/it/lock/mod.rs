@@ -44,21 +44,7 @@ fn lock_exec(cluster: &Cluster, lock: &[&str], command: &[&str]) -> Command {
 /// Locks as our own code sees them, without a process for each client.
 fn open_first_member(cluster: &Cluster, backend: BackendKind) -> Box<dyn LockService> {
     install_provider();
-    let target = Target {
-        name: "lab".into(),
-        backend,
-        endpoints: vec![cluster.endpoints()[0].to_owned()],
-        tls: Default::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let target = Target::new("lab".into(), backend, vec![cluster.endpoints()[0].to_owned()]);
     open_locks(&target).expect("a plain target")
 }
 

@@ -97,21 +97,7 @@ fn no_ending_of_a_connection_is_an_answer_of_etcd() {
             let url = crate::cluster::url();
             let _proxy = EmptyProxy::at(&url, ending);
             let url = url.replacen("http", scheme, 1);
-            let target = Target {
-                name: "etcd".into(),
-                backend: BackendKind::Etcd,
-                endpoints: vec![url.clone()],
-                tls: TlsFiles::default(),
-                auth: None,
-                kubernetes_prefix: None,
-                snapshots: None,
-                members: Default::default(),
-                found_here: false,
-                containers: None,
-                lock_scope: Default::default(),
-                proxy_login: None,
-                dialer: Default::default(),
-            };
+            let target = Target::new("etcd".into(), BackendKind::Etcd, vec![url.clone()]);
             let etcd = Etcd::open(target).expect("opens");
             let found =
                 runtime.block_on(etcd.fetch_cluster_id(&url, Deadline::after(Duration::from_secs(5))));

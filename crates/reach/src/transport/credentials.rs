@@ -163,19 +163,14 @@ mod tests {
         let declared =
             DeclaredMember { endpoint: Some("http://n2:2379".into()), ..DeclaredMember::default() };
         Target {
-            name: "prod".into(),
-            backend: BackendKind::Etcd,
-            endpoints: vec!["http://n1:2379".into(), "https://n1:2479".into()],
             tls,
             auth: Some(Auth::Password { user: "root".into(), password: Secret::new("canary"), file: None }),
-            kubernetes_prefix: None,
-            snapshots: None,
             members: BTreeMap::from([("n2".into(), declared)]),
-            found_here: false,
-            containers: None,
-            lock_scope: Default::default(),
-            proxy_login: None,
-            dialer: Default::default(),
+            ..Target::new(
+                "prod".into(),
+                BackendKind::Etcd,
+                vec!["http://n1:2379".into(), "https://n1:2479".into()],
+            )
         }
     }
 

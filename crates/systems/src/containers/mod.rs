@@ -7,7 +7,7 @@ use crate::dialer::{Dialer, Network};
 use crate::discovery::contained::{ContainedServer, ServerLogin};
 use crate::facts::BackendKind;
 use crate::host::volumes::{ContainerRuntime, VolumeHosts};
-use crate::target::{Containers, DeclaredMember, LockScope, Platform, Target};
+use crate::target::{Containers, DeclaredMember, Platform, Target};
 use std::sync::Arc;
 
 /// Lines of the end of a log that are read. A start has a few dozen.
@@ -96,24 +96,18 @@ fn make_target<'a, P: Platform + Network + ContainerRuntime + 'static>(
         (if is_unique(&server.name) { server.name.clone() } else { container.to_owned() }, member)
     });
     Target {
-        name: name.clone(),
-        backend,
-        endpoints: servers.clone().map(|(_, server)| server.endpoint.clone()).collect(),
-        tls: Default::default(),
-        auth: None,
-        proxy_login: None,
-        lock_scope: LockScope::default(),
-        kubernetes_prefix: None,
-        snapshots: None,
         members: members.collect(),
-        found_here: false,
         dialer: Dialer::in_network(platform.clone()),
         containers: Some(Containers {
             volumes: Arc::new(VolumeHosts::new(platform.clone())),
             platform,
-            url: name,
+            url: name.clone(),
             options: Vec::new(),
         }),
+        ..Target::new(name,
+            backend,
+            servers.clone().map(|(_, server)| server.endpoint.clone()).collect(),
+        )
     }
 }
 

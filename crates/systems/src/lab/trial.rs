@@ -226,18 +226,8 @@ impl Drop for TrialServer {
 
 fn build_target(backend: BackendKind, endpoint: String, tls: TlsPaths, auth: Option<Auth>) -> Target {
     Target {
-        name: MEMBER_NAME.to_owned(),
-        backend,
-        endpoints: vec![endpoint],
         tls: TlsFiles { ca: Some(tls.ca), cert: Some(tls.cert), key: Some(tls.key), ..TlsFiles::default() },
         auth,
-        proxy_login: None,
-        lock_scope: Default::default(),
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        dialer: Default::default(),
-        containers: None,
+        ..Target::new(MEMBER_NAME.to_owned(), backend, vec![endpoint])
     }
 }

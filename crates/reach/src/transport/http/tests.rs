@@ -22,21 +22,7 @@ fn serve_longest_answers() -> String {
 #[tokio::test]
 async fn only_the_client_of_an_observation_can_be_used_up() {
     crate::transport::tls::install_provider();
-    let mut target = Target {
-        name: "test".into(),
-        backend: BackendKind::Consul,
-        endpoints: Vec::new(),
-        tls: Default::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: Default::default(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let mut target = Target::new("test".into(), BackendKind::Consul, Vec::new());
     let credentials = Credentials::take_from(&mut target, |_| None).expect("no files");
     let clients = [
         (HttpClient::new(&TlsMaterial::anonymous()), true),

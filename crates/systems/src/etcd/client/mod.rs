@@ -83,21 +83,7 @@ fn parse_address(text: &str) -> Result<Address, String> {
 /// For tests that do not connect.
 #[cfg(test)]
 fn open_sample() -> Etcd {
-    let target = Target {
-        name: "t".into(),
-        backend: BackendKind::Etcd,
-        endpoints: vec!["http://10.0.0.1:2379".into()],
-        tls: crate::target::TlsFiles::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: std::collections::BTreeMap::new(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let target = Target::new("t".into(), BackendKind::Etcd, vec!["http://10.0.0.1:2379".into()]);
     Etcd::open(target).expect("an address")
 }
 

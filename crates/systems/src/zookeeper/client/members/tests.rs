@@ -16,21 +16,11 @@ const CONTAINERS: &str = "server.1=zoo1:2888:3888:participant;0.0.0.0:2181\n\
                           server.3=zoo3:2888:3888:participant;0.0.0.0:2181";
 
 fn zookeeper(addresses: &[&str]) -> Zookeeper {
-    let target = Target {
-        name: "t".into(),
-        backend: BackendKind::Zookeeper,
-        endpoints: addresses.iter().map(|address| (*address).to_owned()).collect(),
-        tls: TlsFiles::default(),
-        auth: None,
-        kubernetes_prefix: None,
-        snapshots: None,
-        members: BTreeMap::new(),
-        found_here: false,
-        containers: None,
-        lock_scope: Default::default(),
-        proxy_login: None,
-        dialer: Default::default(),
-    };
+    let target = Target::new(
+        "t".into(),
+        BackendKind::Zookeeper,
+        addresses.iter().map(|address| (*address).to_owned()).collect(),
+    );
     Zookeeper::open(target).expect("addresses")
 }
 
