@@ -1,8 +1,6 @@
 //! What the checks say about a change: which findings forbid it.
 
 mod member_changes;
-#[cfg(test)]
-mod quorum_tests;
 mod restart;
 
 pub use member_changes::{ForbiddingFinding, find_forbidding_finding, find_stop_obstacle};

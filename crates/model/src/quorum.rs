@@ -1,6 +1,8 @@
 //! Quorum arithmetic. Pure numbers in, numbers and one verdict out; everything that decides about quorum uses this file.
 
 mod forming;
+#[cfg(test)]
+mod verdict_tests;
 mod votes;
 mod vouching;
 

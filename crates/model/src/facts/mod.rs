@@ -19,6 +19,8 @@ mod open_run;
 mod peer_files;
 mod reason;
 mod start;
+#[cfg(test)]
+pub(crate) mod testing;
 mod trouble;
 mod workload;
 mod zookeeper;

@@ -2,6 +2,8 @@
 //! uses this guard.
 
 mod guard;
+#[cfg(test)]
+mod tests;
 
 pub use guard::{forecast_change, has_same_urls};
 

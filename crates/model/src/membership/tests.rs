@@ -1,8 +1,8 @@
 //! Every size, every kind of change, with as many dead as it bears.
 
-use crate::checks::testing::{TestFacts, etcd_cluster};
+use super::*;
+use crate::facts::testing::build_cluster;
 use crate::facts::*;
-use crate::membership::*;
 
 fn add_member(learner: bool) -> MembershipChange {
     let peer_urls = vec!["https://10.0.0.99:2380".into()];
@@ -18,34 +18,34 @@ fn promote_member(id: &str) -> MembershipChange {
 }
 
 /// `n` voters of which the last `dead` are down.
-fn with_dead_voters(n: usize, dead: usize) -> TestFacts {
-    (n - dead + 1..=n).fold(etcd_cluster(n), |sample, at| sample.stop_member(&format!("n{at}")))
+fn list_voters(n: usize, dead: usize) -> String {
+    let live = if 2 * dead < n { "ok " } else { "no-leader+refuses " };
+    live.repeat(n - dead) + &"down ".repeat(dead)
 }
 
-/// `n` voters, the last `dead` of them down, and a learner after them.
-fn with_learner(n: usize, dead: usize) -> TestFacts {
-    let mut sample = etcd_cluster(n + 1);
-    let learner = format!("n{}", n + 1);
-    sample.member_mut(&learner).voter = false;
-    sample.member_mut(&learner).role = Role::Learner;
-    (n - dead + 1..=n).fold(sample, |sample, at| sample.stop_member(&format!("n{at}")))
+fn etcd_cluster(n: usize) -> CommonFacts {
+    with_dead_voters(n, 0)
 }
 
-fn forecast_for(sample: &TestFacts, change: &MembershipChange) -> ChangeForecast {
-    forecast_change(&sample.0.common, change)
+fn with_dead_voters(n: usize, dead: usize) -> CommonFacts {
+    build_cluster(&list_voters(n, dead))
+}
+
+fn with_learner(n: usize, dead: usize) -> CommonFacts {
+    build_cluster(&(list_voters(n, dead) + "learner"))
 }
 
 #[track_caller]
-fn expect_allowed(sample: &TestFacts, change: &MembershipChange) -> Vec<String> {
-    match forecast_for(sample, change).verdict {
+fn expect_allowed(sample: &CommonFacts, change: &MembershipChange) -> Vec<String> {
+    match forecast_change(sample, change).verdict {
         ChangeVerdict::Allowed { notes } => notes,
         other => unreachable!("{change:?} must be allowed: {other:?}"),
     }
 }
 
 #[track_caller]
-fn expect_refused(sample: &TestFacts, change: &MembershipChange) -> (String, String) {
-    match forecast_for(sample, change).verdict {
+fn expect_refused(sample: &CommonFacts, change: &MembershipChange) -> (String, String) {
+    match forecast_change(sample, change).verdict {
         ChangeVerdict::Refused { why, instead } => (why, instead),
         other => unreachable!("{change:?} must be refused: {other:?}"),
     }
@@ -82,8 +82,8 @@ const ALLOWED_CHANGES: &[(usize, usize, bool, bool, bool, bool, bool)] = &[
 fn sizes_one_to_seven() {
     for &(n, dead, voter, learner, live, gone, promoted) in ALLOWED_CHANGES {
         let sample = with_dead_voters(n, dead);
-        let may = |sample: &TestFacts, change: &MembershipChange| {
-            let forecast = forecast_for(sample, change);
+        let may = |sample: &CommonFacts, change: &MembershipChange| {
+            let forecast = forecast_change(sample, change);
             matches!(forecast.verdict, ChangeVerdict::Allowed { .. })
         };
         let at = format!("{n} voters, {dead} dead");
@@ -102,13 +102,13 @@ fn sizes_one_to_seven() {
 fn allowed_changes_keep_the_quorum() {
     for &(n, dead, ..) in ALLOWED_CHANGES {
         for sample in [with_dead_voters(n, dead), with_learner(n, dead)] {
-            let ids: Vec<String> = sample.0.common.members.iter().map(|m| m.id.clone()).collect();
+            let ids: Vec<String> = sample.members.iter().map(|m| m.id.clone()).collect();
             let changes = ids
                 .iter()
                 .flat_map(|id| [remove_member(id), promote_member(id)])
                 .chain([add_member(true), add_member(false)]);
             for change in changes {
-                let forecast = forecast_for(&sample, &change);
+                let forecast = forecast_change(&sample, &change);
                 let fits = forecast.before.margin >= 0 && forecast.after.margin >= 0;
                 let allowed = matches!(forecast.verdict, ChangeVerdict::Allowed { .. });
                 assert!(fits || !allowed, "{n} voters, {dead} dead: {change:?}: {forecast:?}");
@@ -119,18 +119,18 @@ fn allowed_changes_keep_the_quorum() {
 
 #[test]
 fn the_forecast_counts_voters() {
-    let forecast = forecast_for(&etcd_cluster(3), &add_member(false));
+    let forecast = forecast_change(&etcd_cluster(3), &add_member(false));
     let (before, after) = (forecast.before, forecast.after);
     assert_eq!(
         (before.voters, before.needed, before.started, before.serving, before.margin),
         (3, 2, 3, 3, 1)
     );
     assert_eq!((after.voters, after.needed, after.started, after.serving, after.margin), (4, 3, 3, 3, 0));
-    let forecast = forecast_for(&with_dead_voters(3, 1), &remove_member("3"));
+    let forecast = forecast_change(&with_dead_voters(3, 1), &remove_member("3"));
     assert_eq!((forecast.after.voters, forecast.after.serving, forecast.after.margin), (2, 2, 0));
-    let forecast = forecast_for(&etcd_cluster(3), &add_member(true));
+    let forecast = forecast_change(&etcd_cluster(3), &add_member(true));
     assert_eq!((forecast.after.voters, forecast.after.learners, forecast.after.margin), (3, 1, 1));
-    let forecast = forecast_for(&with_learner(2, 0), &promote_member("3"));
+    let forecast = forecast_change(&with_learner(2, 0), &promote_member("3"));
     assert_eq!((forecast.before.margin, forecast.after.voters, forecast.after.margin), (0, 3, 1));
 }
 
@@ -151,8 +151,7 @@ fn a_refusal_says_what_to_do_instead() {
 
 #[test]
 fn changes_are_refused_while_the_quorum_is_unknown() {
-    let unseen = with_dead_voters(3, 1).make_unreachable("n1", TroubleKind::ConnectTimeout);
-    let unseen = unseen.make_unreachable("n2", TroubleKind::ConnectTimeout);
+    let unseen = build_cluster("far far down");
     for change in [add_member(true), remove_member("3"), MembershipChange::MoveLeader { id: "2".into() }] {
         let (why, _) = expect_refused(&unseen, &change);
         assert!(why.contains("state is unknown"), "{why}");
@@ -163,7 +162,7 @@ fn changes_are_refused_while_the_quorum_is_unknown() {
 fn members_are_added_one_at_a_time() {
     for voter in [true, false] {
         let mut sample = etcd_cluster(5);
-        *sample.member_mut("n5") = Member {
+        sample.members[4] = Member {
             id: "5".into(),
             voter,
             peer_urls: vec!["https://10.0.0.5:2380".into()],
@@ -202,21 +201,21 @@ fn addresses_and_names_must_be_unique() {
 
 #[test]
 fn leadership_moves_before_the_leader_is_removed() {
-    let forecast = forecast_for(&etcd_cluster(3), &remove_member("1"));
+    let forecast = forecast_change(&etcd_cluster(3), &remove_member("1"));
     assert!(
         matches!(&forecast.first, Some(MembershipChange::MoveLeader { id }) if id != "1"),
         "{forecast:?}"
     );
     assert!(expect_allowed(&etcd_cluster(3), &remove_member("1"))[0].contains("It is the leader"));
-    assert_eq!(forecast_for(&etcd_cluster(3), &remove_member("2")).first, None);
-    assert_eq!(forecast_for(&etcd_cluster(1), &remove_member("1")).first, None);
+    assert_eq!(forecast_change(&etcd_cluster(3), &remove_member("2")).first, None);
+    assert_eq!(forecast_change(&etcd_cluster(1), &remove_member("1")).first, None);
 }
 
 #[test]
 fn leadership_moves_only_to_a_serving_voter() {
     let to = |id: &str| MembershipChange::MoveLeader { id: id.into() };
     expect_allowed(&etcd_cluster(3), &to("2"));
-    assert!(matches!(forecast_for(&etcd_cluster(3), &to("1")).verdict, ChangeVerdict::Nothing { .. }));
+    assert!(matches!(forecast_change(&etcd_cluster(3), &to("1")).verdict, ChangeVerdict::Nothing { .. }));
     assert!(expect_refused(&with_dead_voters(3, 1), &to("3")).0.contains("is not serving"));
     assert!(expect_refused(&with_learner(3, 0), &to("4")).0.contains("no vote"));
     assert!(expect_refused(&etcd_cluster(3), &to("77")).0.contains("no member"));
@@ -224,7 +223,7 @@ fn leadership_moves_only_to_a_serving_voter() {
 
 #[test]
 fn notes_explain_the_new_size() {
-    let says = |sample: &TestFacts, change: &MembershipChange, word: &str| {
+    let says = |sample: &CommonFacts, change: &MembershipChange, word: &str| {
         let notes = expect_allowed(sample, change);
         assert!(notes.iter().any(|note| note.contains(word)), "{word}: {notes:?}");
     };
@@ -237,11 +236,11 @@ fn notes_explain_the_new_size() {
     says(&with_dead_voters(3, 1), &remove_member("3"), "empty data directory");
     says(&with_dead_voters(7, 1), &add_member(false), "n7 is not serving, but still counts");
     assert!(matches!(
-        forecast_for(&etcd_cluster(3), &promote_member("2")).verdict,
+        forecast_change(&etcd_cluster(3), &promote_member("2")).verdict,
         ChangeVerdict::Nothing { .. }
     ));
     assert!(
-        expect_refused(&with_learner(3, 0).stop_member("n4"), &promote_member("4"))
+        expect_refused(&build_cluster("ok ok ok down+learner"), &promote_member("4"))
             .0
             .contains("does not answer")
     );
@@ -251,10 +250,7 @@ fn notes_explain_the_new_size() {
 fn a_replacement_is_checked_step_by_step() {
     let sample = with_dead_voters(3, 1);
     expect_allowed(&sample, &remove_member("3"));
-    let without = TestFacts(crate::facts::Facts {
-        common: simulate_change(&sample.0.common, &remove_member("3")),
-        ..sample.0
-    });
+    let without = simulate_change(&sample, &remove_member("3"));
     let same_place = vec!["https://10.0.0.3:2380".to_owned()];
     expect_allowed(
         &without,
@@ -265,16 +261,16 @@ fn a_replacement_is_checked_step_by_step() {
 #[test]
 fn members_are_found_by_name_or_id() {
     let mut sample = etcd_cluster(3);
-    sample.member_mut("n3").id = "8211f1d0f64f3269".into();
-    let ids = |sample: &TestFacts, word: &str| {
-        find_members(&sample.0.common, word).iter().map(|m| m.id.clone()).collect::<Vec<_>>()
+    sample.members[2].id = "8211f1d0f64f3269".into();
+    let ids = |sample: &CommonFacts, word: &str| {
+        find_members(sample, word).iter().map(|m| m.id.clone()).collect::<Vec<_>>()
     };
     assert_eq!(ids(&sample, "n2"), ["2"]);
     assert_eq!(ids(&sample, "0x8211F1D0F64F3269"), ["8211f1d0f64f3269"]);
     assert!(ids(&sample, "").is_empty() && ids(&sample, "0").is_empty() && ids(&sample, "n9").is_empty());
-    sample.member_mut("n3").name = "n2".into();
+    sample.members[2].name = "n2".into();
     assert_eq!(ids(&sample, "n2").len(), 2, "two of one name: neither is meant");
-    sample.member_mut("n1").name = "2".into();
+    sample.members[0].name = "2".into();
     assert_eq!(ids(&sample, "2").len(), 2, "one by its name, one by its id");
 }
 
@@ -286,7 +282,7 @@ fn a_plan_checks_each_change_after_the_previous_ones() {
         peer_urls: vec!["https://10.0.0.1:2380".into()],
         learner: true,
     };
-    let planned = plan_changes(&sample.0.common, &[remove_member("1"), back]);
+    let planned = plan_changes(&sample, &[remove_member("1"), back]);
     let kinds: Vec<&str> = planned
         .iter()
         .map(|p| match p.change {
@@ -311,7 +307,7 @@ fn no_member_is_added_beside_one_that_moved() {
     let mut sample = etcd_cluster(3);
     let url = "https://10.0.0.2:2380".to_owned();
     let refused = Trouble::new(TroubleKind::ConnectionRefused, "in a test");
-    sample.member_mut("n2").peer_troubles = [(url, refused)].into();
+    sample.members[1].peer_troubles = [(url, refused)].into();
     let (why, instead) = expect_refused(&sample, &add_member(true));
     assert!(
         why.contains("n2 answers") && instead.contains("quorate member update --peer-urls=URL n2"),
@@ -322,8 +318,69 @@ fn no_member_is_added_beside_one_that_moved() {
 
 #[test]
 fn an_ensemble_with_groups_is_not_changed_one_server_at_a_time() {
-    let mut facts = etcd_cluster(3).0.common;
+    let mut facts = etcd_cluster(3);
     facts.votes = crate::facts::VoteRule::Groups(Vec::new());
     let verdict = forecast_change(&facts, &MembershipChange::Remove { id: "3".into() }).verdict;
     assert!(matches!(verdict, ChangeVerdict::Refused { .. }), "{verdict:?}");
+}
+
+fn update_member(id: &str, urls: &[&str]) -> MembershipChange {
+    MembershipChange::Update { id: id.into(), peer_urls: urls.iter().map(|url| (*url).to_owned()).collect() }
+}
+
+#[test]
+fn a_voter_that_the_quorum_needs_keeps_its_peer_url() {
+    const OLD: &str = "https://10.0.0.2:2380";
+    const NEW: &str = "https://10.0.0.99:2380";
+    let mut needed = build_cluster("ok ok down");
+    assert!(expect_refused(&needed, &update_member("2", &[NEW])).0.contains("no quorum without n2"));
+    expect_refused(&build_cluster("ok ok no-leader+refuses"), &update_member("2", &[NEW]));
+    expect_refused(&etcd_cluster(2), &update_member("2", &[NEW]));
+    expect_allowed(&needed, &update_member("2", &[OLD, NEW]));
+    expect_allowed(&needed, &update_member("3", &[NEW]));
+    expect_allowed(&etcd_cluster(3), &update_member("2", &[NEW]));
+    expect_allowed(&etcd_cluster(1), &update_member("1", &[NEW]));
+    expect_allowed(&build_cluster("ok far far learner"), &update_member("4", &[NEW]));
+    assert!(expect_refused(&needed, &update_member("3", &[OLD])).0.contains("belongs to n2"));
+    assert!(matches!(
+        forecast_change(&needed, &update_member("2", &[OLD])).verdict,
+        ChangeVerdict::Nothing { .. }
+    ));
+    needed.members[1].peer_troubles =
+        [(OLD.to_owned(), Trouble::new(TroubleKind::ConnectionRefused, ""))].into();
+    expect_allowed(&needed, &update_member("2", &[NEW]));
+    let after = simulate_change(&needed, &update_member("2", &[NEW]));
+    assert_eq!(
+        after.members.iter().map(|member| member.peer_urls == [NEW]).collect::<Vec<_>>(),
+        [false, true, false]
+    );
+}
+
+#[test]
+fn only_the_client_address_of_zookeeper_is_not_compared() {
+    let is_same = |listed: &str, wanted: &str| {
+        let split = |urls: &str| urls.split(' ').map(str::to_owned).collect::<Vec<_>>();
+        has_same_urls(&split(listed), &split(wanted))
+    };
+    assert!(is_same("a:1 a:2", "a:2 a:1") && is_same("a:1 a:2", "a:1 a:2 a:3"));
+    assert!(
+        !is_same("a:1 a:2", "a:1") && !is_same("a:1", "a:1 a:2") && !is_same("a:1 a:2", "a:1 a:2 http://a:3")
+    );
+}
+
+#[test]
+fn the_next_leader_is_a_serving_follower_with_the_latest_term() {
+    let find_heir = |facts: &CommonFacts| forecast_change(facts, &remove_member("1")).first;
+    let to = |id: &str| Some(MembershipChange::MoveLeader { id: id.into() });
+    let mut facts = build_cluster("ok later-term ok ok no-leader+later-term later-term+learner");
+    assert_eq!(find_heir(&facts), to("2"));
+    let moved = simulate_change(&facts, &MembershipChange::MoveLeader { id: "2".into() });
+    let roles: Vec<Role> = moved.members.iter().map(|member| member.role).collect();
+    assert_eq!((&roles[..3], roles[5]), (&[Role::Follower, Role::Leader, Role::Follower][..], Role::Learner));
+    facts.backend = BackendKind::Consul;
+    assert_eq!(find_heir(&facts), None);
+    let warns = |id: &str| {
+        expect_allowed(&facts, &remove_member(id)).concat().contains("until the others have elected")
+    };
+    assert!(warns("1") && !warns("2"));
 }
