@@ -11,11 +11,11 @@ use crate::membership::{ChangeOutcome, MembershipChange};
 use crate::plan::executor::CheckResult;
 use crate::plan::member_change::ChangeExecution;
 use crate::plan::supervisor::Supervisor;
-use crate::target::{Target, TlsFiles};
+use crate::target::Target;
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// A cluster that answers every question for a change by the script.

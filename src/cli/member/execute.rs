@@ -248,7 +248,6 @@ mod tests {
     use super::*;
     use crate::checks::testing::etcd_cluster;
     use crate::membership::plan_changes;
-    use crate::target::TlsFiles;
 
     #[test]
     fn half_a_replacement_says_how_to_go_on() {

@@ -4,7 +4,7 @@ use super::helpers::{Running, stuck};
 use quorate::backend::etcd::Etcd;
 use quorate::backend::etcd::recovery::is_unanswered;
 use quorate::facts::BackendKind;
-use quorate::target::{Target, TlsFiles};
+use quorate::target::Target;
 use quorate::transport::Deadline;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};

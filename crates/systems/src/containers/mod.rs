@@ -104,10 +104,7 @@ fn make_target<'a, P: Platform + Network + ContainerRuntime + 'static>(
             url: name.clone(),
             options: Vec::new(),
         }),
-        ..Target::new(name,
-            backend,
-            servers.clone().map(|(_, server)| server.endpoint.clone()).collect(),
-        )
+        ..Target::new(name, backend, servers.clone().map(|(_, server)| server.endpoint.clone()).collect())
     }
 }
 

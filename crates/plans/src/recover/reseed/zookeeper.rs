@@ -47,6 +47,7 @@ pub(super) fn choose_data<'a>(chosen: &ReseedChoice<'a>) -> Result<CopiedData<'a
     for member in chosen.survivors.iter().copied().chain(observers) {
         let files = chosen
             .situation
+            .zookeeper
             .server_files
             .get(&member.name)
             .ok_or_else(|| refuse_unread(chosen.situation, member, None))?;

@@ -4,7 +4,7 @@ use super::super::parse::parse_member_list;
 use super::super::wildcard_line::replace_wildcard_lines;
 use super::*;
 use crate::facts::EndpointOrigin::{Discovered, Given};
-use crate::target::{Target, TlsFiles};
+use crate::target::Target;
 use crate::zookeeper::client::response::ServingState;
 
 /// `server.N` on one host, with the client ports unknown.
