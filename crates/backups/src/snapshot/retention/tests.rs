@@ -1,0 +1,165 @@
+use super::super::store::testing::{sample_manifest, stored_snapshot};
+use super::*;
+use crate::facts::BackendKind;
+use crate::offline::ClusterTraits;
+
+const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None, periods: [0; 4] };
+
+fn now() -> Timestamp {
+    "2026-11-24T12:00:00Z".parse().expect("a time")
+}
+
+fn deleted_files(
+    kept: Vec<StoredSnapshot>,
+    rule: RetentionRule,
+    intact: impl Fn(&str) -> bool,
+) -> Vec<String> {
+    let store = SnapshotStore { kept, ..SnapshotStore::default() };
+    let fates = plan_prune(&store, rule, now(), &mut |kept| intact(&kept.file));
+    let goes = store.kept.iter().zip(fates).filter(|(_, fate)| matches!(fate, Retention::Delete(_)));
+    goes.map(|(kept, _)| kept.file.clone()).collect()
+}
+
+#[test]
+fn periods_keep_their_last_snapshot_however_many_there_are() {
+    let at = |time: &str| {
+        with_manifest(
+            time,
+            SnapshotManifest { taken_at: format!("2026-{time}:00Z"), ..sample_manifest(5, 1) },
+        )
+    };
+    let times = [
+        "11-24T11:40",
+        "11-24T11:20",
+        "11-24T10:59",
+        "11-24T09:00",
+        "11-22T23:00",
+        "11-22T01:00",
+        "11-21T08:00",
+        "10-31T08:00",
+        "10-01T08:00",
+        "09-30T08:00",
+    ];
+    let deleted = |periods| {
+        deleted_files(times.map(at).into(), RetentionRule { periods, ..Default::default() }, |_| true)
+    };
+    let left = |periods| {
+        times.into_iter().filter(|time| !deleted(periods).contains(&(*time).to_owned())).collect::<Vec<_>>()
+    };
+    assert_eq!(left([2, 0, 0, 0]), ["11-24T11:40", "11-24T10:59"]);
+    assert_eq!(left([0, 3, 0, 0]), ["11-24T11:40", "11-22T23:00", "11-21T08:00"]);
+    assert_eq!(left([0, 0, 3, 0]), ["11-24T11:40", "11-22T23:00", "10-31T08:00"]);
+    assert_eq!(left([2, 0, 0, 3]), ["11-24T11:40", "11-24T10:59", "10-31T08:00", "09-30T08:00"]);
+}
+
+#[test]
+fn kept_days_keep_the_snapshot_from_which_their_first_moments_are_rebuilt() {
+    let aged = |days| {
+        let mut one = stored_snapshot(&format!("{days}"), "a", days, now());
+        one.manifest.iter_mut().for_each(|manifest| manifest.history = Some("h".into()));
+        one
+    };
+    let rule = RetentionRule { keep_days: Some(2), ..Default::default() };
+    assert_eq!(deleted_files([0, 1, 3, 4].map(aged).into(), rule, |_| true), ["4"]);
+}
+
+fn with_manifest(file: &str, manifest: SnapshotManifest) -> StoredSnapshot {
+    StoredSnapshot { manifest: Some(manifest), ..stored_snapshot(file, "a", 0, now()) }
+}
+
+/// Saves each of (revision, keys) and prunes to one. Returns the revisions that are left, the newest first.
+fn left_after_nights(nights: &[(i64, u64)]) -> Vec<String> {
+    let mut kept = Vec::new();
+    for (revision, keys) in nights {
+        kept.insert(0, with_manifest(&revision.to_string(), sample_manifest(*revision, *keys)));
+        let deleted = deleted_files(kept.clone(), ONE, |_| true);
+        kept.retain(|snapshot| !deleted.contains(&snapshot.file));
+    }
+    kept.into_iter().map(|snapshot| snapshot.file).collect()
+}
+
+fn of_ensemble(file: &str, hosts: &[&str]) -> StoredSnapshot {
+    let at = |port: u16| hosts.iter().map(|host| format!("{host}:{port}")).collect();
+    let machine = Some("m".to_owned());
+    let traits = ClusterTraits { peers: at(2888), endpoints: at(2181), machine, ..ClusterTraits::default() };
+    let mut manifest = SnapshotManifest { origin: Some(traits), ..sample_manifest(5, 1) };
+    manifest.content.backend = BackendKind::Zookeeper;
+    manifest.cluster_id.clear();
+    with_manifest(file, manifest)
+}
+
+#[test]
+fn rules_apply_per_cluster_and_keep_what_either_keeps() {
+    let all = || {
+        let saved = [("a0", "a", 0), ("a1", "a", 1), ("b3", "b", 3), ("a9", "a", 9), ("b20", "b", 20)];
+        saved.map(|(file, cluster, days)| stored_snapshot(file, cluster, days, now())).to_vec()
+    };
+    let rule = |keep, keep_days| RetentionRule { keep, keep_days, periods: [0; 4] };
+    assert_eq!(deleted_files(all(), rule(Some(1), None), |_| true), ["a1", "a9", "b20"]);
+    assert_eq!(deleted_files(all(), rule(None, Some(7)), |_| true), ["a9", "b20"]);
+    assert_eq!(deleted_files(all(), rule(Some(2), Some(7)), |_| true), ["a9"]);
+    assert_eq!(
+        deleted_files(all(), rule(None, Some(1)), |_| true),
+        ["a9", "b20"],
+        "b3 is the newest of its cluster"
+    );
+}
+
+#[test]
+fn nothing_is_deleted_unless_a_newer_one_is_intact() {
+    let all = || [0, 1, 2].map(|days| stored_snapshot(&format!("a{days}"), "a", days, now())).to_vec();
+    assert!(deleted_files(all(), ONE, |_| false).is_empty());
+    assert_eq!(deleted_files(all(), ONE, |name| name != "a0"), ["a2"], "a1 is the newest intact one");
+    let mut changed = all();
+    changed[2].trouble = Some("other length".into());
+    changed[1].manifest = None;
+    assert!(
+        deleted_files(changed, ONE, |_| true).is_empty(),
+        "what is not ours, or not what was saved, stays"
+    );
+}
+
+#[test]
+fn the_last_before_the_revision_went_back_stays_for_ever() {
+    let nights = [(20, 20), (31, 30), (1, 0), (2, 1), (40, 30), (90, 80)];
+    assert_eq!(left_after_nights(&nights), ["90", "1", "31"]);
+}
+
+#[test]
+fn the_last_before_keys_were_lost_stays_until_they_are_back() {
+    let nights = [(20, 20), (31, 30), (32, 0), (33, 2), (60, 28)];
+    assert_eq!(left_after_nights(&nights[..4]), ["33", "31"]);
+    assert_eq!(left_after_nights(&nights), ["60"]);
+}
+
+#[test]
+fn clusters_that_look_the_same_do_not_displace_each_other() {
+    assert_eq!(left_after_nights(&[(100, 9), (10, 9), (110, 9)]), ["110", "10", "100"]);
+}
+
+#[test]
+fn an_ensemble_keeps_its_snapshots_through_changes_of_members() {
+    let kept = vec![
+        of_ensemble("new", &["c", "d", "e"]),
+        of_ensemble("other", &["a", "x", "y"]),
+        of_ensemble("middle", &["b", "c", "d"]),
+        of_ensemble("old", &["a", "b", "c"]),
+    ];
+    assert_eq!(deleted_files(kept, ONE, |_| true), ["middle", "old"]);
+}
+
+#[test]
+fn old_manifests_that_do_not_prove_their_cluster_stay() {
+    let old = |file, endpoint: &str| {
+        let manifest = of_ensemble(file, &[]).manifest.expect("a manifest");
+        with_manifest(file, SnapshotManifest { origin: None, endpoint: endpoint.into(), ..manifest })
+    };
+    let kept = vec![
+        of_ensemble("new", &["a", "b", "c"]),
+        old("member", "b:2181"),
+        old("elsewhere", "x:2181"),
+        old("local", "127.0.0.1:2181"),
+        old("local-before", "127.0.0.1:2181"),
+    ];
+    assert_eq!(deleted_files(kept, ONE, |_| true), ["member"]);
+}
