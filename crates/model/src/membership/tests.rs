@@ -177,7 +177,7 @@ fn members_are_added_one_at_a_time() {
         }
     }
     let notes = expect_allowed(&with_learner(3, 0), &add_member(true));
-    assert!(notes.iter().any(|n| n.contains("--max-learners")), "{notes:?}");
+    assert!(notes.iter().any(|n| n.starts_with("n4 is already a learner")), "{notes:?}");
 }
 
 #[test]
@@ -197,6 +197,8 @@ fn addresses_and_names_must_be_unique() {
         learner: true,
     };
     assert!(expect_refused(&etcd_cluster(3), &named).0.contains("a member with the name n2"));
+    let grown = simulate_change(&etcd_cluster(3), &add_member(true));
+    assert!(expect_refused(&grown, &url("https://10.0.0.99:2380")).0.contains("belongs to n99"));
 }
 
 #[test]
@@ -235,6 +237,8 @@ fn notes_explain_the_new_size() {
     says(&with_learner(1, 0), &promote_member("2"), "Use 2 voters only temporarily");
     says(&with_dead_voters(3, 1), &remove_member("3"), "empty data directory");
     says(&with_dead_voters(7, 1), &add_member(false), "n7 is not serving, but still counts");
+    let notes = expect_allowed(&etcd_cluster(4), &remove_member("4"));
+    assert!(!notes.concat().contains("After this change"), "the margin stays: {notes:?}");
     assert!(matches!(
         forecast_change(&etcd_cluster(3), &promote_member("2")).verdict,
         ChangeVerdict::Nothing { .. }

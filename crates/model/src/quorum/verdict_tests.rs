@@ -196,3 +196,13 @@ fn the_reason_names_the_evidence() {
         assert!(found.contains(why), "{members}: {found}");
     }
 }
+
+#[test]
+fn members_without_a_leader_are_counted_as_running() {
+    let quorum = assess_quorum(&build_cluster("no-leader+refuses no-leader+refuses down"));
+    assert_eq!((quorum.state, quorum.serving, quorum.needed), (Lost, 2, 2));
+    assert_eq!(
+        [Healthy, Degraded, AtRisk, Lost, Unknown].map(QuorumState::is_serving),
+        [true, true, true, false, false]
+    );
+}

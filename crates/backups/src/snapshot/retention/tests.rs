@@ -1,7 +1,7 @@
 use super::super::store::testing::{sample_manifest, stored_snapshot};
 use super::*;
 use crate::facts::BackendKind;
-use crate::offline::ClusterTraits;
+use crate::offline::{ClusterTraits, Lineage};
 
 const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None, periods: [0; 4] };
 
@@ -162,4 +162,46 @@ fn old_manifests_that_do_not_prove_their_cluster_stay() {
         old("local-before", "127.0.0.1:2181"),
     ];
     assert_eq!(deleted_files(kept, ONE, |_| true), ["member"]);
+}
+
+#[test]
+fn the_days_that_are_kept_count_whole() {
+    let all = [0, 6, 7, 8].map(|days| stored_snapshot(&format!("{days}"), "a", days, now()));
+    let rule = RetentionRule { keep_days: Some(7), ..Default::default() };
+    assert_eq!(deleted_files(all.into(), rule, |_| true), ["8"]);
+}
+
+#[test]
+fn a_rule_of_time_keeps_a_snapshot_without_a_time() {
+    let deleted = |rule| {
+        let timeless = SnapshotManifest { taken_at: "yesterday".into(), ..sample_manifest(5, 1) };
+        let all = vec![stored_snapshot("new", "a", 0, now()), with_manifest("timeless", timeless)];
+        deleted_files(all, rule, |_| true)
+    };
+    assert_eq!(deleted(ONE), ["timeless"]);
+    assert!(deleted(RetentionRule { periods: [1, 0, 0, 0], ..ONE }).is_empty());
+    assert!(deleted(RetentionRule { keep_days: Some(1), ..ONE }).is_empty());
+}
+
+#[test]
+fn a_recovered_cluster_replaces_only_the_snapshots_of_its_lineage_and_place() {
+    let saved = |cluster_id: &str, lineage: &str, hosts: &[&str]| {
+        let origin = of_ensemble("", hosts).manifest.and_then(|manifest| manifest.origin);
+        let lineage = Some(Lineage { id: lineage.into(), ..Lineage::default() });
+        let manifest =
+            SnapshotManifest { cluster_id: cluster_id.into(), origin, lineage, ..sample_manifest(5, 1) };
+        with_manifest(cluster_id, manifest)
+    };
+    let find_fate = |lineage: &str, hosts: &[&str]| {
+        let kept = vec![saved("recovered", "one", &["a", "b", "c"]), saved("old", lineage, hosts)];
+        plan_prune(&SnapshotStore { kept, ..SnapshotStore::default() }, ONE, now(), &mut |_| true).remove(1)
+    };
+    let newest = "among the newest 1 of its cluster";
+    assert_eq!(find_fate("one", &["a", "b", "c"]), Retention::Delete(format!("not {newest}")));
+    assert_eq!(find_fate("one", &["x", "y", "z"]), Retention::Keep(newest.into()), "a clone elsewhere");
+    let wiped = find_fate("two", &["a", "b", "c"]);
+    assert!(
+        matches!(&wiped, Retention::Keep(why) if why.contains("recovered does not replace it")),
+        "{wiped:?}"
+    );
 }

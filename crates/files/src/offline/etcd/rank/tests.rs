@@ -1,7 +1,7 @@
 use super::*;
 use crate::facts::{
     EtcdDatabase, EtcdFilesKind, EtcdIdentity, EtcdLog, EtcdLogTail, EtcdStoredMember, FileDamage,
-    LoggedMembershipChange, TermRun,
+    LoggedMembershipChange, TermRun, UnreadPart,
 };
 use proptest::prelude::*;
 
@@ -83,6 +83,8 @@ fn a_damaged_copy_is_last_and_does_not_count() {
     assert_eq!(order(&ranking), ["m2", "m1"]);
     assert_eq!((ranking.disks, ranking.order[1].why_not.as_deref()), (1, Some("it is damaged")));
     let (never, beyond) = (ranking.order[1].not_in_best, ranking.order[1].beyond_best);
+    assert_eq!((ranking.order[0].damaged, ranking.order[1].damaged), (false, true));
+    assert_eq!((ranking.order[0].not_in_best, ranking.order[0].beyond_best), (None, None));
     assert_eq!((never, beyond), (None, Some(IndexSpan { first: 3, last: 3 })));
 }
 
@@ -210,6 +212,73 @@ fn copies_that_are_older_than_their_disks() {
         condition.contains("as its member left it") && condition.contains("the member of m2"),
         "{condition}"
     );
+    copies[1].written_at = Some("2026-12-21T09:59:00Z".to_owned());
+    let PossibleLoss::Lossless { condition, .. } = rank(&copies).loss else { unreachable!("as before") };
+    assert!(condition.ends_with("m2 2026-12-21 09:59:00 UTC, m1 2026-12-21 10:00:00 UTC"), "{condition}");
+}
+
+fn rank(copies: &[EtcdFiles]) -> Ranking {
+    rank_copies(copies, None).expect("one cluster")
+}
+
+fn addition(index: u64, member: &str, mark: EntryMark) -> LoggedMembershipChange {
+    LoggedMembershipChange { change: "add".to_owned(), ..removal(index, member, mark) }
+}
+
+#[test]
+fn only_the_voters_of_its_time_hold_a_committed_entry() {
+    let is_lossless = |copies: &[EtcdFiles]| matches!(rank(copies).loss, PossibleLoss::Lossless { .. });
+    let mut copies = vec![copy(1, 3, &[1; 5], 5, 5), copy(2, 3, &[1; 2], 2, 2), copy(3, 3, &[1; 2], 2, 2)];
+    assert!(!is_lossless(&[&copies[..], &[copy(4, 3, &[1; 5], 4, 4)]].concat()), "m4 is a learner");
+    copies[0].membership.history = vec![addition(2, "3", EntryMark::Applied)];
+    assert!(!is_lossless(&copies));
+    copies[0].membership.history = vec![addition(3, "3", EntryMark::Applied)];
+    assert!(is_lossless(&copies), "other voters may have committed it");
+}
+
+#[test]
+fn a_removal_that_may_not_be_committed_counts_both_ways() {
+    let mut only = copy(1, 3, &[1, 1, 1], 2, 2);
+    only.membership.history.push(removal(3, "3", EntryMark::Uncertain));
+    let ranking = rank(&[only]);
+    let PossibleLoss::AtRisk { why, .. } = &ranking.loss else { unreachable!("{:?}", ranking.loss) };
+    assert!(ranking.voters == Some(2) && why.contains("membership was changing"), "{why}");
+}
+
+#[test]
+fn only_a_committed_removal_excludes_a_copy() {
+    let is_excluded = |change: LoggedMembershipChange| {
+        let mut best = copy(1, 3, &[1, 1, 1], 2, 2);
+        best.membership.history.push(change);
+        rank(&[best, copy(2, 3, &[1, 1], 2, 2)]).order[1].removed
+    };
+    assert!(is_excluded(removal(2, "2", EntryMark::Applied)));
+    assert!(!is_excluded(removal(3, "2", EntryMark::Uncertain)));
+    assert!(!is_excluded(removal(2, "2", EntryMark::Overwritten)));
+    assert!(!is_excluded(addition(2, "2", EntryMark::Applied)));
+}
+
+#[test]
+fn the_voters_come_neither_from_an_overwritten_entry_nor_from_a_damaged_copy() {
+    let mut best = copy(1, 3, &[1, 1, 2], 2, 2);
+    best.membership.history.push(addition(3, "4", EntryMark::Overwritten));
+    let mut broken = copy(2, 5, &[1, 1, 2], 3, 3);
+    broken.add_damage("f", "p", "w");
+    assert_eq!(rank(&[best, broken]).voters, Some(3));
+}
+
+#[test]
+fn a_log_that_may_lack_acknowledged_writes_does_not_count() {
+    let counts = |terms: &[u64], unread: &str| {
+        let mut one = copy(1, 3, terms, 3, 3);
+        one.membership.history =
+            (1..=3).map(|id| addition(id, &id.to_string(), EntryMark::Applied)).collect();
+        one.gaps.push(UnreadPart { what: unread.to_owned(), why: "denied".to_owned() });
+        rank(&[one]).order[0].counts
+    };
+    assert!(counts(&[1, 1, 1, 1], "snapshot") && counts(&[1, 1, 2], "snapshot"));
+    assert!(!counts(&[1, 1, 1], "snapshot"), "a start on an empty disk writes the same");
+    assert!(!counts(&[1, 1, 1, 2], WRITE_AHEAD_LOG));
 }
 
 #[test]
