@@ -13,7 +13,6 @@ from faults import GENERIC
 
 TABLES = {"etcd": etcd_faults, "zookeeper": zookeeper_faults, "consul": consul_faults}
 SHARES = tomllib.loads(pathlib.Path(__file__).with_name("rounds.toml").read_text())
-UNRECORDED = pathlib.Path(__file__).with_name("recorded") / "missing.txt"
 # Rounds of each layout.
 SAMPLE = 3
 
@@ -28,15 +27,9 @@ def list_rounds(system, layout):
     return [*GENERIC, *SHARES[system][layout].split()]
 
 
-def list_recorded_rounds(system, layout):
-    missing = UNRECORDED.read_text().splitlines()
-    return [name for name in list_rounds(system, layout) if f"{system} {layout} {name}" not in missing]
-
-
 def choose_faults(system, layout, choice, seed):
     possible = [name for name, fault in list_faults(system).items() if fault.exists_in(layout)]
-    recorded = list_recorded_rounds(system, layout) or ["none"]
-    sample = random.Random(f"{seed} {system} {layout}").sample(recorded, min(SAMPLE, len(recorded)))
+    sample = random.Random(f"{seed} {system} {layout}").sample(list_rounds(system, layout), SAMPLE)
     groups = {"all": possible, "generic": list(GENERIC), "share": SHARES[system][layout].split(), "sample": sample}
     names = [name for word in choice.split(",") for name in groups.get(word, [word])]
     if unknown := set(names) - set(possible):

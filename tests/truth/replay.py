@@ -92,14 +92,12 @@ def record_layout(program, system, layout, directory):
             recordings[name] = {key: value for key, value in played.items() if key not in ("fixes", "logs")} | {"checks": checks}
     text = json.dumps(dict(sorted(recordings.items())), separators=(",", ":"))
     (RECORDED / f"{system}.{layout}.json.xz").write_bytes(lzma.compress(text.encode()))
-    done = {f"{system} {layout} {name}\n" for name in recordings}
-    catalogue.UNRECORDED.write_text("".join(line for line in catalogue.UNRECORDED.read_text().splitlines(True) if line not in done))
 
 
 def judge_recordings(program, system, layout, recordings, grades):
     """Yields the problems, and counts in `grades`."""
     faults = catalogue.list_faults(system)
-    names = catalogue.list_recorded_rounds(system, layout)
+    names = catalogue.list_rounds(system, layout)
     yield from (f"{system} {layout} {name}: not recorded; see tests/truth/README.md" for name in names if name not in recordings)
     for name, played in replay_rounds(program, {name: recordings[name] for name in names if name in recordings}).items():
         yield from grading.judge_round(played, faults[name], expected.RULES)
