@@ -97,10 +97,14 @@ async fn query_all_addresses(
     let mut second_queries = FuturesUnordered::new();
     let mut servers: Vec<ServerResponse> = Vec::new();
     let mut has_fallback = true;
+    let mut has_answer = false;
     let mut limit_reported = false;
     let mut port_probe = PortProbe::new(zookeeper.connection.credentials.dialer.clone());
     let mut guessed = GuessedPorts::default();
     let mut half_time = std::pin::pin!(tokio::time::sleep(options.timeout / 2));
+    // A server that hangs must not use up the time of the others.
+    let mut silence = std::pin::pin!(tokio::time::sleep(options.timeout / 4));
+    let mut is_late = false;
     while !(untried.is_empty() && first_queries.is_empty() && second_queries.is_empty()) {
         for (address, origin) in untried.drain(..) {
             if origin == EndpointOrigin::Discovered && tried.len() >= MAX_ADDRESSES {
@@ -129,6 +133,7 @@ async fn query_all_addresses(
                     guessed = GuessedPorts::from_response(&server);
                     untried.extend(guessed.addresses.iter().map(|address| (address.clone(), EndpointOrigin::Discovered)));
                 }
+                has_answer |= server.state.is_ok();
                 port_probe.on_response(&server);
                 untried.extend(declared_addresses(zookeeper, &server));
                 untried.extend(listed_client_addresses(&server));
@@ -140,13 +145,14 @@ async fn query_all_addresses(
                 let members = members::find_members(zookeeper, &servers, &ResolvedHosts::default(), last);
                 port_probe.probe_silent(&members, deadline);
             }
+            () = &mut silence, if !is_late => is_late = true,
             Some(()) = port_probe.store_next() => {}
             else => {}
         }
         let all_failed = first_queries.is_empty()
             && second_queries.is_empty()
             && servers.iter().all(|server| server.state.is_err());
-        if all_failed && std::mem::take(&mut has_fallback) {
+        if (all_failed || is_late && !has_answer) && std::mem::take(&mut has_fallback) {
             // The ensemble may have moved away from the given addresses, or only the server of this machine is down.
             untried.extend(zookeeper.connection.fallback_addresses(last, |url| {
                 zookeeper.member_address(url).map_err(|error| error.to_string())
