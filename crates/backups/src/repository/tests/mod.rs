@@ -1,6 +1,7 @@
 //! The readers and `prune` on a store in memory.
 
 mod lives;
+mod prune;
 mod store;
 mod world;
 
