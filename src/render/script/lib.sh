@@ -312,6 +312,8 @@ processes_of() { # $1 name of the program, $2 path that its arguments or its ETC
     done
 }
 
+refuse_manager() { stop 1 "a script cannot handle a service of the kind $1"; }
+
 stopped() { # $1 manager, $2 unit, manifest or status command, $3 where the manifest is parked, $4 program, $5 path
     running=$(processes_of "$4" "$5" | tr '\n' ' ')
     [ -z "$running" ] || { unmet "it is running: process $running" || return; }
@@ -326,7 +328,7 @@ stopped() { # $1 manager, $2 unit, manifest or status command, $3 where the mani
     pod)
         if there "$2"; then unmet "its manifest $2 exists"; fi
         ;;
-    *)
+    commands)
         sh -c "$2" >/dev/null 2>&1 9>&- </dev/null && code=0 || code=$?
         case $code in
         0) unmet "$2 reports that it is running" ;;
@@ -334,6 +336,7 @@ stopped() { # $1 manager, $2 unit, manifest or status command, $3 where the mani
         *) return 0 ;;
         esac
         ;;
+    *) refuse_manager "$1" ;;
     esac
 }
 
@@ -362,7 +365,8 @@ stop_service() { # $1 manager, $2 unit, manifest or stop command, $3 parked mani
         mkdir -p -- "$(dirname "$3")"
         rename "$2" "$3"
         ;;
-    *) sh -c "$2" >>"$state/stop.log" 2>&1 9>&- </dev/null || say "the stop command failed: see $state/stop.log" ;;
+    commands) sh -c "$2" >>"$state/stop.log" 2>&1 9>&- </dev/null || say "the stop command failed: see $state/stop.log" ;;
+    *) refuse_manager "$1" ;;
     esac
 }
 
@@ -372,14 +376,16 @@ released() { # $1 manager, $2 unit or manifest
         hold=$(unit_hold "$2") || { unknown "systemctl does not report the state of $2" || return; }
         path_absent "$hold"
         ;;
-    *) there "$2" || unmet "$2 does not exist" ;;
+    pod) there "$2" || unmet "$2 does not exist" ;;
+    *) refuse_manager "$1" ;;
     esac
 }
 
 release_service() { # $1 manager, $2 unit or manifest, $3 parked manifest or nothing
     case $1 in
     systemd) release_unit "$2" ;;
-    *) there "$2" || rename "$3" "$2" ;;
+    pod) there "$2" || rename "$3" "$2" ;;
+    *) refuse_manager "$1" ;;
     esac
 }
 
@@ -387,7 +393,8 @@ start_service() { # $1 manager, $2 unit, manifest or start command, $3 parked ma
     case $1 in
     systemd) release_service "$@" && systemctl start --no-block -- "$2" ;;
     pod) release_service "$@" && end_waiting_api_server "$(dirname "$2")/kube-apiserver.yaml" ;;
-    *) sh -c "$2" >>"$state/start.log" 2>&1 9>&- </dev/null ;;
+    commands) sh -c "$2" >>"$state/start.log" 2>&1 9>&- </dev/null ;;
+    *) refuse_manager "$1" ;;
     esac
 }
 
