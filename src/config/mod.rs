@@ -384,7 +384,7 @@ impl ConfigSource<'_> {
         name: &str,
         raw: &Spanned<RawService>,
     ) -> Result<ServiceManager, Failure> {
-        let shapes = "write { systemd = \"etcd\" }, { static_pod = \"/path/etcd.yaml\" }, or all of start, stop and status";
+        let shapes = format!("write {}", validate::SERVICE_SHAPES);
         let known = || ServiceManager::all_keys().into_iter().map(|(key, _)| key);
         let given = &raw.get_ref().0;
         if let Some(key) = given.keys().find(|key| known().all(|known| known != key.get_ref())) {
@@ -394,7 +394,7 @@ impl ConfigSource<'_> {
             );
             return Err(failure.hint(
                 closest_match(key.get_ref(), known())
-                    .map_or_else(|| shapes.to_owned(), |key| format!("write `{key}` instead")),
+                    .map_or_else(|| shapes.clone(), |key| format!("write `{key}` instead")),
             ));
         }
         let given: Vec<(&str, &str)> =

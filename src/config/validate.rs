@@ -30,6 +30,9 @@ pub(super) fn remove_quoted_value(message: &str) -> String {
     }
 }
 
+pub(super) const SERVICE_SHAPES: &str = "service = { systemd = \"etcd\" }, service = { static_pod = \
+    \"/etc/kubernetes/manifests/etcd.yaml\" }, or all of start, stop and status";
+
 /// What to write for a value that is no table, as people first write it: `host = "local"`.
 pub(super) fn expected_shape(message: &str) -> Option<&'static str> {
     let (key, problem) = message.split_once(": ")?;
@@ -38,10 +41,7 @@ pub(super) fn expected_shape(message: &str) -> Option<&'static str> {
     }
     match key {
         "host" => Some("host = { local = true } for this machine, or host = { ssh = \"root@10.0.0.1\" }"),
-        "service" => Some(
-            "service = { systemd = \"etcd\" }, service = { static_pod = \"/etc/kubernetes/manifests/etcd.yaml\" }, or \
-             all of start, stop and status",
-        ),
+        "service" => Some(SERVICE_SHAPES),
         "tls" => Some("tls = { ca = \"ca.crt\", cert = \"client.crt\", key = \"client.key\" }"),
         "auth" => Some("auth = { user = \"root\", password_file = \"etcd.password\" }"),
         _ => None,
@@ -107,6 +107,16 @@ fn threshold_order_failure(policy: &Policy, warn: &Threshold, critical: &Thresho
 mod tests {
     use super::*;
     use crate::policy::Limit;
+
+    #[test]
+    fn every_kind_of_service_is_shown() {
+        let member = schemars::schema_for!(crate::config::raw::RawMember).to_value();
+        let description = member["properties"]["service"]["description"].as_str().expect("described");
+        for (key, _) in crate::service::ServiceManager::all_keys() {
+            assert!(SERVICE_SHAPES.contains(key), "add `{key}` to SERVICE_SHAPES");
+            assert!(description.contains(key), "add `{key}` to the comment of `RawMember::service`");
+        }
+    }
 
     #[test]
     fn the_key_is_named() {

@@ -69,8 +69,10 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Schema of a recovery in pods or containers, and the newest that can be read.
-pub const PLAN_SCHEMA: &str = "quorate.plan/v7";
+/// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
+pub const PLAN_SCHEMA: &str = CONTAINER_RECOVERY_SCHEMA;
+/// Of a recovery in pods or containers.
+pub const CONTAINER_RECOVERY_SCHEMA: &str = "quorate.plan/v7";
 /// Of a new member in a pod or a container.
 pub const CONTAINER_MEMBER_SCHEMA: &str = "quorate.plan/v6";
 /// Of a restart of pods or containers.

@@ -129,6 +129,7 @@ pub trait Manager: Sync {
         deadline: Deadline,
     ) -> Result<ServiceState, ServiceError>;
 
+    /// Releases a hold first, and waits until the manager reports that it starts or runs.
     async fn start(
         &self,
         service: &Service<'_>,

@@ -5,8 +5,8 @@ use super::given_up::GivenUp;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir, PLAN_SCHEMA, Phase, Plan,
-    SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
+    AnyCondition, AnyOperation, CONTAINER_RECOVERY_SCHEMA, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir,
+    Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::profile::{Consensus, RecoveryMethod};
 use crate::recover::situation::Situation;
@@ -59,7 +59,7 @@ impl HeldCluster {
         plan.rollback_limit = limit.or(plan.rollback_limit);
         hold.add_release(&mut steps);
         self.add_words(&mut plan, situation);
-        Ok(Plan { schema: PLAN_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
+        Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
     }
 
     /// A rollback lets the empty members serve again. A survivor that has restarted beside them is not ready, and an entry script that

@@ -65,7 +65,7 @@ mod tests {
                     !has_text(schema)
                         || classify_field(field).is_some()
                         || replaced.contains(&field.as_str()),
-                    "{field}"
+                    "add `{field}` to KINDS or, if it names a kind of service, to `replaced`"
                 );
             }
             true
