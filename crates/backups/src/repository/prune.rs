@@ -346,7 +346,11 @@ impl<'a> Pruning<'a> {
 }
 
 /// A moment from `since` on that can be rebuilt `before` and not `after`.
-fn find_lost_moment(before: &Coverage<'_>, after: &Coverage<'_>, since: Timestamp) -> Option<Point> {
+pub(super) fn find_lost_moment(
+    before: &Coverage<'_>,
+    after: &Coverage<'_>,
+    since: Timestamp,
+) -> Option<Point> {
     let find_newest = |coverage: &Coverage<'_>| coverage.choose_way(Moment::Newest).map(|way| way.reach);
     let newest = find_newest(before);
     if newest.map(|point| point.position) != find_newest(after).map(|point| point.position) {

@@ -3,9 +3,13 @@
 use super::Followed;
 use super::world::ModelCluster;
 use crate::facts::BackendKind;
-use crate::repository::ClusterFilter;
-use crate::repository::prune::PrunePlan;
-use crate::snapshot::{Retention, RetentionRule};
+use crate::repository::clusters::select_own_clusters;
+use crate::repository::coverage::Coverage;
+use crate::repository::history::Window;
+use crate::repository::prune::{PrunePlan, find_lost_moment};
+use crate::repository::segment::name_segment;
+use crate::repository::{ClusterFilter, Moment};
+use crate::snapshot::{Retention, RetentionRule, SnapshotStore};
 use jiff::SignedDuration;
 
 const ONE: RetentionRule = RetentionRule { keep: Some(1), keep_days: None, periods: [0; 4] };
@@ -169,5 +173,45 @@ fn a_snapshot_that_has_changed_replaces_no_older_one() {
     assert!(count_deleted_segments(&own.plan(ONE), &own.history()) > 0);
     own.store.content().objects.get_mut(&second).expect("stored").0[0] ^= 1;
     own.cluster.prune(ONE);
-    own.assert_exact(crate::repository::Moment::Newest, 8);
+    own.assert_exact(Moment::Newest, 8);
+}
+
+#[test]
+fn the_changes_of_a_cut_snapshot_stay_until_another_covers_the_promise() {
+    let mut own = Followed::start();
+    let first = own.cluster.read_snapshots().kept.remove(0).file;
+    own.write(5);
+    own.save();
+    own.store.content().objects.get_mut(&first).expect("stored").0.pop();
+    let count = |rule| count_deleted_segments(&own.plan(rule), &own.history());
+    assert_eq!(count(RetentionRule { keep_days: Some(2), ..ONE }), 0);
+    assert!(count(ONE) > 0);
+}
+
+/// The plans above never fail this proof, so it gets repositories that have lost something.
+#[test]
+fn the_proof_finds_a_promised_moment_that_is_lost() {
+    fn cover<'s>(own: &Followed, store: &'s SnapshotStore) -> Coverage<'s> {
+        let repository = own.store.open();
+        let histories = repository.open_histories(&[(own.history(), Window::Whole)].into()).expect("read");
+        let backups = select_own_clusters(store, ClusterFilter::Any).remove(0);
+        Coverage::new(backups, histories.iter().map(|history| history.index.clone()).collect())
+    }
+    let find_lost = |remove: fn(&Followed), promised_s: i64| {
+        let mut own = Followed::start();
+        own.write(5);
+        own.save();
+        own.write(5);
+        let since = own.cluster.now() - SignedDuration::from_secs(promised_s);
+        let whole = own.cluster.read_snapshots();
+        let before = cover(&own, &whole);
+        remove(&own);
+        let lost = find_lost_moment(&before, &cover(&own, &own.cluster.read_snapshots()), since);
+        lost.map(|point| own.cluster.now().duration_since(point.time).as_secs())
+    };
+    let first_snapshot = |own: &Followed| own.remove(&own.cluster.read_snapshots().kept[1].file);
+    assert_eq!((find_lost(first_snapshot, 15), find_lost(first_snapshot, 5)), (Some(15), None));
+    let early_segment = |own: &Followed| own.remove(&name_segment(&own.history(), 4));
+    assert_eq!((find_lost(early_segment, 15), find_lost(early_segment, 5)), (Some(15), None));
+    assert!(find_lost(|own| own.remove(&name_segment(&own.history(), 8)), 5).is_some());
 }
