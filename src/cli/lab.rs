@@ -173,6 +173,8 @@ struct MembersArgs {
 #[derive(Debug, Args)]
 struct KillArgs {
     /// Signal, as number or name
+    ///
+    /// A member that still runs 30 s after TERM is killed.
     #[arg(long, short, default_value = "KILL", value_name = "SIGNAL")]
     signal: String,
     #[command(flatten)]

@@ -79,6 +79,17 @@ fn a_member_that_dies_by_itself_is_dead_and_not_exited() {
 }
 
 #[test]
+fn a_client_without_a_handshake_does_not_prevent_a_stop() {
+    let cluster = Cluster::etcd(VERSION, 1);
+    let address = cluster.endpoints()[0].trim_start_matches("http://");
+    let _silent = std::net::TcpStream::connect(address).expect("a connection");
+    // etcd accepts connections in order.
+    cluster.run(&["status"]).exits(0);
+    cluster.home.run(&["lab", "kill", "n1", "--signal", "TERM"]).exits(0);
+    assert_eq!(state(&cluster.home, 0), "exited");
+}
+
+#[test]
 fn servers_outlive_a_killed_maker_and_are_found_again() {
     let home = Home::new();
     let mut maker = home

@@ -27,7 +27,8 @@ pub(super) const DISCARD_STOP_TIMEOUT: Duration = Duration::from_millis(500);
 /// For servers whose data is kept.
 const KEEP_STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// After TERM, etcd waits about 10 s for a client that is frozen.
+/// From TERM to KILL, as a service manager does it. etcd waits about 10 s for a frozen client, and much longer for one that has
+/// connected and not finished its handshake.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -89,7 +90,6 @@ impl<'a> LabControl<'a> {
 
     /// Sends a signal to these members. After TERM and KILL, waits until they have exited.
     pub fn kill(&mut self, names: &[String], signal: Signal) -> Result<Vec<ActionOutcome>, LabError> {
-        let ends = signal == KILL || signal == Signal::TERM;
         self.for_each_member(names, |lab, member| {
             let Some(pid) = process::running_pid(lab, member) else { return Ok(ActionEffect::Already) };
             process::send_signal(pid, signal)?;
@@ -97,8 +97,8 @@ impl<'a> LabControl<'a> {
                 // A paused process sees SIGTERM only once it continues.
                 process::send_signal(pid, Signal::CONT)?;
             }
-            if ends && !process::wait_for_exit(lab, member, EXIT_TIMEOUT) {
-                return Err(LabError::Unstoppable { member: member.name.clone(), pid });
+            if signal == KILL || signal == Signal::TERM {
+                process::kill_after(lab, member, pid, EXIT_TIMEOUT)?;
             }
             Ok(ActionEffect::Acted)
         })

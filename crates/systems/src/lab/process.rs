@@ -124,7 +124,7 @@ pub(super) fn send_signal(pid: u32, signal: Signal) -> Result<(), LabError> {
 }
 
 /// Waits until the member has exited. Returns whether it has.
-pub(super) fn wait_for_exit(lab: &Lab, member: &LabMember, limit: Duration) -> bool {
+fn wait_for_exit(lab: &Lab, member: &LabMember, limit: Duration) -> bool {
     let deadline = Deadline::after(limit);
     while running_pid(lab, member).is_some() {
         if deadline.remaining().is_zero() {
@@ -145,15 +145,19 @@ pub(super) fn stop_members(lab: &Lab, timeout: Duration) -> Result<(), LabError>
         send_signal(*pid, Signal::CONT)?;
     }
     let deadline = Deadline::after(timeout);
-    for (member, pid) in live {
-        if !wait_for_exit(lab, member, deadline.remaining()) {
-            send_signal(pid, Signal::KILL)?;
-            if !wait_for_exit(lab, member, KILL_TIMEOUT) {
-                return Err(LabError::Unstoppable { member: member.name.clone(), pid });
-            }
-        }
+    live.into_iter().try_for_each(|(member, pid)| kill_after(lab, member, pid, deadline.remaining()))
+}
+
+/// Waits until a member has exited, and kills it after `grace`.
+pub(super) fn kill_after(lab: &Lab, member: &LabMember, pid: u32, grace: Duration) -> Result<(), LabError> {
+    if wait_for_exit(lab, member, grace) {
+        return Ok(());
     }
-    Ok(())
+    send_signal(pid, Signal::KILL)?;
+    match wait_for_exit(lab, member, KILL_TIMEOUT) {
+        true => Ok(()),
+        false => Err(LabError::Unstoppable { member: member.name.clone(), pid }),
+    }
 }
 
 /// The first and last lines of a log: a server with wrong arguments prints the reason first, and then its usage.
