@@ -13,7 +13,7 @@ test:
 	@scripts/setup all
 	@scripts/test
 
-# also the slow tests, the benches, and a share of the other versions and histories that the commit chooses. Needs root.
+# also the benches, and a share of the slow tests, other versions and histories that the commit chooses. Needs root.
 test-all:
 	@scripts/setup slow
 	@scripts/test all

@@ -2,7 +2,8 @@ import runpy
 import unittest
 from pathlib import Path
 
-choose = runpy.run_path(str(Path(__file__).parents[1] / "choose-tests"))["choose_from_matrix"]
+script = runpy.run_path(str(Path(__file__).parents[1] / "choose-tests"))
+choose = script["choose_from_matrix"]
 
 ALWAYS = ["truth::holds_as_root::matrix::etcd_plain", "causes::provoked_as_root::matrix::etcd_0"]
 HISTORIES = [f"recover::histories::{system}::matrix::s{seed}" for system in ("etcd", "consul") for seed in range(20)]
@@ -21,3 +22,10 @@ class Share(unittest.TestCase):
 
     def test_each_test_has_its_turn(self):
         self.assertEqual({name for seed in range(60) for name in choose(MATRIX, seed)}, set(MATRIX))
+
+    def test_slow_tests_take_turns_apart_from_the_matrix(self):
+        slow = [f"snapshot::slow::{system}" for system in ("etcd", "zookeeper", "consul")]
+        names = [*MATRIX, *slow, "cli::snapshot::quick"]
+        shares = [script["choose_from_slow"](names, "lab::|snapshot::", seed) for seed in range(30)]
+        self.assertEqual({len(share) for share in shares}, {1})
+        self.assertEqual({share[0] for share in shares}, set(slow))
