@@ -6,6 +6,7 @@ use quorate_model::{address, facts, policy, profile, quorum, quote, start, store
 
 pub mod runbook;
 pub mod finding;
+pub mod logs;
 pub mod causes;
 pub mod baseline;
 pub mod checks;

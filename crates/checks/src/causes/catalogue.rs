@@ -1,7 +1,7 @@
 //! The data files of causes. README.md describes their format.
 
 use super::BuiltInError;
-use super::lines::compile;
+use crate::logs::compile;
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -2,17 +2,16 @@
 
 mod advice;
 mod catalogue;
-mod lines;
-mod redact;
 mod scan;
 #[cfg(test)]
 mod tests;
 
+pub use crate::logs::BuiltInError;
 pub use advice::{Advice, Placeholders, advise};
 pub use catalogue::{Catalogue, Cause, Effect, LastStep};
 
 use crate::facts::{BackendKind, LogReading, LoggedCause};
-use lines::Line;
+use crate::logs::Line;
 use scan::Scanner;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -25,23 +24,6 @@ static ZOOKEEPER: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("zooke
 static CONSUL: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("consul.toml")));
 
 type BuiltIn = LazyLock<Result<Catalogue, BuiltInError>>;
-
-/// A catalogue or a pattern is invalid. Then no log is read, and the rest of a check goes on.
-#[derive(Debug, Clone, PartialEq, thiserror::Error)]
-#[error("the rules for logs in this build of quorate are invalid: {0}")]
-pub struct BuiltInError(String);
-
-impl From<regex::Error> for BuiltInError {
-    fn from(error: regex::Error) -> BuiltInError {
-        BuiltInError(error.to_string())
-    }
-}
-
-impl From<&BuiltInError> for BuiltInError {
-    fn from(error: &BuiltInError) -> BuiltInError {
-        error.clone()
-    }
-}
 
 fn parse_catalogue(text: &str) -> Result<Catalogue, BuiltInError> {
     toml::from_str(text).map_err(|error| BuiltInError(error.to_string()))

@@ -2,9 +2,8 @@
 
 use super::BuiltInError;
 use super::catalogue::{Catalogue, Effect, Meaning, capture_values};
-use super::lines::Line;
-use super::redact::{REDACTED, redact};
 use crate::facts::{LogReading, LoggedCause};
+use crate::logs::{Line, REDACTED, redact};
 use std::collections::{BTreeMap, VecDeque};
 
 const ERROR_LINES: usize = 3;

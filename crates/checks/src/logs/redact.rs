@@ -1,11 +1,11 @@
 //! Takes secrets out of a line of a log before it is kept or shown.
 
 use super::BuiltInError;
-use super::lines::compile;
+use super::line::compile;
 use regex::bytes::Regex;
 use std::sync::LazyLock;
 
-pub(super) const REDACTED: &str = "REDACTED";
+pub(crate) const REDACTED: &str = "REDACTED";
 
 /// In each, the first group stays and the rest is a secret.
 static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
@@ -23,7 +23,7 @@ static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
     .collect()
 });
 
-pub(super) fn redact(text: &str) -> Result<String, BuiltInError> {
+pub(crate) fn redact(text: &str) -> Result<String, BuiltInError> {
     let mut bytes = text.as_bytes().to_vec();
     for secret in SECRETS.as_ref()? {
         let hide = |found: &regex::bytes::Captures<'_>| {

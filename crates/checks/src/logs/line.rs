@@ -18,7 +18,7 @@ const LEVEL_KEYS: [&str; 2] = ["level", "@level"];
 const UNSEEN_KEYS: [&str; 5] = ["ts", "@timestamp", "timestamp", "stacktrace", "stack_trace"];
 
 /// ASCII classes only: they compile faster, and servers write their messages in ASCII.
-pub(super) fn compile(pattern: &str) -> Result<Regex, regex::Error> {
+pub(crate) fn compile(pattern: &str) -> Result<Regex, regex::Error> {
     RegexBuilder::new(pattern).unicode(false).build()
 }
 
@@ -59,17 +59,17 @@ static PATTERNS: LazyLock<Result<LinePatterns, BuiltInError>> = LazyLock::new(||
 });
 
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Line {
-    pub(super) text: String,
+pub(crate) struct Line {
+    pub(crate) text: String,
     /// The container, where one log has those of several.
-    pub(super) source: Option<String>,
+    pub(crate) source: Option<String>,
     /// The name and the id of the process that wrote it.
-    pub(super) process: Option<(String, String)>,
-    pub(super) is_error: bool,
+    pub(crate) process: Option<(String, String)>,
+    pub(crate) is_error: bool,
 }
 
 impl Line {
-    pub(super) fn parse(raw: &[u8]) -> Result<Line, BuiltInError> {
+    pub(crate) fn parse(raw: &[u8]) -> Result<Line, BuiltInError> {
         let patterns = PATTERNS.as_ref()?;
         let plain = patterns.colour.replace_all(raw, &b""[..]);
         let mut rest = plain.trim_ascii_end();
@@ -92,7 +92,7 @@ impl Line {
         Ok(line)
     }
 
-    pub(super) fn is_from_systemd(&self) -> bool {
+    pub(crate) fn is_from_systemd(&self) -> bool {
         self.process.as_ref().is_some_and(|(name, _)| name == "systemd" || name.starts_with('('))
     }
 
