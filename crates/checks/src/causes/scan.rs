@@ -3,7 +3,7 @@
 use super::BuiltInError;
 use super::catalogue::{Catalogue, Effect, Meaning, capture_values};
 use crate::facts::{LogReading, LoggedCause};
-use crate::logs::{Line, REDACTED, redact};
+use crate::logs::{Line, REDACTED, redact, shorten};
 use std::collections::{BTreeMap, VecDeque};
 
 const ERROR_LINES: usize = 3;
@@ -240,13 +240,4 @@ impl<'a> Scanner<'a> {
             has_served: run.has_served && !run.is_leaderless,
         })
     }
-}
-
-fn shorten(text: String, bytes: usize) -> String {
-    if text.len() <= bytes {
-        return text;
-    }
-    let head = text.floor_char_boundary(bytes / 2);
-    let tail = text.ceil_char_boundary(text.len() - bytes / 2);
-    format!("{} … {}", &text[..head], &text[tail..])
 }

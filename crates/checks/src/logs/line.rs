@@ -1,20 +1,20 @@
 //! One line of a log as patterns see it, whatever collected and printed it.
 
 use super::BuiltInError;
+use super::fields::{Field, Fields};
+use super::header::{Header, Level};
+use super::time::WrittenTime;
 use regex::bytes::{Regex, RegexBuilder};
-use serde_json::{Map, Value};
-use std::fmt::Write as _;
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 /// What patterns see of a line.
 const TEXT_BYTES: usize = 4 << 10;
 
-/// A longer line is not parsed as JSON. etcd's longest, with all its settings or a stack trace, have a few KiB.
-const JSON_BYTES: usize = 256 << 10;
-
 /// Where zap, hclog and logstash have these parts.
 const MESSAGE_KEYS: [&str; 3] = ["msg", "@message", "message"];
 const LEVEL_KEYS: [&str; 2] = ["level", "@level"];
+const TIME_KEYS: [&str; 3] = ["ts", "@timestamp", "timestamp"];
 const UNSEEN_KEYS: [&str; 5] = ["ts", "@timestamp", "timestamp", "stacktrace", "stack_trace"];
 
 /// ASCII classes only: they compile faster, and servers write their messages in ASCII.
@@ -66,6 +66,9 @@ pub(crate) struct Line {
     /// The name and the id of the process that wrote it.
     pub(crate) process: Option<(String, String)>,
     pub(crate) is_error: bool,
+    pub(super) header: Header,
+    /// When the journal or the runtime of the container received it.
+    pub(super) collected: Option<WrittenTime>,
 }
 
 impl Line {
@@ -78,18 +81,28 @@ impl Line {
             line.source = prefix.get(1).or(prefix.get(2)).map(|name| to_text(name.as_bytes()));
             rest = &rest[prefix[0].len()..];
         }
+        let whole = rest;
         if let Some(prefix) = patterns.container_time.find(rest) {
             rest = &rest[prefix.end()..];
         } else if let Some(prefix) = patterns.journal.captures(rest) {
             line.process = Some((to_text(&prefix[1]), to_text(&prefix[2])));
             rest = &rest[prefix[0].len()..];
         }
+        if rest.len() < whole.len() {
+            line.collected = WrittenTime::parse(whole).map(|(time, _)| time);
+        }
         line.read_message(rest, true, patterns);
         line.text.truncate(line.text.floor_char_boundary(TEXT_BYTES));
+        line.is_error |= line.header.level >= Some(Level::Error);
         if line.is_from_systemd() {
             line.is_error = patterns.service_error.is_match(line.text.as_bytes());
         }
         Ok(line)
+    }
+
+    /// The text after time and level.
+    pub(super) fn message(&self) -> &str {
+        self.text.get(self.header.length..).unwrap_or_default()
     }
 
     pub(crate) fn is_from_systemd(&self) -> bool {
@@ -98,19 +111,34 @@ impl Line {
 
     /// `may_be_wrapped`: by docker's `json-file`, or by `journalctl -o json`.
     fn read_message(&mut self, message: &[u8], may_be_wrapped: bool, patterns: &LinePatterns) {
-        let Some(mut fields) = parse_object(message) else {
+        let Some(mut fields) = Fields::parse(message) else {
             self.is_error = patterns.error.is_match(&message[..message.len().min(TEXT_BYTES)]);
             self.text = flatten_trailing_object(message);
+            self.header = Header::parse(self.text.as_bytes());
             return;
         };
-        if may_be_wrapped && let Some(inner) = take_text(&mut fields, &["log", "MESSAGE"]) {
-            self.process =
-                take_text(&mut fields, &["SYSLOG_IDENTIFIER"]).zip(take_text(&mut fields, &["_PID"]));
+        if may_be_wrapped && let Some(inner) = fields.take_text(&["log", "MESSAGE"]) {
+            let mut take = |key| fields.take_text(&[key]).map(Cow::into_owned);
+            self.process = take("SYSLOG_IDENTIFIER").zip(take("_PID"));
+            let micros = take("__REALTIME_TIMESTAMP").and_then(|micros| micros.parse::<f64>().ok());
+            self.collected = match micros {
+                Some(micros) => WrittenTime::from_unix_seconds(micros / 1e6),
+                None => fields.take(&["time"]).and_then(read_time),
+            };
             return self.read_message(inner.as_bytes().trim_ascii_end(), false, patterns);
         }
-        let level = take_text(&mut fields, &LEVEL_KEYS).unwrap_or_default().to_ascii_lowercase();
-        self.is_error = matches!(level.as_str(), "error" | "fatal" | "panic" | "dpanic");
-        self.text = flatten(take_text(&mut fields, &MESSAGE_KEYS).unwrap_or_default(), fields);
+        self.header.level = fields.take_text(&LEVEL_KEYS).and_then(|level| Level::parse(level.as_bytes()));
+        self.header.time = fields.take(&TIME_KEYS).and_then(read_time);
+        self.text.reserve(message.len());
+        self.text.push_str(&fields.take_text(&MESSAGE_KEYS).unwrap_or_default());
+        fields.flatten_into(&mut self.text, &UNSEEN_KEYS);
+    }
+}
+
+fn read_time(field: Field<'_>) -> Option<WrittenTime> {
+    match field {
+        Field::Text(text) => WrittenTime::parse(text.as_bytes()).map(|(time, _)| time),
+        Field::Other(seconds) => WrittenTime::from_unix_seconds(seconds.as_f64()?),
     }
 }
 
@@ -118,37 +146,15 @@ fn to_text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(&bytes[..bytes.len().min(TEXT_BYTES)]).into_owned()
 }
 
-fn parse_object(bytes: &[u8]) -> Option<Map<String, Value>> {
-    let is_object = bytes.starts_with(b"{") && bytes.ends_with(b"}") && bytes.len() <= JSON_BYTES;
-    is_object.then(|| serde_json::from_slice(bytes).ok()).flatten()
-}
-
-fn take_text(fields: &mut Map<String, Value>, keys: &[&str]) -> Option<String> {
-    keys.iter().find_map(|key| fields.remove(*key)?.as_str().map(str::to_owned))
-}
-
 /// zap's console format has its fields after the last tab.
 fn flatten_trailing_object(message: &[u8]) -> String {
-    let tab = message.iter().rposition(|byte| *byte == b'\t');
-    match tab.and_then(|tab| Some((tab, parse_object(&message[tab + 1..])?))) {
-        Some((tab, fields)) => flatten(to_text(&message[..tab]), fields),
-        None => to_text(message),
-    }
-}
-
-fn flatten(mut text: String, fields: Map<String, Value>) -> String {
-    let mut fields: Vec<_> =
-        fields.into_iter().filter(|(key, _)| !UNSEEN_KEYS.contains(&key.as_str())).collect();
-    fields.sort_by(|(a, _), (b, _)| a.cmp(b));
-    if !fields.is_empty() {
-        text.push(':');
-    }
-    for (key, value) in fields {
-        let _ = match value {
-            Value::String(value) => write!(text, " {key}={value}"),
-            other => write!(text, " {key}={other}"),
-        };
-    }
+    let find_tab = || message.iter().rposition(|byte| *byte == b'\t');
+    let tab = message.ends_with(b"}").then(find_tab).flatten();
+    let Some((tab, fields)) = tab.and_then(|tab| Some((tab, Fields::parse(&message[tab + 1..])?))) else {
+        return to_text(message);
+    };
+    let mut text = to_text(&message[..tab]);
+    fields.flatten_into(&mut text, &UNSEEN_KEYS);
     text
 }
 
@@ -194,6 +200,7 @@ mod tests {
             ("2026-01-02T03:04:05.123Z [ERROR] agent: it failed", true),
             ("2026-01-02T03:04:05.123Z [INFO]  agent: error=none", false),
             ("2026-01-02 03:04:05,123 [myid:1] - ERROR [main:A@1] - it failed", true),
+            ("2026-01-02T03:04:05.123Z [error] agent: it failed", true),
             ("java.io.IOException: it failed", true),
             ("==> Starting Consul agent...", false),
             (

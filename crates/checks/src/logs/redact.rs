@@ -35,6 +35,16 @@ pub(crate) fn redact(text: &str) -> Result<String, BuiltInError> {
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
+/// Keeps both ends. A secret must be taken out first, because a part of it is not recognised.
+pub(crate) fn shorten(text: String, bytes: usize) -> String {
+    if text.len() <= bytes {
+        return text;
+    }
+    let head = text.floor_char_boundary(bytes / 2);
+    let tail = text.ceil_char_boundary(text.len() - bytes / 2);
+    format!("{} … {}", &text[..head], &text[tail..])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
