@@ -11,13 +11,10 @@ pub use advice::{Advice, Placeholders, advise};
 pub use catalogue::{Catalogue, Cause, Effect, LastStep};
 
 use crate::facts::{BackendKind, LogReading, LoggedCause};
-use crate::logs::Line;
+use crate::logs::{Line, MAX_SOURCES};
 use scan::Scanner;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-
-/// Containers that are told apart in one log. The lines of further ones are left out.
-const MAX_SOURCES: usize = 32;
 
 static ETCD: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("etcd.toml")));
 static ZOOKEEPER: BuiltIn = LazyLock::new(|| parse_catalogue(include_str!("zookeeper.toml")));

@@ -1,0 +1,270 @@
+//! Reads a log of any length once, and keeps its events and its groups of messages in bounded memory.
+
+use super::BuiltInError;
+use super::events::{Event, EventKind, Events};
+use super::fields::JSON_BYTES;
+use super::header::Level;
+use super::line::Line;
+use super::members::ZONE_STEP_SECONDS;
+use super::messages::{Groups, Message};
+use super::rules::{OwnName, Rules};
+use jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Containers that are told apart in one log. The lines of further ones are left out.
+pub(crate) const MAX_SOURCES: usize = 32;
+
+/// After the beginning of a log and after each start, so many lines are searched for the server's own names.
+const NAMING_LINES: u64 = 2000;
+const MAX_IDS: usize = 64;
+
+/// Lines within this time belong together. A longer time between two lines is a silence.
+const BURST: SignedDuration = SignedDuration::from_secs(1);
+
+/// After a silence, a server needs up to this time to notice what has changed.
+const AFTERMATH: SignedDuration = SignedDuration::from_secs(3);
+
+/// A heartbeat that is late by less has not cost an election: the shortest default timeout is a second.
+const LATE_HEARTBEAT_MS: f64 = 500.0;
+
+/// Exceptions are appended to a message up to this length.
+const MESSAGE_BYTES: usize = 4 << 10;
+
+/// What one log has of one server.
+#[derive(Debug, Default)]
+pub struct LogDigest {
+    /// Its container, where the log names it.
+    pub source: Option<String>,
+    pub(super) name: Option<String>,
+    /// The ids and addresses by which its peers name it.
+    pub(super) ids: BTreeSet<String>,
+    pub(super) lines: u64,
+    pub(super) first: Option<Timestamp>,
+    pub(super) last: Option<Timestamp>,
+    pub(super) events: Events,
+    pub(super) messages: Groups,
+    has_levels: bool,
+    naming_since: u64,
+    /// The lines before and after the last silence.
+    silence: Option<(Timestamp, Timestamp)>,
+    /// What turns a time of the collector into one of the server: one of them may be local time.
+    collector_shift: SignedDuration,
+    /// It may get an exception from the next lines.
+    pending: Option<Message>,
+    is_in_probe: bool,
+}
+
+impl LogDigest {
+    /// False for prose and for settings.
+    pub fn is_log(&self) -> bool {
+        self.has_levels || self.first.is_some() || !self.messages.groups.is_empty()
+    }
+
+    pub fn last_time(&self) -> Option<Timestamp> {
+        self.last
+    }
+
+    fn read_line(&mut self, line: &Line, now: Timestamp, rules: &Rules) {
+        self.lines += 1;
+        self.has_levels |= line.header.level.is_some();
+        let previous = self.last;
+        self.advance_clock(line, now);
+        if self.lines - self.naming_since <= NAMING_LINES {
+            rules.match_names(&line.text).for_each(|name| self.add_name(name));
+        }
+        let message = line.message();
+        let is_bare = line.header.level.is_none() && line.header.time.is_none();
+        if is_bare && rules.exception.is_match(message.as_bytes()) {
+            return self.read_exception(message, previous, rules);
+        }
+        if is_bare && is_trace(&line.text) {
+            return;
+        }
+        self.flush(rules);
+        self.is_in_probe = rules.probe.is_match(line.text.as_bytes());
+        if self.is_in_probe {
+            return;
+        }
+        self.read_events(message, previous, rules);
+        if let Some(level) = rate_line(line, rules) {
+            self.pending = Some(Message { level, time: self.last, text: message.to_owned() });
+        }
+    }
+
+    fn advance_clock(&mut self, line: &Line, now: Timestamp) {
+        let own = line.header.time.and_then(|time| time.resolve(now));
+        let collected = line.collected.and_then(|time| time.resolve(now));
+        if let Some((own, collected)) = own.zip(collected) {
+            let steps = (own.duration_since(collected).as_secs_f64() / ZONE_STEP_SECONDS).round();
+            self.collector_shift = SignedDuration::from_secs((steps * ZONE_STEP_SECONDS) as i64);
+        }
+        let Some(mut time) = own.or_else(|| collected?.checked_add(self.collector_shift).ok()) else {
+            return;
+        };
+        if let Some(last) = self.last {
+            let step = time.duration_since(last);
+            let is_longer = |(start, end): (Timestamp, Timestamp)| {
+                step >= end.duration_since(start) || time.duration_since(end) >= AFTERMATH
+            };
+            if step >= BURST && self.silence.is_none_or(is_longer) {
+                self.silence = Some((last, time));
+            } else if step.is_negative() && -step < BURST {
+                // Some loggers of a server write whole seconds.
+                time = last;
+            }
+        }
+        self.first.get_or_insert(time);
+        self.last = Some(time);
+    }
+
+    fn add_name(&mut self, name: OwnName) {
+        match name {
+            OwnName::Name(name) => self.name = Some(name),
+            OwnName::Id(id) if self.ids.len() < MAX_IDS => _ = self.ids.insert(id),
+            OwnName::Id(_) => {}
+        }
+    }
+
+    fn read_exception(&mut self, exception: &str, previous: Option<Timestamp>, rules: &Rules) {
+        if self.is_in_probe {
+            return;
+        }
+        let mut message = match self.pending.take() {
+            Some(message) => message,
+            None => Message { level: Level::Error, time: self.last, text: String::new() },
+        };
+        if message.text.len() < MESSAGE_BYTES {
+            if !message.text.is_empty() {
+                message.text.truncate(message.text.trim_end_matches([':', ' ']).len());
+                message.text.push_str(": ");
+            }
+            message.text.push_str(exception);
+            self.read_events(&message.text, previous, rules);
+        }
+        self.pending = Some(message);
+    }
+
+    fn read_events(&mut self, message: &str, previous: Option<Timestamp>, rules: &Rules) {
+        let Some(time) = self.last else { return };
+        for found in rules.match_events(message) {
+            let is_timed =
+                matches!(found.kind, EventKind::DiskStall | EventKind::Pause | EventKind::LateHeartbeat);
+            let duration_ms = is_timed.then(|| rules.find_duration(message)).flatten();
+            let after_silence = self.silence.filter(|(_, end)| time.duration_since(*end) < AFTERMATH);
+            let silent_since = after_silence.map(|(start, _)| start).or(previous);
+            let event = Event {
+                kind: found.kind,
+                time,
+                peer: found.peer,
+                term: found.term,
+                duration_ms,
+                silent_since,
+            };
+            match event.kind {
+                EventKind::Start => self.naming_since = self.lines,
+                EventKind::LateHeartbeat if duration_ms < Some(LATE_HEARTBEAT_MS) => continue,
+                // Consul announces its own victory by name.
+                EventKind::Follows
+                    if self.name.is_none() && event.term.is_none() && self.has_just_won(time) =>
+                {
+                    self.name.clone_from(&event.peer);
+                }
+                _ => {}
+            }
+            self.events.add(event);
+        }
+    }
+
+    fn has_just_won(&self, time: Timestamp) -> bool {
+        self.events.find_last(EventKind::Won).is_some_and(|won| time.duration_since(won.time) < BURST)
+    }
+
+    fn flush(&mut self, rules: &Rules) {
+        if let Some(message) = self.pending.take() {
+            self.messages.add(&message, rules);
+        }
+    }
+}
+
+/// A line of a stack trace, of a banner or of a usage text.
+fn is_trace(text: &str) -> bool {
+    text.starts_with([' ', '\t'])
+        || ["at ", "goroutine ", "created by ", "... "].iter().any(|start| text.starts_with(start))
+        || text.ends_with(')') && text.split('(').next().is_some_and(|function| !function.contains(' '))
+}
+
+/// `None` for a line that reports no trouble.
+fn rate_line(line: &Line, rules: &Rules) -> Option<Level> {
+    let message = line.message().as_bytes();
+    match line.header.level {
+        Some(Level::Info) => rules.notable.is_match(message).then_some(Level::Warning),
+        Some(level) => Some(level),
+        None if rules.crash.is_match(message) => Some(Level::Fatal),
+        None if line.is_error => Some(Level::Error),
+        None if line.is_from_systemd() => None,
+        None => {
+            (rules.failure.is_match(message) || rules.notable.is_match(message)).then_some(Level::Warning)
+        }
+    }
+}
+
+/// Takes a log in pieces of any size.
+pub struct LogReader {
+    rules: &'static Rules,
+    /// For times without a year.
+    now: Timestamp,
+    /// The beginning of a line whose end has not come yet.
+    partial: Vec<u8>,
+    digests: BTreeMap<Option<String>, LogDigest>,
+}
+
+impl LogReader {
+    pub fn new(now: Timestamp) -> Result<LogReader, BuiltInError> {
+        Ok(LogReader { rules: Rules::get()?, now, partial: Vec::new(), digests: BTreeMap::new() })
+    }
+
+    pub fn read(&mut self, mut bytes: &[u8]) -> Result<(), BuiltInError> {
+        while let Some(end) = memchr::memchr2(b'\n', b'\r', bytes) {
+            if self.partial.is_empty() {
+                self.read_line(&bytes[..end])?;
+            } else {
+                self.keep(&bytes[..end]);
+                self.read_partial()?;
+            }
+            bytes = &bytes[end + 1..];
+        }
+        self.keep(bytes);
+        Ok(())
+    }
+
+    /// One digest for each container in the log.
+    pub fn finish(mut self) -> Result<Vec<LogDigest>, BuiltInError> {
+        self.read_partial()?;
+        self.digests.values_mut().for_each(|digest| digest.flush(self.rules));
+        Ok(self.digests.into_values().collect())
+    }
+
+    fn keep(&mut self, bytes: &[u8]) {
+        self.partial.extend_from_slice(&bytes[..bytes.len().min(JSON_BYTES - self.partial.len())]);
+    }
+
+    fn read_partial(&mut self) -> Result<(), BuiltInError> {
+        let line = std::mem::take(&mut self.partial);
+        self.read_line(&line)
+    }
+
+    fn read_line(&mut self, raw: &[u8]) -> Result<(), BuiltInError> {
+        if raw.trim_ascii().is_empty() {
+            return Ok(());
+        }
+        let line = Line::parse(raw)?;
+        if self.digests.len() < MAX_SOURCES && !self.digests.contains_key(&line.source) {
+            let digest = LogDigest { source: line.source.clone(), ..LogDigest::default() };
+            self.digests.insert(line.source.clone(), digest);
+        }
+        if let Some(digest) = self.digests.get_mut(&line.source) {
+            digest.read_line(&line, self.now, self.rules);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,202 @@
+//! The patterns by which a log is read. README.md describes the files.
+
+use super::BuiltInError;
+use super::events::EventKind;
+use super::line::compile;
+use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
+use serde::Deserialize;
+use std::sync::LazyLock;
+
+/// They apply to every log: an excerpt may not show its system, and a journal has the lines of systemd too.
+const FILES: [&str; 4] = [
+    include_str!("etcd.toml"),
+    include_str!("zookeeper.toml"),
+    include_str!("consul.toml"),
+    include_str!("machine.toml"),
+];
+
+/// In Go's notation, or in Java's whole milliseconds.
+const DURATION: &str = r"(?:\d+h)?(?:\d+m)?\d+(?:\.\d+)? ?(?:ms|(?u:µ)s|ns|s)\b";
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RuleFile {
+    #[serde(default)]
+    names: Vec<String>,
+    #[serde(default)]
+    routine: Vec<String>,
+    #[serde(default)]
+    notable: Vec<String>,
+    event: Vec<EventEntry>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EventEntry {
+    kind: EventKind,
+    #[serde(rename = "match")]
+    patterns: Vec<String>,
+}
+
+/// The patterns of a set, each also alone for its groups.
+struct Patterns {
+    set: RegexSet,
+    each: Vec<Regex>,
+}
+
+impl Patterns {
+    fn new(patterns: &[&String]) -> Result<Patterns, regex::Error> {
+        let each = patterns.iter().map(|pattern| compile(pattern)).collect::<Result<_, _>>()?;
+        Ok(Patterns { set: RegexSetBuilder::new(patterns).unicode(false).build()?, each })
+    }
+
+    fn list_matching(&self, text: &str) -> Vec<usize> {
+        // Most lines match nothing, and that is found much faster.
+        match self.set.is_match(text.as_bytes()) {
+            true => self.set.matches(text.as_bytes()).into_iter().collect(),
+            false => Vec::new(),
+        }
+    }
+}
+
+pub(super) struct Rules {
+    events: Patterns,
+    kinds: Vec<EventKind>,
+    names: Patterns,
+    pub(super) routine: Regex,
+    pub(super) notable: Regex,
+    /// For a line without a level.
+    pub(super) failure: Regex,
+    pub(super) crash: Regex,
+    /// The first line of a Java exception, or of its cause.
+    pub(super) exception: Regex,
+    /// quorate tries ports from source ports that end with 77.
+    pub(super) probe: Regex,
+    duration: Regex,
+    address: Regex,
+}
+
+/// What a pattern of an event took from a line.
+pub(super) struct Captured {
+    pub(super) kind: EventKind,
+    pub(super) peer: Option<String>,
+    pub(super) term: Option<u64>,
+}
+
+/// What a line says about its own server.
+pub(super) enum OwnName {
+    Id(String),
+    Name(String),
+}
+
+static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
+    let parse = |text| toml::from_str(text).map_err(|error| BuiltInError(error.to_string()));
+    let files = FILES.into_iter().map(parse).collect::<Result<Vec<RuleFile>, _>>()?;
+    let entries = files.iter().flat_map(|file| &file.event);
+    let (kinds, events): (Vec<_>, Vec<_>) =
+        entries.flat_map(|entry| entry.patterns.iter().map(|pattern| (entry.kind, pattern))).unzip();
+    let join = |list: fn(&RuleFile) -> &Vec<String>| {
+        compile(&files.iter().flat_map(list).map(|one| format!("(?:{one})")).collect::<Vec<_>>().join("|"))
+    };
+    Ok(Rules {
+        events: Patterns::new(&events)?,
+        kinds,
+        names: Patterns::new(&files.iter().flat_map(|file| &file.names).collect::<Vec<_>>())?,
+        routine: join(|file| &file.routine)?,
+        notable: join(|file| &file.notable)?,
+        failure: compile(concat!(
+            r"(?i)\b(?:fail(?:ed|ure|ing|s)?|errors?|cannot|can't|could not|unable|refused|rejected|denied|timed out|too (?:long|many|large)",
+            r"|exceeded|mismatch|corrupt(?:ed)?|invalid|unexpected|killed|no space|overloaded|expected less|lost|warning)\b"
+        ))?,
+        crash: compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")?,
+        exception: compile(r"^(?:Caused by: )?(?:\w+\.)+[\w$]+(?:Exception|Error)(?::|$)")?,
+        probe: compile(r"[\d\]]:[3-6]\d\d77\b")?,
+        // Not a limit, such as `expected-duration=100ms`.
+        duration: compile(&format!(
+            r"(?:\btook(?: too long)?|exceeded-duration|time spent|[^f] time|[ :]duration(?: of)?|timeout for|approximately)[= (]+{DURATION}"
+        ))?,
+        address: compile(r"\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b|\[[0-9a-f]*:[0-9a-f:]*:[0-9a-f]+\]")?,
+    })
+});
+
+impl Rules {
+    pub(super) fn get() -> Result<&'static Rules, BuiltInError> {
+        Ok(RULES.as_ref()?)
+    }
+
+    pub(super) fn match_events(&self, text: &str) -> impl Iterator<Item = Captured> {
+        self.events.list_matching(text).into_iter().map(move |at| {
+            let pattern = &self.events.each[at];
+            let found = (pattern.captures_len() > 1).then(|| pattern.captures(text.as_bytes())).flatten();
+            let group = |name| text.get(found.as_ref()?.name(name)?.range());
+            // The upper half of a zxid is the epoch.
+            let epoch = || Some(u64::from_str_radix(group("zxid")?, 16).ok()? >> 32);
+            let term = group("term").and_then(|term| term.parse().ok()).or_else(epoch);
+            Captured { kind: self.kinds[at], peer: group("peer").map(str::to_owned), term }
+        })
+    }
+
+    pub(super) fn match_names(&self, text: &str) -> impl Iterator<Item = OwnName> {
+        self.names.list_matching(text).into_iter().filter_map(move |at| {
+            let found = self.names.each[at].captures(text.as_bytes())?;
+            let group = |name| text.get(found.name(name)?.range()).map(str::to_owned);
+            group("id").map(OwnName::Id).or_else(|| group("name").map(OwnName::Name))
+        })
+    }
+
+    /// How long the operation took that a message reports, in milliseconds.
+    pub(super) fn find_duration(&self, text: &str) -> Option<f64> {
+        let found = text.get(self.duration.find(text.as_bytes())?.range())?;
+        let label =
+            found.rfind(['=', '(']).or_else(|| found.find(|c: char| c.is_ascii_digit())?.checked_sub(1))?;
+        parse_duration(found.get(label + 1..)?)
+    }
+
+    pub(super) fn find_hosts<'t>(&self, text: &'t str) -> impl Iterator<Item = &'t str> {
+        self.address.find_iter(text.as_bytes()).filter_map(|found| text.get(found.range()))
+    }
+}
+
+fn parse_duration(mut text: &str) -> Option<f64> {
+    let is_number = |c: char| c.is_ascii_digit() || c == '.';
+    let mut millis = 0.0;
+    while !text.is_empty() {
+        let (number, rest) = text.split_at(text.find(|c| !is_number(c))?);
+        let (unit, rest) = rest.split_at(rest.find(is_number).unwrap_or(rest.len()));
+        let unit_ms = match unit.trim() {
+            "h" => 3_600_000.0,
+            "m" => 60_000.0,
+            "s" => 1000.0,
+            "ms" => 1.0,
+            "µs" => 1e-3,
+            _ => 1e-6,
+        };
+        millis += number.parse::<f64>().ok()? * unit_ms;
+        text = rest;
+    }
+    millis.is_finite().then_some(millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_duration_is_what_it_took_and_not_the_limit() {
+        let rules = Rules::get().expect("valid rules");
+        for (text, expected) in [
+            ("slow fdatasync: expected-duration=1s took=1m2.5s", Some(62_500.0)),
+            ("late: exceeded-duration=4.5s expected-duration=200ms", Some(4500.0)),
+            ("request \"a\" took too long (250ms) to execute", Some(250.0)),
+            ("sync duration of 1.5s, expected less than 1s", Some(1500.0)),
+            ("(exceeded the 100ms timeout for 500µs, to a)", Some(0.5)),
+            ("SyncThread:2 took 6200ms which will", Some(6200.0)),
+            ("pause of approximately 1234 ms, total pause", Some(1234.0)),
+            ("failed to contact: server-id=a1 time=502ms", Some(502.0)),
+            ("failed to heartbeat to: peer=a backoff time=10ms", None),
+            ("retrying: retry-timeout=500ms", None),
+        ] {
+            assert_eq!(rules.find_duration(text), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! A message without its variable parts, by which repetitions are grouped.
+
+/// Enough to tell messages apart. What comes later is mostly a value.
+const TEMPLATE_BYTES: usize = 240;
+
+/// Between the message and its error.
+pub(super) const ERROR_MARK: u8 = b'|';
+
+/// Keeps the words before the first `key=value`, and those of the field `error`.
+pub(super) fn write_template(message: &str, template: &mut Vec<u8>) {
+    let bytes = message.as_bytes();
+    let end = find_field(bytes).unwrap_or(bytes.len());
+    mask(&bytes[..end], template);
+    let Some(at) = message[end..].find(" error=") else { return };
+    let error = &bytes[end + at + " error=".len()..];
+    template.push(ERROR_MARK);
+    match error.strip_prefix(b"\"") {
+        Some(quoted) => mask(&quoted[..find_closing_quote(quoted).unwrap_or(quoted.len())], template),
+        None => mask(&error[..find_field(error).unwrap_or(error.len())], template),
+    }
+}
+
+/// The space before the first `key=`.
+fn find_field(text: &[u8]) -> Option<usize> {
+    let mut space = None;
+    for (at, byte) in text.iter().enumerate() {
+        match byte {
+            b' ' => space = Some(at),
+            b'=' if space.is_some_and(|space| space + 1 < at) => return space,
+            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'@' => {}
+            _ => space = None,
+        }
+    }
+    None
+}
+
+fn find_closing_quote(text: &[u8]) -> Option<usize> {
+    let mut is_escaped = false;
+    text.iter().position(|byte| {
+        let closes = *byte == b'"' && !is_escaped;
+        is_escaped = *byte == b'\\' && !is_escaped;
+        closes
+    })
+}
+
+/// Writes `#` for quoted text, and for a word with a digit or a slash: a number, an id, an address or a path.
+fn mask(mut text: &[u8], template: &mut Vec<u8>) {
+    let end = template.len() + TEMPLATE_BYTES;
+    while let Some((first, rest)) = text.split_first()
+        && template.len() < end
+    {
+        let word = text.iter().take_while(|byte| !b" \t\"\\()[]{},;".contains(byte)).count();
+        let (length, is_variable) = match (first, word) {
+            (b'"', _) => find_closing_quote(rest).map_or((1, false), |end| (end + 2, true)),
+            (b'\\', _) if rest.starts_with(b"\"") => {
+                rest.windows(2).position(|pair| pair == b"\\\"").map_or((2, false), |end| (end + 3, true))
+            }
+            (_, 0) => (1, false),
+            _ => (word, text[..word].iter().any(|byte| byte.is_ascii_digit() || *byte == b'/')),
+        };
+        template.extend_from_slice(if is_variable { b"#" } else { &text[..length] });
+        text = &text[length..];
+    }
+    template.truncate(end);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_go_and_the_error_stays() {
+        for (message, expected) in [
+            ("slow fdatasync: caller=wal/wal.go:8 took=5.1s", "slow fdatasync:"),
+            (
+                "lost: error=dial tcp 10.0.0.1:2380: i/o timeout remote-peer-id=ab",
+                "lost:|dial tcp # # timeout",
+            ),
+            (
+                r#"Request error: url=/v1/a error="ACL \"x\" not found" from=a"#,
+                r"Request error:|ACL # not found",
+            ),
+            (r#"request "key:\"/a\" " took too long (1.2s)"#, "request # took too long (#)"),
+            ("Connection broken for id 3, my id = 2", "Connection broken for id #, my id = #"),
+        ] {
+            let mut template = Vec::new();
+            write_template(message, &mut template);
+            assert_eq!(String::from_utf8_lossy(&template), expected);
+        }
+    }
+}
