@@ -1,10 +1,35 @@
-//! The text logs of servers.
+//! The text logs of servers: their lines, and what happened in a cluster by them. README.md describes the rules.
 
+mod blame;
+mod digest;
+mod elections;
+mod events;
+mod fields;
+mod header;
+mod history;
 mod line;
+mod members;
+mod messages;
+mod outlier;
 mod redact;
+mod rules;
+mod template;
+#[cfg(test)]
+mod tests;
+mod time;
 
+pub use blame::ElectionCause;
+pub use digest::{LogDigest, LogReader};
+pub use elections::Election;
+pub use events::EventKind;
+pub use header::Level;
+pub use history::{History, MemberLog, MessageGroup, TimelineEvent};
+pub use members::LabelledDigest;
+pub use outlier::Outlier;
+
+pub(crate) use digest::MAX_SOURCES;
 pub(crate) use line::{Line, compile};
-pub(crate) use redact::{REDACTED, redact};
+pub(crate) use redact::{REDACTED, redact, shorten};
 
 /// A catalogue or a pattern is invalid. Then no log is read, and the rest of a check goes on.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]

@@ -1,0 +1,330 @@
+//! Why a cluster had to elect. The rules are in README.md.
+
+use super::events::{Event, EventKind};
+use super::members::{Member, name_peer};
+use crate::value::format_millis;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// For clocks that differ a little, and for lines that have only whole seconds.
+const TOLERANCE_SECONDS: f64 = 1.0;
+
+/// Two lines of one member, or of members that run in step, are in the order of their events beyond this.
+const ORDER_SECONDS: f64 = 0.3;
+
+/// The longest default timeout of an election: syncLimit of ZooKeeper's sample, and Consul's heartbeat timeout with jitter.
+const TIMEOUT_SECONDS: f64 = 10.0;
+
+/// A leader that learns so late of an election, and logs nothing until then, has not run.
+const LATE_SECONDS: f64 = 3.0;
+
+/// What a member did so recently can still disturb the leader.
+const RECENT_SECONDS: f64 = 60.0;
+
+/// What ended the term of a leader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ElectionCause {
+    /// The cluster started, and had no leader yet.
+    Start,
+    /// A member was stopped, was killed or crashed.
+    Restart,
+    /// The leadership was transferred on request.
+    Handover,
+    /// A write to a disk took too long.
+    DiskStall,
+    /// A process did not run: garbage collection, swapping, CPU throttling or a frozen machine.
+    Pause,
+    /// Members ran, and could not reach each other.
+    Link,
+    /// The logs do not show it.
+    NotKnown,
+}
+
+impl ElectionCause {
+    pub fn label(self) -> &'static str {
+        match self {
+            ElectionCause::Start => "start",
+            ElectionCause::Restart => "restart",
+            ElectionCause::Handover => "handover",
+            ElectionCause::DiskStall => "disk stall",
+            ElectionCause::Pause => "pause",
+            ElectionCause::Link => "link",
+            ElectionCause::NotKnown => "not known",
+        }
+    }
+}
+
+pub(super) struct Blame {
+    pub(super) cause: ElectionCause,
+    pub(super) member: Option<String>,
+    pub(super) evidence: String,
+}
+
+impl Blame {
+    /// `predicate` continues a sentence that begins with the member's name.
+    fn new(cause: ElectionCause, member: &str, predicate: &str) -> Blame {
+        Blame { cause, member: Some(member.to_owned()), evidence: format!("{member} {predicate}") }
+    }
+
+    fn not_known(why: impl Into<String>) -> Blame {
+        Blame { cause: ElectionCause::NotKnown, member: None, evidence: why.into() }
+    }
+}
+
+/// The time from one election to the next.
+pub(super) struct Vacancy<'a> {
+    pub(super) members: &'a [Member],
+    /// The election before; `None` if the logs begin after it.
+    pub(super) since: Option<Timestamp>,
+    pub(super) filled: Timestamp,
+    pub(super) winner: Option<&'a str>,
+}
+
+impl<'a> Vacancy<'a> {
+    /// From the election before to the end of the log.
+    fn list_since(&self, member: &'a Member) -> &'a [Event] {
+        &member.events[member.events.partition_point(|event| Some(event.time) <= self.since)..]
+    }
+
+    fn list_until_filled(&self, member: &'a Member) -> &'a [Event] {
+        let events = self.list_since(member);
+        &events[..events.partition_point(|event| event.seconds_after(self.filled) <= TOLERANCE_SECONDS)]
+    }
+
+    fn find_member(&self, name: &str) -> Option<&'a Member> {
+        self.members.iter().find(|member| member.name == name)
+    }
+
+    /// Where no follower names the leader that it lost: the member that acted as one, or the only one that was down.
+    pub(super) fn guess_leader(&self) -> Option<&'a Member> {
+        let has_led = |event: &Event| {
+            matches!(event.kind, EventKind::CutOff | EventKind::LostQuorum | EventKind::Deposed)
+        };
+        let near = |member: &'a Member| member.list_around(self.filled, -RECENT_SECONDS, TIMEOUT_SECONDS);
+        let led = self
+            .members
+            .iter()
+            .find(|member| near(member).iter().any(|e| has_led(e) && Some(e.time) > self.since));
+        let mut down = self.members.iter().filter(|member| {
+            let next = member.list_around(self.filled, 0.0, f64::MAX).first();
+            next.is_some_and(|next| next.kind == EventKind::Start && was_silent_at(next, self.filled))
+        });
+        led.or_else(|| down.next().filter(|_| down.next().is_none()))
+    }
+
+    /// When this member began the last series of attempts to find a leader.
+    fn find_first_candidacy(&self, member: &'a Member) -> Option<Timestamp> {
+        let mut first = None;
+        for event in self.list_until_filled(member).iter().rev() {
+            let is_apart = event.seconds_after(first.unwrap_or(self.filled)) < -2.0 * TIMEOUT_SECONDS;
+            if is_apart || event.kind == EventKind::Follows && first.is_some() {
+                break;
+            }
+            if event.kind == EventKind::Candidate {
+                first = Some(event.time);
+            }
+        }
+        first
+    }
+
+    /// When the followers began to miss the leader.
+    fn find_onset(&self, leader: &str) -> Timestamp {
+        let winner =
+            self.winner.filter(|winner| *winner != leader).and_then(|winner| self.find_member(winner));
+        let followers = self.members.iter().filter(|member| member.name != leader);
+        let of_any = || followers.filter_map(|member| self.find_first_candidacy(member)).min();
+        winner.and_then(|winner| self.find_first_candidacy(winner)).or_else(of_any).unwrap_or(self.filled)
+    }
+
+    /// The first sign in the leader's own log that its term is over.
+    fn find_reaction(&self, leader: &'a Member) -> Option<&'a Event> {
+        let steps_down = |event: &Event| matches!(event.kind, EventKind::Candidate | EventKind::LostQuorum);
+        let is_over = |event: &&Event| match event.kind {
+            // A leader survives the loss of one follower.
+            EventKind::CutOff => leader.list_around(event.time, 0.0, TIMEOUT_SECONDS).iter().any(steps_down),
+            EventKind::Start | EventKind::Stop | EventKind::Exit | EventKind::Deposed => true,
+            _ => steps_down(event),
+        };
+        let events = self.list_since(leader);
+        // Without the election before, earlier signs may belong to other terms.
+        let is_current =
+            |event: &&Event| self.since.is_some() || event.seconds_after(self.filled) > -RECENT_SECONDS;
+        let first = events.iter().filter(is_current).find(is_over)?;
+        // Of the lines that a leader writes when it steps down, the one with the reason counts.
+        let same_moment = leader.list_around(first.time, 0.0, ORDER_SECONDS).iter();
+        let mut reasons = same_moment.filter(|event| match event.kind {
+            EventKind::Deposed => event.peer.is_some(),
+            kind => matches!(kind, EventKind::CutOff | EventKind::LostQuorum),
+        });
+        let is_vague = matches!(first.kind, EventKind::Candidate | EventKind::Deposed);
+        reasons.next().filter(|_| is_vague).or(Some(first))
+    }
+}
+
+fn was_silent_at(event: &Event, moment: Timestamp) -> bool {
+    event.silent_since.is_some_and(|since| since.duration_since(moment).as_secs_f64() <= ORDER_SECONDS)
+}
+
+pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Blame {
+    if vacancy
+        .members
+        .iter()
+        .any(|member| member.incomplete_until >= Some(vacancy.since.unwrap_or(vacancy.filled)))
+    {
+        return Blame::not_known("the logs have too many later events; give a shorter part of them");
+    }
+    let Some(name) = leader else { return explain_first_election(vacancy) };
+    let leader = vacancy.find_member(name).filter(|member| member.first <= Some(vacancy.filled));
+    let reaction = leader.and_then(|leader| vacancy.find_reaction(leader));
+    let is_prompt = |event: &&Event| event.seconds_after(vacancy.filled) <= TOLERANCE_SECONDS;
+    if let Some(blame) = reaction.filter(is_prompt).and_then(|reaction| blame_end(name, reaction)) {
+        return blame;
+    }
+    let is_handover = |event: &Event| {
+        event.kind == EventKind::Handover && event.seconds_after(vacancy.filled) > -LATE_SECONDS
+    };
+    if vacancy.members.iter().any(|member| vacancy.list_until_filled(member).iter().any(is_handover)) {
+        let why = if leader.is_some() { "" } else { ", on request or because it was stopped" };
+        return Blame::new(ElectionCause::Handover, name, &format!("transferred the leadership{why}"));
+    }
+    let Some(leader) = leader else {
+        return Blame::not_known(format!("the log of the previous leader {name} is missing"));
+    };
+    let onset = vacancy.find_onset(name);
+    if let Some(blame) = blame_stall(leader, reaction.map_or(onset, |reaction| reaction.time.min(onset))) {
+        return blame;
+    }
+    let Some(reaction) = reaction else {
+        return Blame::not_known(match leader.last <= Some(vacancy.filled) {
+            true => format!("the log of {name} ends before it: {name} may have been killed, or may hang"),
+            false => format!("the log of {name} does not show the end of its term"),
+        });
+    };
+    let lateness = reaction.seconds_after(onset);
+    let blame = match reaction.kind {
+        EventKind::Start if was_silent_at(reaction, vacancy.filled) => Some(Blame::new(
+            ElectionCause::Restart,
+            name,
+            "ended without logging a shutdown, and started again",
+        )),
+        EventKind::Start => None,
+        EventKind::CutOff => blame_followers(vacancy, leader, reaction),
+        EventKind::LostQuorum if lateness <= ORDER_SECONDS => blame_followers(vacancy, leader, reaction),
+        EventKind::Deposed if reaction.time < vacancy.filled => blame_rival(vacancy, leader, reaction),
+        _ if lateness >= LATE_SECONDS && was_silent_at(reaction, onset) => {
+            let late = format_millis((lateness * 1000.0).round());
+            Some(Blame::new(
+                ElectionCause::Pause,
+                name,
+                &format!("logged nothing until {late} after the others missed it"),
+            ))
+        }
+        _ => None,
+    };
+    blame.unwrap_or_else(|| Blame::not_known(format!("{name} logged no stall, restart or lost link")))
+}
+
+fn explain_first_election(vacancy: &Vacancy<'_>) -> Blame {
+    let is_start = |event: &Event| event.kind == EventKind::Start;
+    let has_started =
+        |member: &Member| member.list_around(vacancy.filled, -RECENT_SECONDS, 0.0).iter().any(is_start);
+    match vacancy.winner.and_then(|winner| vacancy.find_member(winner)).filter(|winner| has_started(winner)) {
+        Some(winner) if vacancy.since.is_none() => {
+            Blame::new(ElectionCause::Start, &winner.name, "had just started")
+        }
+        _ => Blame::not_known("no log names the previous leader"),
+    }
+}
+
+fn blame_end(name: &str, event: &Event) -> Option<Blame> {
+    match event.kind {
+        EventKind::Stop => Some(Blame::new(ElectionCause::Restart, name, "was stopped")),
+        EventKind::Exit => Some(Blame::new(ElectionCause::Restart, name, "crashed or was killed")),
+        _ => None,
+    }
+}
+
+/// A stall is logged at its end. A late heartbeat without a slow write is a pause.
+fn blame_stall(member: &Member, moment: Timestamp) -> Option<Blame> {
+    let later = member.list_around(moment, -TOLERANCE_SECONDS, f64::MAX);
+    let find = |kind| {
+        let spans = later.iter().filter(|event| event.kind == kind);
+        let mut spans = spans.filter_map(|event| Some((event.seconds_after(moment), event.duration_ms?)));
+        spans
+            .find(|(end, millis)| end - millis / 1000.0 <= ORDER_SECONDS)
+            .map(|(_, millis)| format_millis(millis.round()))
+    };
+    let (cause, predicate) = if let Some(length) = find(EventKind::DiskStall) {
+        (ElectionCause::DiskStall, format!("waited {length} for its disk"))
+    } else if let Some(length) = find(EventKind::Pause) {
+        (ElectionCause::Pause, format!("did not run for {length}"))
+    } else {
+        (
+            ElectionCause::Pause,
+            format!("sent a heartbeat {} late, and logged no slow write", find(EventKind::LateHeartbeat)?),
+        )
+    };
+    Some(Blame::new(cause, &member.name, &predicate))
+}
+
+/// The leader ran, and lost its majority.
+fn blame_followers(vacancy: &Vacancy<'_>, leader: &Member, reaction: &Event) -> Option<Blame> {
+    let followers = || vacancy.members.iter().filter(|member| member.name != leader.name);
+    let ran = |member: &Member| {
+        let near = member.list_around(reaction.time, -TIMEOUT_SECONDS, TIMEOUT_SECONDS);
+        near.iter().any(|event| event.kind == EventKind::Candidate)
+            && !near
+                .iter()
+                .any(|event| matches!(event.kind, EventKind::Start | EventKind::Stop | EventKind::Exit))
+    };
+    // The follower that ended last took the majority with it.
+    let find_end = || {
+        let recent = followers().flat_map(|member| {
+            let events = member.list_around(reaction.time, -RECENT_SECONDS, 0.0).iter();
+            events.filter_map(|event| Some((event.time, blame_end(&member.name, event)?)))
+        });
+        recent.max_by_key(|(time, _)| *time).map(|(_, blame)| blame)
+    };
+    let find_link = || {
+        let predicate = "lost contact with its followers while both sides ran";
+        followers().any(ran).then(|| Blame::new(ElectionCause::Link, &leader.name, predicate))
+    };
+    followers().find_map(|member| blame_stall(member, reaction.time)).or_else(find_link).or_else(find_end)
+}
+
+/// A member that has stood for election alone has a higher term, and ends that of the leader when they meet.
+fn blame_rival(vacancy: &Vacancy<'_>, leader: &Member, deposed: &Event) -> Option<Blame> {
+    let name = name_peer(deposed.peer.as_ref()?, vacancy.members);
+    // If other followers missed the leader too, the fault was not that of one of them.
+    let others = vacancy.members.iter().filter(|member| member.name != name && member.name != leader.name);
+    let mut candidacies = others.filter_map(|member| vacancy.find_first_candidacy(member));
+    if candidacies.any(|time| deposed.seconds_after(time) > ORDER_SECONDS) {
+        return None;
+    }
+    let Some(rival) = vacancy.find_member(&name) else {
+        return Some(Blame::not_known(format!(
+            "{name} had a higher term than the leader, and its log is missing"
+        )));
+    };
+    let recent = rival.list_around(deposed.time, -RECENT_SECONDS, 0.0);
+    let is_candidacy = |event: &&Event| event.kind == EventKind::Candidate;
+    let first = recent.iter().find(is_candidacy)?;
+    let is_new = |event: &Event| {
+        event.kind == EventKind::Start && event.seconds_after(deposed.time) > -2.0 * TIMEOUT_SECONDS
+    };
+    if recent.iter().any(is_new) {
+        return Some(Blame::new(
+            ElectionCause::Restart,
+            &name,
+            "started, and forced an election with a higher term",
+        ));
+    }
+    // One candidacy can also follow a pause, which no line shows.
+    let last = recent.iter().rfind(is_candidacy)?;
+    let was_alone = last.seconds_after(first.time) >= TOLERANCE_SECONDS;
+    let predicate = "had been cut off, and came back with a higher term";
+    blame_stall(rival, first.time)
+        .or_else(|| was_alone.then(|| Blame::new(ElectionCause::Link, &name, predicate)))
+}

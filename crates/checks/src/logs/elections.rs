@@ -1,0 +1,133 @@
+//! The elections of a cluster, from what its members logged.
+
+use super::blame::{ElectionCause, Vacancy, explain_vacancy};
+use super::events::{Event, EventKind};
+use super::members::{Member, name_peer};
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// Reports of one election come within this time, and so do those that follow a start.
+const ECHO_SECONDS: f64 = 5.0;
+
+/// The last so many are explained.
+const MAX_ELECTIONS: usize = 1024;
+
+/// A new leader, or a new term of the same one.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Election {
+    /// When it was won, or first reported.
+    #[schemars(with = "String")]
+    pub time: Timestamp,
+    /// The term, or ZooKeeper's epoch; `null` if no log has it.
+    pub term: Option<u64>,
+    /// The name of the winner, or its id if its log is missing.
+    pub leader: Option<String>,
+    /// The leader before it.
+    pub previous_leader: Option<String>,
+    /// What ended the term of the previous leader.
+    pub cause: ElectionCause,
+    /// The member that had the fault; `null` if the cause is not known.
+    pub member: Option<String>,
+    /// What the logs show of the cause, or why they do not show it.
+    pub evidence: String,
+}
+
+/// A report of a leader.
+struct Claim<'a> {
+    reporter: &'a Member,
+    event: &'a Event,
+    leader: Option<String>,
+}
+
+impl Claim<'_> {
+    /// The leader that the reporter had lost before.
+    fn find_lost_leader(&self, since: Option<Timestamp>, members: &[Member]) -> Option<String> {
+        let earlier = self.reporter.list_around(self.event.time, f64::MIN, 0.0).iter().rev();
+        let mut in_term =
+            earlier.take_while(|event| Some(event.time) > since && event.kind != EventKind::Start);
+        let peer =
+            in_term.find_map(|event| event.peer.as_ref().filter(|_| event.kind == EventKind::Candidate))?;
+        Some(name_peer(peer, members))
+    }
+
+    fn is_election(&self, current: Option<&Claim<'_>>, members: &[Member]) -> bool {
+        let has_won = self.event.kind == EventKind::Won;
+        let Some(current) = current else {
+            // A follower that reconnects reports the leader that it had before.
+            let lost = self.find_lost_leader(None, members);
+            return has_won || lost.is_some() && lost != self.leader;
+        };
+        if let Some((term, current_term)) = self.event.term.zip(current.event.term) {
+            // A cluster that was wiped begins with a low term.
+            return term > current_term
+                || has_won && self.event.seconds_after(current.event.time) > ECHO_SECONDS;
+        }
+        let time = self.event.time;
+        // Gossip tells a member that starts of earlier elections too.
+        let has_started = || {
+            let mut recent =
+                self.reporter.list_around(time, -ECHO_SECONDS, 0.0).iter().map(|event| event.kind);
+            recent.rfind(|kind| matches!(kind, EventKind::Start | EventKind::Candidate))
+                == Some(EventKind::Start)
+        };
+        let has_log =
+            |member: &Member| Some(&member.name) == self.leader.as_ref() && member.first <= Some(time);
+        has_won || self.leader != current.leader && !members.iter().any(has_log) && !has_started()
+    }
+}
+
+pub(super) fn list_elections(members: &[Member]) -> Vec<Election> {
+    let mut claims = Vec::new();
+    for reporter in members {
+        for event in &reporter.events {
+            let leader = match event.kind {
+                EventKind::Won => Some(reporter.name.clone()),
+                EventKind::Follows => event.peer.as_ref().map(|peer| name_peer(peer, members)),
+                _ => continue,
+            };
+            claims.push(Claim { reporter, event, leader });
+        }
+    }
+    // The winner's own report counts. A follower can log the same term a little earlier.
+    let won: Vec<_> =
+        claims.iter().filter(|claim| claim.event.kind == EventKind::Won).map(|claim| claim.event).collect();
+    let is_won = |event: &Event| {
+        won.iter().any(|won| won.term == event.term && won.seconds_after(event.time).abs() < ECHO_SECONDS)
+    };
+    claims.retain(|claim| {
+        claim.event.kind == EventKind::Won || claim.event.term.is_none() || !is_won(claim.event)
+    });
+    claims.sort_by_key(|claim| (claim.event.time, claim.event.kind));
+
+    let mut changes = Vec::new();
+    let mut current: Option<&Claim<'_>> = None;
+    for claim in &claims {
+        if claim.is_election(current, members) {
+            changes.push((current.replace(claim), claim));
+        } else {
+            current.get_or_insert(claim);
+        }
+    }
+    let kept = &changes[changes.len().saturating_sub(MAX_ELECTIONS)..];
+    kept.iter().map(|(previous, claim)| describe_election(*previous, claim, members)).collect()
+}
+
+fn describe_election(previous: Option<&Claim<'_>>, claim: &Claim<'_>, members: &[Member]) -> Election {
+    let since = previous.map(|previous| previous.event.time);
+    let time = claim.event.time;
+    let mut previous_leader = previous.and_then(|previous| previous.leader.clone());
+    previous_leader = previous_leader.or_else(|| claim.find_lost_leader(since, members));
+    let vacancy = Vacancy { members, since, filled: time, winner: claim.leader.as_deref() };
+    previous_leader = previous_leader.or_else(|| vacancy.guess_leader().map(|member| member.name.clone()));
+    let blame = explain_vacancy(&vacancy, previous_leader.as_deref());
+    Election {
+        time,
+        term: claim.event.term,
+        leader: claim.leader.clone(),
+        previous_leader,
+        cause: blame.cause,
+        member: blame.member,
+        evidence: blame.evidence,
+    }
+}

@@ -1,0 +1,225 @@
+//! What happened in a cluster, by the logs of its members.
+
+use super::BuiltInError;
+use super::elections::{Election, list_elections};
+use super::events::{Event, EventKind};
+use super::header::Level;
+use super::members::{LabelledDigest, Member, add_group, join_members, name_peer, replace_ids};
+use super::messages::Group;
+use super::outlier::{Outlier, find_outlier};
+use super::redact::{redact, shorten};
+use super::rules::Rules;
+use super::template::ERROR_MARK;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+const MAX_GROUPS: usize = 200;
+const MAX_EVENTS: usize = 1000;
+const EXAMPLE_BYTES: usize = 600;
+
+/// A message about so long a wait comes before more frequent ones of its level.
+const SLOW_MS: f64 = 1000.0;
+
+/// Three or more events of one kind, member and peer are one row while they follow each other within this time.
+const SERIES_SECONDS: f64 = 60.0;
+
+/// What the logs show, from their beginning. Times without a zone are taken as UTC.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct History {
+    /// One for each server; rotated files are joined.
+    pub members: Vec<MemberLog>,
+    /// The member that differs from the others, if one does.
+    pub outlier: Option<Outlier>,
+    /// In the order of time; at most the last 1024.
+    pub elections: Vec<Election>,
+    /// Starts, stops, stalls, lost peers and snapshots, in the order of time; at most the last 1000.
+    pub events: Vec<TimelineEvent>,
+    /// Warnings and errors, the most important first; at most 200 groups.
+    pub messages: Vec<MessageGroup>,
+    /// How many warnings and errors are in no group of `messages`.
+    pub other_messages: u64,
+}
+
+/// The log of one server.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct MemberLog {
+    /// As the server calls itself; else the name of its file or container.
+    pub name: String,
+    /// How many lines were read.
+    pub lines: u64,
+    /// The time of its first line; `null` if no line has one.
+    #[schemars(with = "Option<String>")]
+    pub first: Option<Timestamp>,
+    /// The time of its last line.
+    #[schemars(with = "Option<String>")]
+    pub last: Option<Timestamp>,
+    /// What was added to its times, so that it agrees with the other members on the times of elections.
+    pub clock_shift_ms: i64,
+}
+
+/// One event, or a series of them.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct TimelineEvent {
+    /// Of the first one.
+    #[schemars(with = "String")]
+    pub time: Timestamp,
+    /// Of the last one.
+    #[schemars(with = "String")]
+    pub until: Timestamp,
+    /// The member that logged it.
+    pub member: String,
+    /// What happened.
+    pub kind: EventKind,
+    /// The other member that it is about.
+    pub peer: Option<String>,
+    /// How often it happened.
+    pub count: u64,
+    /// The longest stall or pause.
+    pub worst_ms: Option<f64>,
+    /// For a start: the log has an earlier run, which logged no end.
+    pub after_silent_end: bool,
+}
+
+/// Messages that differ only in their values.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct MessageGroup {
+    /// How serious it is.
+    pub level: Level,
+    /// Healthy servers log it too.
+    pub routine: bool,
+    /// The one with the worst duration, or else the last one, without secrets. Of several members, ids are replaced by names.
+    pub example: String,
+    /// In all logs.
+    pub count: u64,
+    /// How many each member logged.
+    pub members: BTreeMap<String, u64>,
+    /// The time of the first one.
+    #[schemars(with = "Option<String>")]
+    pub first: Option<Timestamp>,
+    /// The time of the last one.
+    #[schemars(with = "Option<String>")]
+    pub last: Option<Timestamp>,
+    /// The longest duration that one of them reports.
+    pub worst_ms: Option<f64>,
+    /// The IP addresses in them, the most frequent first; at most 16.
+    pub addresses: Vec<String>,
+}
+
+impl History {
+    pub fn new(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError> {
+        let members = join_members(logs);
+        let elections = list_elections(&members);
+        let events = list_events(&members);
+        let (messages, other_messages) = rank_messages(&members)?;
+        let describe = |member: &Member| MemberLog {
+            name: member.name.clone(),
+            lines: member.lines,
+            first: member.first,
+            last: member.last,
+            clock_shift_ms: member.shift.as_millis() as i64,
+        };
+        Ok(History {
+            outlier: find_outlier(&members, &messages),
+            members: members.iter().map(describe).collect(),
+            elections,
+            events,
+            messages,
+            other_messages,
+        })
+    }
+}
+
+fn list_events(members: &[Member]) -> Vec<TimelineEvent> {
+    let mut rows: Vec<_> =
+        members.iter().flat_map(|member| fold_series(list_member_events(member, members))).collect();
+    rows.sort_by_key(|row| row.time);
+    rows.split_off(rows.len().saturating_sub(MAX_EVENTS))
+}
+
+fn list_member_events(member: &Member, members: &[Member]) -> Vec<TimelineEvent> {
+    let mut has_ended = false;
+    let describe = |event: &Event| {
+        let after_silent_end =
+            event.kind == EventKind::Start && !std::mem::take(&mut has_ended) && has_run(member, event.time);
+        has_ended |= matches!(event.kind, EventKind::Stop | EventKind::Exit);
+        TimelineEvent {
+            time: event.time,
+            until: event.time,
+            member: member.name.clone(),
+            kind: event.kind,
+            peer: event.peer.as_ref().map(|peer| name_peer(peer, members)),
+            count: 1,
+            worst_ms: event.duration_ms,
+            after_silent_end,
+        }
+    };
+    member.events.iter().filter(|event| !event.kind.is_part_of_election()).map(describe).collect()
+}
+
+fn fold_series(mut rows: Vec<TimelineEvent>) -> Vec<TimelineEvent> {
+    let key = |row: &TimelineEvent| (row.kind, row.peer.clone(), row.after_silent_end);
+    rows.sort_by_cached_key(key);
+    let continues = |a: &TimelineEvent, b: &TimelineEvent| {
+        key(a) == key(b) && b.time.duration_since(a.time).as_secs_f64() <= SERIES_SECONDS
+    };
+    let fold = |series: &[TimelineEvent]| match series {
+        [first, _, .., last] => {
+            let worst_ms = series.iter().filter_map(|row| row.worst_ms).reduce(f64::max);
+            vec![TimelineEvent { until: last.time, count: series.len() as u64, worst_ms, ..first.clone() }]
+        }
+        _ => series.to_vec(),
+    };
+    rows.chunk_by(continues).flat_map(fold).collect()
+}
+
+/// A server writes some lines before the one that counts as its start.
+fn has_run(member: &Member, start: Timestamp) -> bool {
+    const PREAMBLE_SECONDS: f64 = 10.0;
+    member.first.is_some_and(|first| start.duration_since(first).as_secs_f64() > PREAMBLE_SECONDS)
+        || member.list_events(EventKind::Start).any(|earlier| earlier.time < start)
+}
+
+fn rank_messages(members: &[Member]) -> Result<(Vec<MessageGroup>, u64), BuiltInError> {
+    let rules = Rules::get()?;
+    let mut joined = BTreeMap::new();
+    for (key, group) in members.iter().flat_map(|member| &member.groups) {
+        add_group(&mut joined, key.clone(), group.clone());
+    }
+    let rate =
+        |(key, group): (Vec<u8>, Group)| (rules.routine.is_match(group.example.as_bytes()), key, group);
+    let mut ranked: Vec<_> = joined.into_iter().map(rate).collect();
+    ranked.sort_by_key(|(routine, _, group)| {
+        (*routine, Reverse((group.level, group.worst_ms >= Some(SLOW_MS), group.count, group.last)))
+    });
+    // One message with many different errors, or one error in many messages, would fill the first screen.
+    let mut seen = BTreeSet::new();
+    let mut is_variant = |key: &[u8]| {
+        let parts = key.splitn(2, |byte| *byte == ERROR_MARK);
+        parts.filter(|part| !seen.insert(part.to_vec())).count() > 0
+    };
+    let variants: BTreeSet<_> =
+        ranked.iter().map(|(_, key, _)| key).filter(|key| is_variant(key)).cloned().collect();
+    ranked.sort_by_key(|(routine, key, _)| (*routine, variants.contains(key)));
+    let left_out = ranked.split_off(ranked.len().min(MAX_GROUPS));
+    let others =
+        left_out.iter().map(|(_, _, group)| group.count).chain(members.iter().map(|member| member.ungrouped));
+    let describe = |(routine, key, mut group): (bool, Vec<u8>, Group)| {
+        group.addresses.sort_by_key(|(_, count)| Reverse(*count));
+        let count_of = |member: &Member| Some((member.name.clone(), member.groups.get(&key)?.count));
+        Ok(MessageGroup {
+            level: group.level,
+            routine,
+            example: shorten(redact(&replace_ids(group.example, members))?, EXAMPLE_BYTES),
+            count: group.count,
+            members: members.iter().filter_map(count_of).collect(),
+            first: group.first,
+            last: group.last,
+            worst_ms: group.worst_ms,
+            addresses: group.addresses.into_iter().map(|(host, _)| host).collect(),
+        })
+    };
+    Ok((ranked.into_iter().map(describe).collect::<Result<_, BuiltInError>>()?, others.sum()))
+}
