@@ -29,6 +29,7 @@ pub mod drill;
 pub mod survey;
 pub mod render;
 pub mod file_stamps;
+pub mod log_files;
 
 pub mod exporter;
 pub mod cli;

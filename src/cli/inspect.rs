@@ -29,13 +29,15 @@ use std::path::{Path, PathBuf};
 /// directories; secrets are counted, never shown. Files inside gzip, zstd, zip or tar are unpacked in $TMPDIR, and
 /// removed again.
 ///
-/// Given the text log of a server, or - for standard input, it names why the last run failed. It reads the last 16 MiB.
+/// Given the text log of a server, or - for standard input, it names why the last run failed, groups the warnings
+/// and errors, and shows a timeline. Give the logs of all members, also rotated ones, to see the cause of each election.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate inspect /var/lib/etcd\n  \
     quorate inspect /var/lib/etcd --wal-dir /mnt/wal -o json | jq '.log.last'\n  \
     quorate inspect backup.db\n  \
     journalctl -u etcd | quorate inspect -\n  \
+    quorate inspect n1/etcd.log* n2/etcd.log* n3/etcd.log*\n  \
     quorate inspect consul.snap -o json | jq '.snapshot.records'\n  \
     quorate inspect /opt/consul/data\n  \
     quorate inspect /var/lib/etcd --log --from 1200 --key /registry/secrets/\n  \
@@ -47,7 +49,7 @@ use std::path::{Path, PathBuf};
     Exit codes: 0 read completely and undamaged · 2 damaged, or a log with a cause · 3 not read completely, a log without a known cause, or (with --survivors) \
     unknown number of voters, or only copies of removed members · 64 usage, or unknown kind of file")]
 pub(super) struct InspectArgs {
-    /// Data directory, log, snapshot, database file, zoo.cfg, or a server's text log
+    /// Data directory, log, snapshot, database file, zoo.cfg, or text logs of servers
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Log directory, if it is separate
@@ -153,16 +155,16 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     if args.survivors {
         return rank_survivors(args, context);
     }
-    let [path] = args.paths.as_slice() else {
-        return Err(Failure::usage("several paths")
-            .hint("give one path, or add --survivors to compare copies of one cluster"));
-    };
     if !args.log
         && args.wal_dir.is_none()
-        && let Some(code) = server_log::inspect_server_log(path, args.output, context)?
+        && let Some(code) = server_log::inspect_server_logs(&args.paths, args.output, context)?
     {
         return Ok(code);
     }
+    let [path] = args.paths.as_slice() else {
+        return Err(Failure::usage("several paths")
+            .hint("give one path or only text logs, or add --survivors to compare copies of one cluster"));
+    };
     let backup = BackupReader::new(&args.keys, context)?.open(path)?;
     if !args.log {
         return inspect_files(args, path, &backup, context);

@@ -11,6 +11,7 @@ pub mod drill;
 pub mod lab;
 mod latency;
 mod layout;
+mod log_history;
 mod markdown;
 mod membership;
 mod nagios;

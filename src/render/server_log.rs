@@ -1,5 +1,6 @@
 //! What a server's text log shows, for people.
 
+use super::log_history::{describe_span, write_history};
 use super::{Page, escape};
 use crate::report::server_log::ServerLogReport;
 use anstyle::AnsiColor;
@@ -8,8 +9,12 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
     let system = report
         .backend
         .map_or_else(|| "log of an unknown program".to_owned(), |system| format!("log of {system}"));
-    let part = if report.truncated { ", its end" } else { "" };
-    page.paragraph(&format!("{}  {system}{part}", escape(&report.path)));
+    let history = &report.history;
+    let names: Vec<_> = history.members.iter().map(|member| member.name.as_str()).collect();
+    let subject = if names.len() > 1 { names.join(", ") } else { report.paths.join(" ") };
+    let part = if report.truncated { "; causes by its end" } else { "" };
+    page.paragraph(&escape(&format!("{subject}  {system}, {}{part}", describe_span(history))));
+    let has_warnings = history.messages.iter().any(|group| !group.routine);
     let name_source = |source: &Option<String>, text: &str| match source {
         Some(source) => format!("{source}: {text}"),
         None => text.to_owned(),
@@ -23,7 +28,14 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
     }
     if report.verdict == "serving" {
         writeln!(page);
-        page.hanging("SERVING", AnsiColor::Green, "The last run served, and logged no error after that.");
+        match has_warnings {
+            true => {
+                page.hanging("SERVING", AnsiColor::Yellow, "The last run served, but the log has warnings.")
+            }
+            false => {
+                page.hanging("SERVING", AnsiColor::Green, "The last run served, and logged nothing unusual.")
+            }
+        }
     } else if !report.last_errors.is_empty() {
         writeln!(page);
         let text =
@@ -34,8 +46,16 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
         }
     } else if report.causes.is_empty() {
         writeln!(page);
-        let text = "No known cause and no error, but the log does not show that the server serves now. See whether it waits for \
-                    its peers: `quorate check`.";
+        let text = match has_warnings {
+            true => "No known cause. The log does not show that the server serves now.",
+            false => {
+                "No known cause and no error, but the log does not show that the server serves now. See whether it waits for \
+                 its peers: `quorate check`."
+            }
+        };
         page.hanging("UNKNOWN", AnsiColor::Magenta, text);
     }
+    let shown = report.causes.iter().map(|cause| cause.line.as_str());
+    let shown: Vec<_> = shown.chain(report.last_errors.iter().map(|error| error.line.as_str())).collect();
+    write_history(history, &shown, page);
 }

@@ -2,26 +2,41 @@
 
 use crate::causes::{self, Effect, LastStep, LoggedServer, Placeholders};
 use crate::facts::{BackendKind, LoggedCause};
+use crate::logs::History;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// What a server's text log shows of its last run.
+/// What the text logs of servers show.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ServerLogReport {
     /// `quorate.inspect-server-log/v1`.
     pub schema: &'static str,
-    /// As it was given.
+    /// As it was given; the first of several.
     pub path: String,
+    /// All that were given.
+    pub paths: Vec<String>,
     /// `etcd`, `zookeeper`, `consul`; `null` if no line shows it.
     pub backend: Option<&'static str>,
-    /// Whether only the end of the log was read.
+    /// Whether only the end of a log was searched for causes. `history` covers all of it.
     pub truncated: bool,
+    /// Whether a file could not be read to its end. The verdict is then not `serving`.
+    pub damaged: bool,
     /// `cause`: a cause was found. `serving`: the server served, and logged no error since. Else `unknown`.
     pub verdict: &'static str,
     /// For each server, the one that counts most comes first.
     pub causes: Vec<CauseReport>,
     /// The last error lines of servers without a cause of their own.
     pub last_errors: Vec<ErrorLine>,
+    /// What happened, in all runs.
+    pub history: History,
+}
+
+/// The files of a report.
+#[derive(Debug, Default)]
+pub struct LogFiles {
+    pub paths: Vec<String>,
+    pub is_truncated: bool,
+    pub is_damaged: bool,
 }
 
 /// Why a server does not start or serve.
@@ -29,7 +44,7 @@ pub struct ServerLogReport {
 pub struct CauseReport {
     /// Stable name, such as `port-in-use`.
     pub id: String,
-    /// The container, if the log names it.
+    /// The container, if the log names it; else the file, if there are several.
     pub source: Option<String>,
     /// What it does to the server.
     pub effect: Effect,
@@ -44,7 +59,7 @@ pub struct CauseReport {
 /// A line of the level error, or worse.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ErrorLine {
-    /// The container, if the log names it.
+    /// The container, if the log names it; else the file, if there are several.
     pub source: Option<String>,
     /// Without secrets.
     pub line: String,
@@ -55,7 +70,7 @@ const REPLACE: &str = "It needs new data: keep its files, and run `quorate check
                        replace CLUSTER MEMBER` gives it new data. Without one, `quorate recover plan` shows what can be saved.";
 
 impl ServerLogReport {
-    pub fn new(path: String, truncated: bool, servers: &[LoggedServer]) -> ServerLogReport {
+    pub fn new(files: LogFiles, servers: &[LoggedServer], history: History) -> ServerLogReport {
         let mut causes = Vec::new();
         let mut last_errors = Vec::new();
         for server in servers {
@@ -71,7 +86,10 @@ impl ServerLogReport {
         }
         let verdict = if !causes.is_empty() {
             "cause"
-        } else if last_errors.is_empty() && servers.iter().all(|server| server.reading.has_served) {
+        } else if last_errors.is_empty()
+            && !files.is_damaged
+            && servers.iter().all(|server| server.reading.has_served)
+        {
             "serving"
         } else {
             "unknown"
@@ -79,9 +97,12 @@ impl ServerLogReport {
         let backend = servers.iter().find_map(|server| server.backend).map(BackendKind::name);
         ServerLogReport {
             schema: "quorate.inspect-server-log/v1",
-            path,
+            path: files.paths.first().cloned().unwrap_or_default(),
+            paths: files.paths,
             backend,
-            truncated,
+            truncated: files.is_truncated,
+            damaged: files.is_damaged,
+            history,
             verdict,
             causes,
             last_errors,

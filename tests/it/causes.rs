@@ -155,7 +155,7 @@ fn a_port_in_use_is_named_on_the_machine_and_in_the_log() {
 }
 
 #[test]
-fn only_the_end_of_a_log_is_read_and_its_text_stays_text() {
+fn only_the_end_of_a_log_names_a_cause_and_its_text_stays_text() {
     let home = Home::new();
     let old = r#"{"level":"fatal","msg":"discovery failed","error":"listen tcp 10.0.0.1:2380: bind: address already in use"}"#;
     let new = r#"{"level":"fatal","msg":"new\u001b[2J","local-member-id":"1","token":"hunter2"}"#;
@@ -169,6 +169,54 @@ fn only_the_end_of_a_log_is_read_and_its_text_stays_text() {
         );
     }
     inspect_stdin(&home, b"").exits(64).says(&["2>&1"]);
+}
+
+#[test]
+fn any_text_log_is_read_and_shows_its_warnings() {
+    let home = Home::new();
+    for (log, telling) in [
+        ("2025-03-01 08:00:01,000 [myid:2] - WARN  [A@1] - fsync-ing the log took 6200ms", "6200ms"),
+        ("Mar 01 08:00:01 c1 consul[70]: agent.server.raft: failed to restore snapshot", "failed to restore"),
+        ("2025-03-01T08:00:01Z [error] something new", "something new"),
+        (r#"{"level":"WARN","ts":1740816001.5,"msg":"something odd"}"#, "something odd"),
+        (r#"{"level":"info","msg":"finished scheduled compaction"}"#, "1 line"),
+    ] {
+        let shown = inspect_stdin(&home, log.as_bytes()).exits(3).stdout;
+        assert!(shown.contains(telling) && shown.contains("no error") == (telling == "1 line"), "{shown}");
+    }
+}
+
+#[test]
+fn rotated_logs_are_joined_and_the_newest_has_the_last_run() {
+    let home = Home::new();
+    let line = |day: u8, rest: &str| format!("2026-01-0{day} 03:04:05.000000 {rest}\n");
+    let failed = line(1, "C | etcdmain: listen tcp 10.0.0.1:2380: bind: address already in use");
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
+    gzip.write_all(failed.as_bytes()).expect("compressed");
+    let gzip = gzip.finish().expect("compressed");
+    let served = line(3, "I | embed: ready to serve client requests");
+    let zstd = zstd::encode_all(served.as_bytes(), 0).expect("compressed");
+    for (name, bytes) in [
+        ("a.log.2.gz", &gzip[..]),
+        ("a.log.1.zst", &zstd),
+        ("a.log", b""),
+        ("cut.gz", &gzip[..gzip.len() - 4]),
+    ] {
+        fs::write(home.path(name), bytes).expect("written");
+    }
+    let inspect = |names: &[&str]| {
+        let paths: Vec<_> = names.iter().map(|name| home.path(name).display().to_string()).collect();
+        let paths = paths.iter().map(String::as_str);
+        home.run(&["inspect", "-o", "json"].into_iter().chain(paths).collect::<Vec<_>>())
+    };
+    assert_eq!(inspect(&["a.log.2.gz"]).exits(2).json()["causes"][0]["id"], "port-in-use");
+    let history = inspect(&["a.log", "a.log.1.zst", "a.log.2.gz"]).exits(0).json()["history"].take();
+    assert_eq!(
+        (&history["members"][0]["lines"], &history["messages"][0]["level"]),
+        (&2.into(), &"fatal".into())
+    );
+    assert_eq!(inspect(&["cut.gz"]).exits(2).says(&["only in part"]).json()["damaged"], true);
+    inspect(&["a.log.1.zst", "missing.log"]).exits(64).says(&["missing.log does not exist"]);
 }
 
 #[test]

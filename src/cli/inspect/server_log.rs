@@ -1,50 +1,85 @@
-//! `quorate inspect LOGFILE`: why a server failed, by its text log.
+//! `quorate inspect LOGFILE…`: why a server failed, and what happened in its cluster, by text logs.
 
-use crate::causes::read_any_log;
+use crate::causes::{LoggedServer, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
+use crate::log_files::{LogText, strip_rotation};
+use crate::logs::{BuiltInError, History, LabelledDigest, LogDigest, LogReader};
 use crate::offline::{self, Unrecognised};
-use crate::render;
-use crate::report::server_log::ServerLogReport;
+use crate::render::{self, escape};
+use crate::report::server_log::{LogFiles, ServerLogReport};
 use crate::trust;
-use std::collections::VecDeque;
-use std::io::{self, IsTerminal, Read, Seek, SeekFrom};
-use std::path::Path;
+use jiff::Timestamp;
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{self, IsTerminal};
+use std::path::{Path, PathBuf};
 
-/// Of a longer log, only the end is read.
-const MAX_BYTES: usize = 16 << 20;
+/// The cause of a failure is in the last run, and is searched for in so much of the end.
+const TAIL_BYTES: usize = 16 << 20;
 
-/// Binary formats have a zero among so many bytes. A log can have one later: Consul prints a file that it cannot parse.
-const HEAD_BYTES: u64 = 16;
+const STDIN: &str = "-";
 
-/// What PowerShell's `>` begins a file with.
-const UTF16_MARK: &[u8] = b"\xff\xfe";
-
-/// The end of a log.
-struct LogText {
-    bytes: Vec<u8>,
+/// One file that has been read.
+struct ReadLog {
+    digests: Vec<LogDigest>,
+    servers: Vec<LoggedServer>,
     is_truncated: bool,
+    is_damaged: bool,
 }
 
-/// `None` if the path is not a log.
-pub(super) fn inspect_server_log(
-    path: &Path,
+/// `None` if no path is a log.
+pub(super) fn inspect_server_logs(
+    paths: &[PathBuf],
     output: OutputFormat,
     context: &Context,
 ) -> Result<Option<u8>, Failure> {
-    let is_stdin = path == Path::new("-");
-    let Some(text) = (if is_stdin { Some(read_stdin(context)?) } else { read_text_file(path)? }) else {
-        return Ok(None);
+    let mut files = LogFiles {
+        paths: paths.iter().map(|path| path.display().to_string()).collect(),
+        ..LogFiles::default()
     };
-    let servers = read_any_log(&text.bytes).map_err(|error| Failure::failed(error.to_string()))?;
-    if servers.iter().all(|server| server.backend.is_none() && server.reading.errors.is_empty()) {
-        return match is_stdin {
-            true => Err(Failure::usage("standard input is not a log of etcd, ZooKeeper or Consul")
-                .hint("servers log to stderr: add 2>&1 to the command before the pipe")),
-            false => Ok(None),
+    let mut digests = Vec::new();
+    // Of rotated files, only the newest has the last run.
+    let mut last_runs: BTreeMap<String, (Option<Timestamp>, LoggedServer)> = BTreeMap::new();
+    let mut other = None;
+    for (at, path) in paths.iter().enumerate() {
+        // logrotate leaves empty files.
+        let is_empty =
+            paths.len() > 1 && path.metadata().is_ok_and(|about| about.is_file() && about.len() == 0);
+        if is_empty || paths[..at].contains(path) {
+            continue;
+        }
+        let Some(mut log) = read_path(path, context)? else {
+            other = other.or(Some(path));
+            continue;
         };
+        files.is_truncated |= log.is_truncated;
+        files.is_damaged |= log.is_damaged;
+        for mut server in log.servers {
+            let Some(at) = log.digests.iter().position(|digest| digest.source == server.source) else {
+                continue;
+            };
+            let digest = log.digests.swap_remove(at);
+            let label = digest.source.clone().unwrap_or_else(|| label_file(path, paths));
+            if paths.len() > 1 {
+                server.source = Some(label.clone());
+            }
+            if last_runs.get(&label).is_none_or(|(time, _)| *time < digest.last_time()) {
+                last_runs.insert(label.clone(), (digest.last_time(), server));
+            }
+            digests.push(LabelledDigest { label, digest });
+        }
     }
-    let report = ServerLogReport::new(path.display().to_string(), text.is_truncated, &servers);
+    if digests.is_empty() {
+        return Ok(None);
+    }
+    if let Some(path) = other {
+        let what = if path.exists() { "is not the text log of a server" } else { "does not exist" };
+        return Err(
+            Failure::usage(format!("{} {what}", path.display())).hint("give only logs, or only one path")
+        );
+    }
+    let servers: Vec<_> = last_runs.into_values().map(|(_, server)| server).collect();
+    let report = ServerLogReport::new(files, &servers, History::new(digests).map_err(fail)?);
     context.answer(output, &report, |page| render::write_server_log(&report, page))?;
     Ok(Some(match report.verdict {
         "serving" => 0,
@@ -53,58 +88,82 @@ pub(super) fn inspect_server_log(
     }))
 }
 
-fn read_stdin(context: &Context) -> io::Result<LogText> {
-    if io::stdin().is_terminal() {
-        context.notify("Paste the log, then press Ctrl-D.");
-    }
-    let mut input = io::stdin().lock();
-    let head = read_head(&mut input)?;
-    read_end(head.as_slice().chain(input), head.starts_with(UTF16_MARK), false)
+fn fail(error: BuiltInError) -> Failure {
+    Failure::failed(error.to_string())
 }
 
-/// `None` for a file that is not text, or that other readers know.
-fn read_text_file(path: &Path) -> io::Result<Option<LogText>> {
-    let is_unknown = || matches!(offline::recognise_etcd_path(path), Err(Unrecognised::Other { .. }));
-    if !path.is_file() || offline::detect_backend(path).is_some() || !is_unknown() {
-        return Ok(None);
+/// Files of one name in several directories are named with their directory.
+fn label_file(path: &Path, all: &[PathBuf]) -> String {
+    if path == Path::new(STDIN) {
+        return "stdin".into();
     }
-    let mut file = trust::open_regular(path)?;
-    let head = read_head(&mut file)?;
-    let is_utf16 = head.starts_with(UTF16_MARK);
-    if head.is_empty() || head.contains(&0) && !is_utf16 {
-        return Ok(None);
+    let name = strip_rotation(path);
+    let is_namesake = |other: &PathBuf| other.parent() != path.parent() && strip_rotation(other) == name;
+    match all.iter().any(is_namesake) {
+        true => path.with_file_name(name).display().to_string(),
+        false => name,
     }
-    let start = file.metadata()?.len().saturating_sub(MAX_BYTES as u64).next_multiple_of(2);
-    file.seek(SeekFrom::Start(start))?;
-    read_end(file.take(MAX_BYTES as u64), is_utf16, start > 0).map(Some)
 }
 
-fn read_head(input: &mut impl Read) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    input.take(HEAD_BYTES).read_to_end(&mut head)?;
-    Ok(head)
-}
-
-fn read_end(mut input: impl Read, is_utf16: bool, mut is_truncated: bool) -> io::Result<LogText> {
-    const CHUNK: usize = 64 << 10;
-    let mut end = VecDeque::new();
-    while io::copy(&mut input.by_ref().take(CHUNK as u64), &mut end)? > 0 {
-        // Room for the next chunk: the buffer would double otherwise.
-        let excess = end.len().saturating_sub(MAX_BYTES).next_multiple_of(2);
-        is_truncated |= excess > 0;
-        end.drain(..excess);
-        if end.len() >= MAX_BYTES / 2 {
-            end.reserve_exact(MAX_BYTES + CHUNK - end.len());
+/// `None` for a file that is not a log, or that other readers know.
+fn read_path(path: &Path, context: &Context) -> Result<Option<ReadLog>, Failure> {
+    if path == Path::new(STDIN) {
+        if io::stdin().is_terminal() {
+            context.notify("Paste the log, then press Ctrl-D.");
         }
+        let text = LogText::open(io::stdin().lock())?.ok_or_else(|| {
+            Failure::usage("standard input is not a log of etcd, ZooKeeper or Consul")
+                .hint("servers log to stderr: add 2>&1 to the command before the pipe")
+        })?;
+        return read_text(text, path, context).map(Some);
     }
-    let mut bytes = Vec::from(end);
-    if is_utf16 {
-        let units = bytes.as_chunks().0.iter().map(|pair| u16::from_le_bytes(*pair));
-        bytes = char::decode_utf16(units).flatten().collect::<String>().into_bytes();
+    if !path.is_file() || !matches!(offline::recognise_etcd_path(path), Err(Unrecognised::Other { .. })) {
+        return Ok(None);
     }
-    // The first line of a truncated log is incomplete.
-    let first = bytes.iter().position(|byte| *byte == b'\n').filter(|_| is_truncated);
-    let mark = "\u{feff}".as_bytes();
-    bytes.drain(..first.unwrap_or(if bytes.starts_with(mark) { mark.len() } else { 0 }));
-    Ok(LogText { bytes, is_truncated })
+    let Some(text) = LogText::open(trust::open_regular(path)?)? else { return Ok(None) };
+    // Such as zoo.cfg. Every gzip file counts as a damaged snapshot there.
+    if !text.is_compressed && offline::detect_backend(path).is_some() {
+        return Ok(None);
+    }
+    let log = read_text(text, path, context)?;
+    let is_named_log = path.file_name().is_some_and(|name| name.to_string_lossy().contains(".log"));
+    let is_log = log.digests.iter().any(LogDigest::is_log)
+        || log.servers.iter().any(|server| server.backend.is_some());
+    Ok((is_named_log || is_log).then_some(log))
+}
+
+fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<ReadLog, Failure> {
+    let mut reader = LogReader::new(context.now()).map_err(fail)?;
+    let mut tail = VecDeque::new();
+    let mut chunk = Vec::new();
+    let mut is_truncated = false;
+    let ending = loop {
+        let result = text.read_chunk(&mut chunk);
+        reader.read(&chunk).map_err(fail)?;
+        let excess = (tail.len() + chunk.len()).saturating_sub(TAIL_BYTES);
+        is_truncated |= excess > 0;
+        tail.drain(..excess);
+        // The buffer would double otherwise.
+        if tail.len() >= TAIL_BYTES / 2 {
+            tail.reserve_exact(TAIL_BYTES - tail.len());
+        }
+        tail.extend(&chunk);
+        if result.is_err() || chunk.is_empty() {
+            break result;
+        }
+    };
+    if let Err(error) = &ending {
+        let why = format!("{} was read only in part: {error}", path.display());
+        context.notify(&format!("warning: {}", escape(&why)));
+    }
+    let tail = tail.make_contiguous();
+    // The first line of a tail is incomplete.
+    let start = tail.iter().position(|byte| *byte == b'\n').filter(|_| is_truncated).unwrap_or(0);
+    let servers = read_any_log(&tail[start..]).map_err(fail)?;
+    Ok(ReadLog {
+        digests: reader.finish().map_err(fail)?,
+        servers,
+        is_truncated,
+        is_damaged: ending.is_err(),
+    })
 }
