@@ -27,6 +27,7 @@ mod diagnosis;
 mod diagnostic_log;
 mod dialer;
 mod drill;
+mod elections;
 mod drill_locks;
 mod drill_restore;
 mod drill_sandbox;
