@@ -149,5 +149,6 @@ LEFT_OUT = {
     "it needs learners, and the cluster has three voters": "too-many-learners",
     "it needs a change on two members: by default, the peers accept each version of TLS that etcd has": "tls-protocol-mismatch",
     "it needs two members with swapped data or addresses, or two servers that vote under one id": "member-id-mismatch",
+    "the alarm stops the writes of the whole cluster, and `check` reads it from the members": "database-full",
     "the member serves its peers, and clients refuse it, the oracle among them": "server-certificate-expired",
 }

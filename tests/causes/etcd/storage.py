@@ -1,6 +1,8 @@
 """The data directory: its owner, its disk, and damage to its files."""
 
 import fcntl
+import http.client
+import json
 
 from harness import NOBODY, ROOT, SERVER, mount_small_disk, provokes, shell, wait
 
@@ -213,3 +215,18 @@ def database_cut_short():
 def changed_value_in_the_database():
     check = {"feature_gates": "InitialCorruptCheck=true"} if minor_version() > 5 else {"experimental_initial_corrupt_check": "true"}
     yield from damage_and_replace(lambda member: member.db.write_bytes(member.db.read_bytes().replace(b"intact", b"broken")), **check)
+
+
+@provokes("database-full")
+def history_fills_the_quota():
+    member = Member().start(quota_backend_bytes=8_000_000).write()
+    wait("the quota is reached", lambda: "space exceeded" in member.etcdctl("put", "key", text=MEGABYTE).stderr)
+    probe = http.client.HTTPConnection(member.address, 2379)
+    probe.request("GET", "/health")
+    assert b"NOSPACE" in probe.getresponse().read() or minor_version() == 4
+    yield member.log
+    status = json.loads(member.insist("endpoint", "status", "--write-out=json"))
+    member.insist("compact", "--physical", str(status[0]["Status"]["header"]["revision"]))
+    member.insist("defrag")
+    member.insist("alarm", "disarm")
+    member.write()

@@ -120,6 +120,21 @@ fn an_unknown_failure_gives_its_errors_without_secrets() {
 }
 
 #[test]
+fn errors_of_memberlist_count_with_a_small_letter() {
+    let line = "2026-01-02T03:04:05.000Z [ERROR] agent.server.memberlist.lan: memberlist: failed to receive: \
+                remote state is encrypted and encryption is not configured from=10.0.0.2:4000\n";
+    let found = read_log(line.repeat(5).as_bytes(), BackendKind::Consul);
+    assert_eq!(found.causes[0].id, "gossip-encryption-mismatch");
+}
+
+#[test]
+fn a_damaged_file_is_not_a_wrong_setting() {
+    let count = |line: &str| read_log(line.as_bytes(), BackendKind::Consul).causes.len();
+    assert_eq!(count("==> Error starting agent: failed decoding service file: invalid character"), 0);
+    assert_eq!(count("==> Invalid node name"), 1);
+}
+
+#[test]
 fn the_containers_of_one_log_are_told_apart() {
     let lines = [("a", BEGINS), ("b", BEGINS), ("a", PORT), ("web", "ERROR it failed"), ("b", SERVES)];
     let log: String = lines.iter().map(|(name, line)| format!("{name}-1  | {line}\n")).collect();
@@ -150,7 +165,7 @@ fn list_placeholders(text: &str) -> impl Iterator<Item = &str> {
 /// The groups that every pattern has.
 fn list_common_groups(patterns: &[String]) -> BTreeSet<String> {
     let groups = patterns.iter().map(|pattern| {
-        let regex = lines::compile(pattern).expect("a pattern");
+        let regex = crate::logs::compile(pattern).expect("a pattern");
         regex.capture_names().flatten().map(str::to_owned).collect::<BTreeSet<_>>()
     });
     groups.reduce(|all, more| &all & &more).unwrap_or_default()
