@@ -178,7 +178,7 @@ pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Bl
     let Some(name) = leader else { return explain_first_election(vacancy) };
     let leader = vacancy.find_member(name).filter(|member| member.first <= Some(vacancy.filled));
     let reaction = leader.and_then(|leader| vacancy.find_reaction(leader));
-    let is_prompt = |event: &&Event| event.seconds_after(vacancy.filled) <= TOLERANCE_SECONDS;
+    let is_prompt = |event: &&Event| event.seconds_after(vacancy.filled) <= LATE_SECONDS;
     if let Some(blame) = reaction.filter(is_prompt).and_then(|reaction| blame_end(name, reaction)) {
         return blame;
     }
@@ -213,7 +213,10 @@ pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Bl
         EventKind::CutOff => blame_followers(vacancy, leader, reaction),
         EventKind::LostQuorum if lateness <= ORDER_SECONDS => blame_followers(vacancy, leader, reaction),
         EventKind::Deposed if reaction.time < vacancy.filled => blame_rival(vacancy, leader, reaction),
-        _ if lateness >= LATE_SECONDS && was_silent_at(reaction, onset) => {
+        _ if lateness >= LATE_SECONDS
+            && was_silent_at(reaction, onset)
+            && has_stepped_down(leader, reaction) =>
+        {
             let late = format_millis((lateness * 1000.0).round());
             Some(Blame::new(
                 ElectionCause::Pause,
@@ -224,6 +227,12 @@ pub(super) fn explain_vacancy(vacancy: &Vacancy<'_>, leader: Option<&str>) -> Bl
         _ => None,
     };
     blame.unwrap_or_else(|| Blame::not_known(format!("{name} logged no stall, restart or lost link")))
+}
+
+/// A line that only a leader writes. Any other can follow a gap in the log.
+fn has_stepped_down(leader: &Member, event: &Event) -> bool {
+    matches!(event.kind, EventKind::LostQuorum | EventKind::Deposed)
+        || event.peer.as_ref().is_some_and(|lost| leader.is_called(lost))
 }
 
 fn explain_first_election(vacancy: &Vacancy<'_>) -> Blame {

@@ -1,22 +1,22 @@
 //! Reads a log of any length once, and keeps its events and its groups of messages in bounded memory.
 
 use super::BuiltInError;
+use super::clocks::ZONE_STEP_SECONDS;
 use super::events::{Event, EventKind, Events};
 use super::fields::JSON_BYTES;
 use super::header::Level;
+use super::identity::Identity;
 use super::line::Line;
-use super::members::ZONE_STEP_SECONDS;
 use super::messages::{Groups, Message};
-use super::rules::{OwnName, Rules};
+use super::rules::Rules;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Containers that are told apart in one log. The lines of further ones are left out.
 pub(crate) const MAX_SOURCES: usize = 32;
 
 /// After the beginning of a log and after each start, so many lines are searched for the server's own names.
 const NAMING_LINES: u64 = 2000;
-const MAX_IDS: usize = 64;
 
 /// Lines within this time belong together. A longer time between two lines is a silence.
 const BURST: SignedDuration = SignedDuration::from_secs(1);
@@ -35,12 +35,13 @@ const MESSAGE_BYTES: usize = 4 << 10;
 pub struct LogDigest {
     /// Its container, where the log names it.
     pub source: Option<String>,
-    pub(super) name: Option<String>,
-    /// The ids and addresses by which its peers name it.
-    pub(super) ids: BTreeSet<String>,
     pub(super) lines: u64,
+    /// The earliest and the latest time: a pasted log can be out of order.
     pub(super) first: Option<Timestamp>,
     pub(super) last: Option<Timestamp>,
+    /// The time of the current line.
+    clock: Option<Timestamp>,
+    pub(super) identity: Identity,
     pub(super) events: Events,
     pub(super) messages: Groups,
     has_levels: bool,
@@ -57,20 +58,26 @@ pub struct LogDigest {
 impl LogDigest {
     /// False for prose and for settings.
     pub fn is_log(&self) -> bool {
-        self.has_levels || self.first.is_some() || !self.messages.groups.is_empty()
+        self.has_levels || self.first.is_some()
     }
 
-    pub fn last_time(&self) -> Option<Timestamp> {
-        self.last
+    /// For text that may be no log: any sentence can have a word such as "failed".
+    pub fn forget_warnings(&mut self) {
+        self.messages.groups.retain(|_, group| group.level > Level::Warning);
+    }
+
+    /// The first and the last time in it.
+    pub fn span(&self) -> Option<(Timestamp, Timestamp)> {
+        self.first.zip(self.last)
     }
 
     fn read_line(&mut self, line: &Line, now: Timestamp, rules: &Rules) {
         self.lines += 1;
         self.has_levels |= line.header.level.is_some();
-        let previous = self.last;
+        let previous = self.clock;
         self.advance_clock(line, now);
         if self.lines - self.naming_since <= NAMING_LINES {
-            rules.match_names(&line.text).for_each(|name| self.add_name(name));
+            rules.match_names(&line.text).for_each(|name| self.identity.add_name(name));
         }
         let message = line.message();
         let is_bare = line.header.level.is_none() && line.header.time.is_none();
@@ -87,7 +94,7 @@ impl LogDigest {
         }
         self.read_events(message, previous, rules);
         if let Some(level) = rate_line(line, rules) {
-            self.pending = Some(Message { level, time: self.last, text: message.to_owned() });
+            self.pending = Some(Message { level, time: self.clock, text: message.to_owned() });
         }
     }
 
@@ -101,7 +108,7 @@ impl LogDigest {
         let Some(mut time) = own.or_else(|| collected?.checked_add(self.collector_shift).ok()) else {
             return;
         };
-        if let Some(last) = self.last {
+        if let Some(last) = self.clock {
             let step = time.duration_since(last);
             let is_longer = |(start, end): (Timestamp, Timestamp)| {
                 step >= end.duration_since(start) || time.duration_since(end) >= AFTERMATH
@@ -111,18 +118,13 @@ impl LogDigest {
             } else if step.is_negative() && -step < BURST {
                 // Some loggers of a server write whole seconds.
                 time = last;
+            } else if -step >= AFTERMATH {
+                self.identity.note_step_back();
             }
         }
-        self.first.get_or_insert(time);
-        self.last = Some(time);
-    }
-
-    fn add_name(&mut self, name: OwnName) {
-        match name {
-            OwnName::Name(name) => self.name = Some(name),
-            OwnName::Id(id) if self.ids.len() < MAX_IDS => _ = self.ids.insert(id),
-            OwnName::Id(_) => {}
-        }
+        self.first = Some(self.first.map_or(time, |first| first.min(time)));
+        self.last = self.last.max(Some(time));
+        self.clock = Some(time);
     }
 
     fn read_exception(&mut self, exception: &str, previous: Option<Timestamp>, rules: &Rules) {
@@ -131,7 +133,7 @@ impl LogDigest {
         }
         let mut message = match self.pending.take() {
             Some(message) => message,
-            None => Message { level: Level::Error, time: self.last, text: String::new() },
+            None => Message { level: Level::Error, time: self.clock, text: String::new() },
         };
         if message.text.len() < MESSAGE_BYTES {
             if !message.text.is_empty() {
@@ -145,7 +147,7 @@ impl LogDigest {
     }
 
     fn read_events(&mut self, message: &str, previous: Option<Timestamp>, rules: &Rules) {
-        let Some(time) = self.last else { return };
+        let Some(time) = self.clock else { return };
         for found in rules.match_events(message) {
             let is_timed =
                 matches!(found.kind, EventKind::DiskStall | EventKind::Pause | EventKind::LateHeartbeat);
@@ -161,13 +163,16 @@ impl LogDigest {
                 silent_since,
             };
             match event.kind {
-                EventKind::Start => self.naming_since = self.lines,
+                EventKind::Start => {
+                    self.naming_since = self.lines;
+                    self.identity.note_start();
+                }
                 EventKind::LateHeartbeat if duration_ms < Some(LATE_HEARTBEAT_MS) => continue,
                 // Consul announces its own victory by name.
                 EventKind::Follows
-                    if self.name.is_none() && event.term.is_none() && self.has_just_won(time) =>
+                    if self.identity.name.is_none() && event.term.is_none() && self.has_just_won(time) =>
                 {
-                    self.name.clone_from(&event.peer);
+                    self.identity.name.clone_from(&event.peer);
                 }
                 _ => {}
             }
@@ -216,11 +221,19 @@ pub struct LogReader {
     /// The beginning of a line whose end has not come yet.
     partial: Vec<u8>,
     digests: BTreeMap<Option<String>, LogDigest>,
+    /// Whether it has more containers than are told apart.
+    pub has_left_out: bool,
 }
 
 impl LogReader {
     pub fn new(now: Timestamp) -> Result<LogReader, BuiltInError> {
-        Ok(LogReader { rules: Rules::get()?, now, partial: Vec::new(), digests: BTreeMap::new() })
+        Ok(LogReader {
+            rules: Rules::get()?,
+            now,
+            partial: Vec::new(),
+            digests: BTreeMap::new(),
+            has_left_out: false,
+        })
     }
 
     pub fn read(&mut self, mut bytes: &[u8]) -> Result<(), BuiltInError> {
@@ -238,10 +251,10 @@ impl LogReader {
     }
 
     /// One digest for each container in the log.
-    pub fn finish(mut self) -> Result<Vec<LogDigest>, BuiltInError> {
+    pub fn finish(&mut self) -> Result<Vec<LogDigest>, BuiltInError> {
         self.read_partial()?;
         self.digests.values_mut().for_each(|digest| digest.flush(self.rules));
-        Ok(self.digests.into_values().collect())
+        Ok(std::mem::take(&mut self.digests).into_values().collect())
     }
 
     fn keep(&mut self, bytes: &[u8]) {
@@ -262,8 +275,9 @@ impl LogReader {
             let digest = LogDigest { source: line.source.clone(), ..LogDigest::default() };
             self.digests.insert(line.source.clone(), digest);
         }
-        if let Some(digest) = self.digests.get_mut(&line.source) {
-            digest.read_line(&line, self.now, self.rules);
+        match self.digests.get_mut(&line.source) {
+            Some(digest) => digest.read_line(&line, self.now, self.rules),
+            None => self.has_left_out = true,
         }
         Ok(())
     }

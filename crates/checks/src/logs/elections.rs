@@ -59,9 +59,10 @@ impl Claim<'_> {
             return has_won || lost.is_some() && lost != self.leader;
         };
         if let Some((term, current_term)) = self.event.term.zip(current.event.term) {
-            // A cluster that was wiped begins with a low term.
-            return term > current_term
-                || has_won && self.event.seconds_after(current.event.time) > ECHO_SECONDS;
+            // A cluster that was wiped begins with a low term. A follower with an early clock reports a term before its winner.
+            let is_repeated = term < current_term || current.event.kind == EventKind::Won;
+            let is_later = self.event.seconds_after(current.event.time) > ECHO_SECONDS;
+            return term > current_term || has_won && is_repeated && is_later;
         }
         let time = self.event.time;
         // Gossip tells a member that starts of earlier elections too.

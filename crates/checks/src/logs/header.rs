@@ -60,6 +60,11 @@ impl Header {
         let (time, level, message) = parse_klog(text).unwrap_or_else(|| {
             let (time, rest) = take_time(text);
             match take_level(rest) {
+                // Some layouts have the level first.
+                Some((level, rest)) if time.is_none() => {
+                    let (time, rest) = take_time(rest);
+                    (time, Some(level), skip_to_message(rest))
+                }
                 Some((level, rest)) => (time, Some(level), skip_to_message(rest)),
                 None => (time, None, rest),
             }
@@ -81,9 +86,16 @@ fn take_time(text: &[u8]) -> (Option<WrittenTime>, &[u8]) {
     let openings = [&b"["[..], b"raft", b"time=\"", b"time=", b"ts="];
     let start = openings.iter().find_map(|opening| start.strip_prefix(*opening)).unwrap_or(start);
     match WrittenTime::parse(start) {
+        Some((time, rest)) if start[0].is_ascii_alphabetic() => (Some(time), skip_host_and_program(rest)),
         Some((time, [b']' | b'"', rest @ ..] | rest)) => (Some(time), rest),
         None => (None, text),
     }
+}
+
+/// Of syslog, where the program has no process id.
+fn skip_host_and_program(text: &[u8]) -> &[u8] {
+    let mut words = text.trim_ascii_start().splitn(3, |byte| *byte == b' ').skip(1);
+    words.next().filter(|program| program.ends_with(b":")).and(words.next()).unwrap_or(text)
 }
 
 fn take_level(mut rest: &[u8]) -> Option<(Level, &[u8])> {
@@ -146,6 +158,8 @@ mod tests {
             ("[2026-01-02 03:04:05,123] ERROR ", true, Some(Error)),
             ("time=\"2026-01-02T03:04:05Z\" level=warning msg=\"", true, Some(Warning)),
             ("E0102 03:04:05.123456   12 a.go:7] ", true, Some(Error)),
+            ("[WARN] 2026-01-02 03:04:05,123 ", true, Some(Warning)),
+            ("Jan  2 03:04:05 host etcd: ", true, None),
             ("[main] WARN ", false, Some(Warning)),
             ("2026/01/02 03:04:05 ", true, None),
         ] {

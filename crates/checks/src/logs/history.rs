@@ -58,6 +58,8 @@ pub struct MemberLog {
     pub last: Option<Timestamp>,
     /// What was added to its times, so that it agrees with the other members on the times of elections.
     pub clock_shift_ms: i64,
+    /// It has the lines of several members, which cannot be told apart. It then adds no events and no elections.
+    pub mixed: bool,
 }
 
 /// One event, or a series of them.
@@ -120,6 +122,7 @@ impl History {
             first: member.first,
             last: member.last,
             clock_shift_ms: member.shift.as_millis() as i64,
+            mixed: member.is_mixed,
         };
         Ok(History {
             outlier: find_outlier(&members, &messages),

@@ -1,19 +1,11 @@
 //! The logs of a cluster, joined by member and set to one clock.
 
+use super::clocks::align_clocks;
 use super::digest::LogDigest;
 use super::events::{Event, EventKind};
 use super::messages::Group;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Members learn of an election within this time, unless they are in trouble. Some lines have only whole seconds.
-const AGREEMENT_SECONDS: f64 = 1.5;
-
-/// Every time zone is a multiple of it.
-pub(super) const ZONE_STEP_SECONDS: f64 = 900.0;
-
-/// Of each member, for the comparison of clocks.
-const COMPARED_ELECTIONS: usize = 32;
 
 /// A digest, and where it comes from.
 #[derive(Debug)]
@@ -39,6 +31,8 @@ pub(super) struct Member {
     pub(super) incomplete_until: Option<Timestamp>,
     pub(super) groups: BTreeMap<Vec<u8>, Group>,
     pub(super) ungrouped: u64,
+    /// It is the log of several members, and so has no events.
+    pub(super) is_mixed: bool,
 }
 
 impl Member {
@@ -59,14 +53,20 @@ impl Member {
 
     fn absorb(&mut self, LabelledDigest { label, digest }: LabelledDigest) {
         self.labels.insert(label);
-        self.own_name = digest.name.or(self.own_name.take());
-        self.ids.extend(digest.ids);
         self.lines += digest.lines;
-        self.incomplete_until = self.incomplete_until.max(digest.events.incomplete_until);
-        // The last line of the file before it is the one before its first line.
-        let before = self.last;
-        let link = |event: Event| Event { silent_since: event.silent_since.or(before), ..event };
-        self.events.extend(digest.events.into_list().map(link));
+        self.is_mixed |= digest.identity.is_mixed();
+        if !self.is_mixed {
+            self.own_name = digest.identity.name.or(self.own_name.take());
+            self.ids.extend(digest.identity.ids);
+            self.incomplete_until = self.incomplete_until.max(digest.events.incomplete_until);
+            // A new file for each run continues the one before it. Between other files, one may be missing.
+            let before = self.last;
+            let link = |event: Event| match event.kind {
+                EventKind::Start => Event { silent_since: event.silent_since.or(before), ..event },
+                _ => event,
+            };
+            self.events.extend(digest.events.into_list().map(link));
+        }
         self.first = self.first.into_iter().chain(digest.first).min();
         self.last = self.last.max(digest.last);
         self.ungrouped += digest.messages.ungrouped;
@@ -75,7 +75,7 @@ impl Member {
         }
     }
 
-    fn shift_clock(&mut self, shift: SignedDuration) {
+    pub(super) fn shift_clock(&mut self, shift: SignedDuration) {
         let add = |time: &mut Timestamp| *time = time.checked_add(shift).unwrap_or(*time);
         self.shift = shift;
         [&mut self.first, &mut self.last, &mut self.incomplete_until].into_iter().flatten().for_each(add);
@@ -98,13 +98,22 @@ pub(super) fn add_group(groups: &mut BTreeMap<Vec<u8>, Group>, key: Vec<u8>, gro
     }
 }
 
-/// Logs belong to one member if they have the same label or the same id.
+/// Whether a file can be the next one of a log whose last time is `last`. Rotated files do not overlap.
+pub fn can_follow(last: Option<Timestamp>, first: Option<Timestamp>) -> bool {
+    const DISORDER: SignedDuration = SignedDuration::from_secs(2);
+    last.zip(first).is_none_or(|(last, first)| last.duration_since(first) <= DISORDER)
+}
+
+/// Logs belong to one member if they have the same id, or are rotated files with the same label.
 pub(super) fn join_members(mut logs: Vec<LabelledDigest>) -> Vec<Member> {
     logs.sort_by_key(|log| log.digest.first);
     let mut members: Vec<Member> = Vec::new();
     for log in logs {
-        let is_same =
-            |member: &Member| member.labels.contains(&log.label) || !member.ids.is_disjoint(&log.digest.ids);
+        let identity = &log.digest.identity;
+        let is_same = |member: &Member| {
+            member.labels.contains(&log.label) && can_follow(member.last, log.digest.first)
+                || !identity.is_mixed() && !member.ids.is_disjoint(&identity.ids)
+        };
         let at = members.iter().position(is_same).unwrap_or(members.len());
         if at == members.len() {
             members.push(Member::default());
@@ -120,66 +129,11 @@ pub(super) fn join_members(mut logs: Vec<LabelledDigest>) -> Vec<Member> {
         member.name = name.cloned().unwrap_or_default();
     }
     members.sort_by(|a, b| a.name.cmp(&b.name));
+    for namesakes in members.chunk_by_mut(|a, b| a.name == b.name).filter(|same| same.len() > 1) {
+        namesakes.iter_mut().zip(1..).for_each(|(member, number)| member.name += &format!("#{number}"));
+    }
     align_clocks(&mut members);
     members
-}
-
-/// The member whose clock agrees with most others gives the time.
-fn align_clocks(members: &mut [Member]) {
-    let count_agreeing = |one: &Member| {
-        let agrees = |other: &&Member| measure_skew(one, other, members).is_some_and(|skew| skew.is_zero());
-        members.iter().filter(agrees).count()
-    };
-    let Some(reference) = members.iter().rev().max_by_key(|member| count_agreeing(member)) else { return };
-    let shifts: Vec<_> = members.iter().map(|member| measure_skew(reference, member, members)).collect();
-    for (member, shift) in members.iter_mut().zip(shifts) {
-        member.shift_clock(shift.unwrap_or_default());
-    }
-}
-
-/// What must be added to the times of `member`, by the elections that both have logged. One difference proves nothing, because
-/// a member that was down or paused learns late, unless it is that of a time zone.
-fn measure_skew(reference: &Member, member: &Member, all: &[Member]) -> Option<SignedDuration> {
-    let ours = list_elections(member, all);
-    let mut differences = Vec::new();
-    for (time, term, leader) in list_elections(reference, all) {
-        for (at, (our_time, our_term, our_leader)) in ours.iter().enumerate() {
-            let is_same = match term.zip(*our_term) {
-                Some((term, our_term)) => term == our_term,
-                None => leader.is_some() && leader == *our_leader,
-            };
-            if is_same {
-                differences.push((at, time.duration_since(*our_time).as_secs_f64()));
-            }
-        }
-    }
-    let count_support = |seconds: f64| {
-        let near = differences.iter().filter(|(_, other)| (other - seconds).abs() <= AGREEMENT_SECONDS);
-        near.map(|(at, _)| at).collect::<BTreeSet<_>>().len()
-    };
-    let rated = differences.iter().map(|(_, seconds)| (count_support(*seconds), *seconds));
-    let (support, seconds) = rated.max_by(|a, b| a.0.cmp(&b.0).then(b.1.abs().total_cmp(&a.1.abs())))?;
-    let zone = (seconds / ZONE_STEP_SECONDS).round() * ZONE_STEP_SECONDS;
-    if (seconds - zone).abs() <= AGREEMENT_SECONDS {
-        return Some(SignedDuration::from_secs(zone as i64));
-    }
-    // Two equal pauses give the same difference twice.
-    let is_skew = support >= 2 && count_support(0.0) == 0;
-    Some(if is_skew { SignedDuration::from_millis((seconds * 1000.0) as i64) } else { SignedDuration::ZERO })
-}
-
-/// Time, term and leader of the last elections that a member has logged.
-fn list_elections(member: &Member, all: &[Member]) -> Vec<(Timestamp, Option<u64>, Option<String>)> {
-    let describe = |event: &Event| match event.kind {
-        EventKind::Won => Some((event.time, event.term, Some(member.name.clone()))),
-        EventKind::Follows => {
-            Some((event.time, event.term, event.peer.as_ref().map(|peer| name_peer(peer, all))))
-        }
-        _ => None,
-    };
-    let mut elections: Vec<_> = member.events.iter().filter_map(describe).collect();
-    elections.dedup_by(|later, earlier| later.0.duration_since(earlier.0).as_secs_f64() < AGREEMENT_SECONDS);
-    elections.split_off(elections.len().saturating_sub(COMPARED_ELECTIONS))
 }
 
 /// The name of the member with this id; the id itself if no log is of that member.

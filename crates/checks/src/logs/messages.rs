@@ -11,7 +11,7 @@ const MAX_GROUPS: usize = 1024;
 
 const MAX_ADDRESSES: usize = 16;
 
-/// Of the example of a group. A secret that is cut here is not shown either: examples are shortened further.
+/// Of the example of a group.
 const EXAMPLE_BYTES: usize = 1024;
 
 /// One warning or error, with the exceptions of its stack trace.
@@ -76,7 +76,11 @@ pub(super) struct Groups {
 
 impl Groups {
     pub(super) fn add(&mut self, message: &Message, rules: &Rules) {
-        let text = &message.text[..message.text.floor_char_boundary(EXAMPLE_BYTES)];
+        let mut text = message.text.as_str();
+        if text.len() > EXAMPLE_BYTES {
+            // A part of a secret would not be recognised.
+            text = text[..text.floor_char_boundary(EXAMPLE_BYTES)].trim_end_matches(|c| c != ' ');
+        }
         self.key.clear();
         self.key.push(message.level as u8);
         write_template(text, &mut self.key);
@@ -111,8 +115,8 @@ impl Groups {
 
 fn count_message(group: &mut Group, message: &Message, example: &str, rules: &Rules) {
     group.count += 1;
-    group.first = group.first.or(message.time);
-    group.last = message.time.or(group.last);
+    group.first = group.first.into_iter().chain(message.time).min();
+    group.last = group.last.max(message.time);
     let duration = rules.find_duration(&message.text);
     if duration >= group.worst_ms {
         group.worst_ms = duration;

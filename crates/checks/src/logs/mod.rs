@@ -1,12 +1,14 @@
 //! The text logs of servers: their lines, and what happened in a cluster by them. README.md describes the rules.
 
 mod blame;
+mod clocks;
 mod digest;
 mod elections;
 mod events;
 mod fields;
 mod header;
 mod history;
+mod identity;
 mod line;
 mod members;
 mod messages;
@@ -24,7 +26,7 @@ pub use elections::Election;
 pub use events::EventKind;
 pub use header::Level;
 pub use history::{History, MemberLog, MessageGroup, TimelineEvent};
-pub use members::LabelledDigest;
+pub use members::{LabelledDigest, can_follow};
 pub use outlier::Outlier;
 
 pub(crate) use digest::MAX_SOURCES;

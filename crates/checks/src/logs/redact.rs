@@ -13,6 +13,9 @@ static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
         // A setting, a flag, a header or a parameter, also within escaped JSON.
         r#"(?i)((?:token|passw(?:or)?d|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,&"]+)"#,
         r#"(?i)(--?[\w-]*(?:token|password|secret|encrypt)(?: |\\?",\\?")|X-Consul-Token: |Bearer |Basic |/acl/token/)[^\s,&"-][^\s,&"]{5,}"#,
+        // Protocol buffers as text, Go's maps, a label, the paths of Consul's old ACL API, and a login.
+        r#"(?i)((?:token|passw(?:or)?d|secret|\bvalue):)(?:\\?"(?:[^"\\]|\\.)*"?|\[[^\]]*\])"#,
+        r#"(?i)(password: |auth token: |/acl/(?:info|clone|destroy)/|--user[ =][^\s:]+:|digest [^\s:]+:)[^\s,&"]+"#,
         r"(://)[^/\s@]+@",
         r"()(?:eyJ[\w-]{8,}\.[\w.-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----(?s:.*))",
         // Gossip keys and ZooKeeper's digests: 16 to 32 bytes in base64.
@@ -59,6 +62,12 @@ mod tests {
             r#"encrypt = "hunter2 and more""#,
             "consul agent -encrypt hunter2",
             "X-Consul-Token: hunter2",
+            "headers=map[X-Consul-Token:[hunter2]]",
+            r#"request=auth_user_add:<name:"a" hashedPassword:"a\"hunter2" >"#,
+            r#"put:<key:"a" value:"hunter2" >"#,
+            "auth: invalid auth token: hunter2.12",
+            "url=/v1/acl/info/hunter2",
+            "etcdctl --user root:hunter2",
             "dial https://root:hunter2@10.0.0.1:2379",
             "key hunter2AAAAAAAAAAAAAAA== is not installed",
             "auth eyJhunter2hunter2.a.b failed",

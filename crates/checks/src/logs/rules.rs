@@ -105,7 +105,7 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
         routine: join(|file| &file.routine)?,
         notable: join(|file| &file.notable)?,
         failure: compile(concat!(
-            r"(?i)\b(?:fail(?:ed|ure|ing|s)?|errors?|cannot|can't|could not|unable|refused|rejected|denied|timed out|too (?:long|many|large)",
+            r"(?i)\b(?:fail(?:ed|ure|ing|s)?|errors?|cannot|can't|could not|unable|refused|rejected|denied|timed out|too (?:long|many|large|high)",
             r"|exceeded|mismatch|corrupt(?:ed)?|invalid|unexpected|killed|no space|overloaded|expected less|lost|warning)\b"
         ))?,
         crash: compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")?,
@@ -113,7 +113,7 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
         probe: compile(r"[\d\]]:[3-6]\d\d77\b")?,
         // Not a limit, such as `expected-duration=100ms`.
         duration: compile(&format!(
-            r"(?:\btook(?: too long)?|exceeded-duration|time spent|[^f] time|[ :]duration(?: of)?|timeout for|approximately)[= (]+{DURATION}"
+            r"(?:\btook(?: too long)?|exceeded-duration|time spent|[^f] time|[ :]duration(?: of)?|(?:timeout|exceeded) for|approximately)[= (\[]+{DURATION}"
         ))?,
         address: compile(r"\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b|\[[0-9a-f]*:[0-9a-f:]*:[0-9a-f]+\]")?,
     })
@@ -147,8 +147,9 @@ impl Rules {
     /// How long the operation took that a message reports, in milliseconds.
     pub(super) fn find_duration(&self, text: &str) -> Option<f64> {
         let found = text.get(self.duration.find(text.as_bytes())?.range())?;
-        let label =
-            found.rfind(['=', '(']).or_else(|| found.find(|c: char| c.is_ascii_digit())?.checked_sub(1))?;
+        let label = found
+            .rfind(['=', '(', '['])
+            .or_else(|| found.find(|c: char| c.is_ascii_digit())?.checked_sub(1))?;
         parse_duration(found.get(label + 1..)?)
     }
 

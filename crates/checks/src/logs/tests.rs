@@ -209,3 +209,26 @@ fn the_times_of_systemd_follow_those_of_the_server() {
     let found: Vec<_> = history.events.iter().map(|event| (event.kind, event.time.to_string())).collect();
     assert_eq!(found, [(EventKind::Exit, "2026-01-02T03:00:09Z".to_owned())]);
 }
+
+#[test]
+fn a_member_is_aligned_through_another() {
+    let third = ("c", write_log(&[(3701.0, "I | raft.node: <C> elected leader <B> at term 3")]));
+    let history = read_history(&[lead_and(&[]), follow_and_win(0.0), third]);
+    assert_eq!((history.members[2].clock_shift_ms, history.elections.len()), (-3_600_000, 2));
+}
+
+#[test]
+fn logs_that_overlap_are_two_members_and_joined_ones_give_no_election() {
+    let (a, b) = (lead_and(&[(200.0, "I | x")]).1, follow_and_win(0.0).1);
+    assert_eq!(read_history(&[("etcd", a.clone()), ("etcd", b.clone())]).members.len(), 2);
+    let history = read_history(&[("all", a + &b)]);
+    assert!(history.members[0].mixed && history.elections.is_empty());
+}
+
+#[test]
+fn another_unit_and_a_gap_in_the_log_are_no_cause() {
+    let unit = "Jan 01 00:01:39 h systemd[1]: etcd-backup.service: Main process exited, code=exited, status=1/FAILURE\n";
+    let later = write_log(&[(400.0, "I | x"), (400.1, "I | <A> is starting a new election at term 3")]);
+    let history = read_history(&[("a", lead_and(&[]).1 + unit + &later), follow_and_win(0.0)]);
+    assert_eq!(list_causes(&history)[1], (ElectionCause::NotKnown, None));
+}
