@@ -92,6 +92,8 @@ pub fn strip_rotation(path: &Path) -> String {
     let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
     let name = name.trim_end_matches(".gz").trim_end_matches(".zst");
     let end = [".log", ".out", ".txt"].iter().filter_map(|ending| name.rfind(ending)).max();
+    // `etcd.log.n1` names a member.
+    let end = end.filter(|end| !name[end + ".log".len()..].contains(char::is_alphabetic));
     let stem = &name[..end.unwrap_or(name.len())];
     // Consul and lumberjack put a time before the ending. `etcd-1` and `10.0.0.1` name members.
     let is_time = |rest: &str| {
@@ -117,6 +119,7 @@ mod tests {
             ("etcd-2026-01-02T03-04-05.000.log.gz", "etcd"),
             ("consul-1767225600000000000.log", "consul"),
             ("zookeeper-root-server-zk1.out", "zookeeper-root-server-zk1"),
+            ("etcd.log.n1", "etcd.log.n1"),
             ("etcd-1.log", "etcd-1"),
             ("etcd-192.168.100.11.log", "etcd-192.168.100.11"),
             (".log", ".log"),

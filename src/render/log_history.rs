@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 /// Without `--verbose`.
 const GROUPS: usize = 6;
 const TIMELINE_ROWS: usize = 12;
-const EXAMPLE_CHARS: usize = 220;
+const EXAMPLE_CHARS: usize = 360;
+const WORD_CHARS: usize = 64;
 const ADDRESSES: usize = 3;
 
 /// The times of the first and the last line.
@@ -74,6 +75,13 @@ fn write_summary(history: &History, page: &mut Page) {
     if let Some(outlier) = &history.outlier {
         page.hanging("DIFFERS", AnsiColor::Yellow, &escape(&format!("{}.", outlier.evidence)));
     }
+    for member in history.members.iter().filter(|member| member.mixed) {
+        let text = format!(
+            "{} has the lines of several members, so it gives no timeline. Save one file for each member, or use `kubectl logs --prefix`.",
+            member.name
+        );
+        page.hanging("MIXED", AnsiColor::Yellow, &escape(&text));
+    }
     for member in history.members.iter().filter(|member| member.clock_shift_ms != 0) {
         let direction = if member.clock_shift_ms > 0 { "behind" } else { "ahead of" };
         let amount = format_millis(member.clock_shift_ms.unsigned_abs() as f64);
@@ -115,18 +123,22 @@ fn write_messages(history: &History, shown: &[&str], page: &mut Page) {
     }
 }
 
-/// Both ends stay: a message begins with what failed, and often ends with why.
+/// Leaves out what only developers read, and shortens dumps before it shortens sentences.
 fn abridge(text: &str) -> String {
     let is_detail =
         |word: &&str| ["caller=", "local-member-id=", "logger="].iter().any(|key| word.starts_with(key));
-    let text = text.split(' ').filter(|word| !is_detail(word)).collect::<Vec<_>>().join(" ");
+    let words: Vec<_> =
+        text.split(' ').filter(|word| !is_detail(word)).map(|word| keep_ends(word, WORD_CHARS)).collect();
+    keep_ends(words.join(" ").trim_end_matches(':'), EXAMPLE_CHARS)
+}
+
+/// A message begins with what failed, and often ends with why.
+fn keep_ends(text: &str, most: usize) -> String {
     let chars: Vec<char> = text.chars().collect();
-    if chars.len() <= EXAMPLE_CHARS {
-        return text;
+    if chars.len() <= most {
+        return text.to_owned();
     }
-    let head: String = chars[..EXAMPLE_CHARS * 2 / 3].iter().collect();
-    let tail: String = chars[chars.len() - EXAMPLE_CHARS / 3..].iter().collect();
-    format!("{head} … {tail}")
+    chars[..most / 2].iter().chain(&['…']).chain(&chars[chars.len() - most / 2..]).collect()
 }
 
 fn describe_group(group: &MessageGroup, history: &History, is_verbose: bool) -> String {
@@ -142,7 +154,10 @@ fn describe_group(group: &MessageGroup, history: &History, is_verbose: bool) -> 
         group.first.zip(group.last).map(|(first, last)| Clock::new(history).format_span(first, last)),
     );
     parts.extend(
-        group.worst_ms.filter(|_| group.count > 1).map(|worst| format!("worst {}", format_millis(worst))),
+        group
+            .worst_ms
+            .filter(|worst| group.count > 1 && *worst >= 1.0)
+            .map(|worst| format!("worst {}", format_millis(worst))),
     );
     // The example shows its own.
     if group.addresses.iter().any(|host| !group.example.contains(host)) {
@@ -192,7 +207,7 @@ fn describe_event(event: &TimelineEvent, clock: Clock) -> String {
         EventKind::Start => "started".to_owned(),
         EventKind::Stop => "was told to stop".to_owned(),
         EventKind::Exit => "crashed or was killed".to_owned(),
-        EventKind::CutOff => "did not hear from followers in time".to_owned(),
+        EventKind::CutOff => "did not hear from at least one follower in time".to_owned(),
         EventKind::LostQuorum => "stepped down without a majority".to_owned(),
         EventKind::DiskStall => format!("waited {length} for its disk"),
         EventKind::Pause => format!("did not run for {length}"),

@@ -44,10 +44,13 @@ pub fn write_server_log(report: &ServerLogReport, page: &mut Page) {
         for error in &report.last_errors {
             page.item("  - ", &escape(&name_source(&error.source, &error.line)));
         }
+    } else if report.causes.is_empty() && report.incomplete {
+        writeln!(page);
+        page.hanging("UNKNOWN", AnsiColor::Magenta, "No known cause in what could be read.");
     } else if report.causes.is_empty() {
         writeln!(page);
         let text = match has_warnings {
-            true => "No known cause. The log does not show that the server serves now.",
+            true => "No known cause. quorate cannot tell from this log whether the server serves now.",
             false => {
                 "No known cause and no error, but the log does not show that the server serves now. See whether it waits for \
                  its peers: `quorate check`."

@@ -19,8 +19,8 @@ pub struct ServerLogReport {
     pub backend: Option<&'static str>,
     /// Whether only the end of a log was searched for causes. `history` covers all of it.
     pub truncated: bool,
-    /// Whether a file could not be read to its end. The verdict is then not `serving`.
-    pub damaged: bool,
+    /// Whether a file is empty, is damaged, has too many containers, or has members that cannot be told apart. The verdict is then not `serving`.
+    pub incomplete: bool,
     /// `cause`: a cause was found. `serving`: the server served, and logged no error since. Else `unknown`.
     pub verdict: &'static str,
     /// For each server, the one that counts most comes first.
@@ -36,7 +36,7 @@ pub struct ServerLogReport {
 pub struct LogFiles {
     pub paths: Vec<String>,
     pub is_truncated: bool,
-    pub is_damaged: bool,
+    pub is_incomplete: bool,
 }
 
 /// Why a server does not start or serve.
@@ -84,10 +84,11 @@ impl ServerLogReport {
             last_errors
                 .extend(errors.map(|line| ErrorLine { source: server.source.clone(), line: line.clone() }));
         }
+        let incomplete = files.is_incomplete || history.members.iter().any(|member| member.mixed);
         let verdict = if !causes.is_empty() {
             "cause"
         } else if last_errors.is_empty()
-            && !files.is_damaged
+            && !incomplete
             && servers.iter().all(|server| server.reading.has_served)
         {
             "serving"
@@ -101,7 +102,7 @@ impl ServerLogReport {
             paths: files.paths,
             backend,
             truncated: files.is_truncated,
-            damaged: files.is_damaged,
+            incomplete,
             history,
             verdict,
             causes,

@@ -215,7 +215,13 @@ fn rotated_logs_are_joined_and_the_newest_has_the_last_run() {
         (&history["members"][0]["lines"], &history["messages"][0]["level"]),
         (&2.into(), &"fatal".into())
     );
-    assert_eq!(inspect(&["cut.gz"]).exits(2).says(&["only in part"]).json()["damaged"], true);
+    assert_eq!(inspect(&["cut.gz"]).exits(2).says(&["only in part"]).json()["incomplete"], true);
+    home.file("b.log", "");
+    inspect(&["a.log.1.zst", "b.log"]).exits(3).says(&["b.log is empty"]);
+    home.file("a.log", "flag provided but not defined: -x\nUsage:\n\n  etcd [flags]\n");
+    assert_eq!(inspect(&["a.log", "a.log.1.zst"]).exits(2).json()["causes"][0]["id"], "flag-unknown");
+    home.file("notes", "the login failed with hunter2\n");
+    inspect(&["notes"]).exits(64);
     inspect(&["a.log.1.zst", "missing.log"]).exits(64).says(&["missing.log does not exist"]);
 }
 

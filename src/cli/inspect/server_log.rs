@@ -4,13 +4,12 @@ use crate::causes::{LoggedServer, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
 use crate::log_files::{LogText, strip_rotation};
-use crate::logs::{BuiltInError, History, LabelledDigest, LogDigest, LogReader};
+use crate::logs::{BuiltInError, History, LabelledDigest, LogDigest, LogReader, can_follow};
 use crate::offline::{self, Unrecognised};
 use crate::render::{self, escape};
 use crate::report::server_log::{LogFiles, ServerLogReport};
 use crate::trust;
-use jiff::Timestamp;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
@@ -24,7 +23,7 @@ struct ReadLog {
     digests: Vec<LogDigest>,
     servers: Vec<LoggedServer>,
     is_truncated: bool,
-    is_damaged: bool,
+    is_incomplete: bool,
 }
 
 /// `None` if no path is a log.
@@ -38,14 +37,11 @@ pub(super) fn inspect_server_logs(
         ..LogFiles::default()
     };
     let mut digests = Vec::new();
-    // Of rotated files, only the newest has the last run.
-    let mut last_runs: BTreeMap<String, (Option<Timestamp>, LoggedServer)> = BTreeMap::new();
+    let mut servers = Vec::new();
     let mut other = None;
+    let is_empty = |path: &Path| path.metadata().is_ok_and(|about| about.is_file() && about.len() == 0);
     for (at, path) in paths.iter().enumerate() {
-        // logrotate leaves empty files.
-        let is_empty =
-            paths.len() > 1 && path.metadata().is_ok_and(|about| about.is_file() && about.len() == 0);
-        if is_empty || paths[..at].contains(path) {
+        if is_empty(path) || paths[..at].contains(path) {
             continue;
         }
         let Some(mut log) = read_path(path, context)? else {
@@ -53,19 +49,23 @@ pub(super) fn inspect_server_logs(
             continue;
         };
         files.is_truncated |= log.is_truncated;
-        files.is_damaged |= log.is_damaged;
+        files.is_incomplete |= log.is_incomplete;
+        let file = label_file(path, paths);
+        let is_only_log = paths.iter().all(|other| label_file(other, paths) == file);
         for mut server in log.servers {
             let Some(at) = log.digests.iter().position(|digest| digest.source == server.source) else {
                 continue;
             };
             let digest = log.digests.swap_remove(at);
-            let label = digest.source.clone().unwrap_or_else(|| label_file(path, paths));
+            let label = match &digest.source {
+                Some(container) if is_only_log => container.clone(),
+                Some(container) => format!("{file}/{container}"),
+                None => file.clone(),
+            };
             if paths.len() > 1 {
                 server.source = Some(label.clone());
             }
-            if last_runs.get(&label).is_none_or(|(time, _)| *time < digest.last_time()) {
-                last_runs.insert(label.clone(), (digest.last_time(), server));
-            }
+            servers.push(server);
             digests.push(LabelledDigest { label, digest });
         }
     }
@@ -78,7 +78,15 @@ pub(super) fn inspect_server_logs(
             Failure::usage(format!("{} {what}", path.display())).hint("give only logs, or only one path")
         );
     }
-    let servers: Vec<_> = last_runs.into_values().map(|(_, server)| server).collect();
+    // logrotate leaves an empty file beside the old ones. A `kubectl logs` that failed leaves nothing else.
+    let has_content =
+        |label: String| paths.iter().any(|path| !is_empty(path) && label_file(path, paths) == label);
+    for path in paths.iter().filter(|path| is_empty(path) && !has_content(label_file(path, paths))) {
+        warn(&format!("{} is empty", path.display()), context);
+        files.is_incomplete = true;
+    }
+    let mut logs = digests.iter();
+    servers.retain(|_| logs.next().is_some_and(|log| !digests.iter().any(|other| continues(other, log))));
     let report = ServerLogReport::new(files, &servers, History::new(digests).map_err(fail)?);
     context.answer(output, &report, |page| render::write_server_log(&report, page))?;
     Ok(Some(match report.verdict {
@@ -86,6 +94,17 @@ pub(super) fn inspect_server_logs(
         "cause" => FailureKind::Failed.exit_code(),
         _ => FailureKind::Undecided.exit_code(),
     }))
+}
+
+/// Whether `log` is a rotated file, and `later` has a later run. A file without times can be the newest.
+fn continues(later: &LabelledDigest, log: &LabelledDigest) -> bool {
+    let Some((first, last)) = log.digest.span() else { return false };
+    let follows = |(later_first, _)| later_first > first && can_follow(Some(last), Some(later_first));
+    later.label == log.label && later.digest.span().is_some_and(follows)
+}
+
+fn warn(text: &str, context: &Context) {
+    context.notify(&format!("warning: {}", escape(text)));
 }
 
 fn fail(error: BuiltInError) -> Failure {
@@ -125,11 +144,15 @@ fn read_path(path: &Path, context: &Context) -> Result<Option<ReadLog>, Failure>
     if !text.is_compressed && offline::detect_backend(path).is_some() {
         return Ok(None);
     }
-    let log = read_text(text, path, context)?;
+    let mut log = read_text(text, path, context)?;
     let is_named_log = path.file_name().is_some_and(|name| name.to_string_lossy().contains(".log"));
     let is_log = log.digests.iter().any(LogDigest::is_log)
         || log.servers.iter().any(|server| server.backend.is_some());
-    Ok((is_named_log || is_log).then_some(log))
+    if is_named_log || is_log {
+        return Ok(Some(log));
+    }
+    log.digests.iter_mut().for_each(LogDigest::forget_warnings);
+    Ok(log.servers.iter().any(|server| !server.reading.errors.is_empty()).then_some(log))
 }
 
 fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<ReadLog, Failure> {
@@ -152,18 +175,19 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
             break result;
         }
     };
+    let digests = reader.finish().map_err(fail)?;
     if let Err(error) = &ending {
-        let why = format!("{} was read only in part: {error}", path.display());
-        context.notify(&format!("warning: {}", escape(&why)));
+        warn(&format!("{} was read only in part: {error}", path.display()), context);
+    }
+    if reader.has_left_out {
+        warn(
+            &format!("{} has more than {} containers; the rest is left out", path.display(), digests.len()),
+            context,
+        );
     }
     let tail = tail.make_contiguous();
     // The first line of a tail is incomplete.
     let start = tail.iter().position(|byte| *byte == b'\n').filter(|_| is_truncated).unwrap_or(0);
     let servers = read_any_log(&tail[start..]).map_err(fail)?;
-    Ok(ReadLog {
-        digests: reader.finish().map_err(fail)?,
-        servers,
-        is_truncated,
-        is_damaged: ending.is_err(),
-    })
+    Ok(ReadLog { digests, servers, is_truncated, is_incomplete: ending.is_err() || reader.has_left_out })
 }
