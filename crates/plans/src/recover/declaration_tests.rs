@@ -51,7 +51,7 @@ fn a_directory_that_the_server_does_not_use_is_refused() {
     let log = refused("n3", |site| site.other_wal_dir = Some("/data/n3/member/wal".into()));
     assert!(log.instead.contains("wal_dir = \"/data/n3/member/wal\""), "{}", log.instead);
     let unused = refused("n1", |site| site.is_in_use = Observed::Known(false));
-    assert!(unused.why.contains("no server uses"), "{unused}");
+    assert!(unused.why.contains("no server uses") && unused.instead.contains("plan again"), "{unused}");
     let same = refused("n2", |site| site.data_dir = "/data/n1".into());
     assert!(same.why.contains("n1 and n2"), "{same}");
 }

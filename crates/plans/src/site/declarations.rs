@@ -191,7 +191,8 @@ pub(crate) fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal
     if member.reachable && site.is_in_use.known() == Some(&false) {
         return Err(refuse(
             format!("{name} answers, but no server uses the data in {dir}, which the config file has for it"),
-            "Correct `data_dir` of that member in the config file: it is the --data-dir of its server.",
+            "If it has just stopped or restarted, make the plan again. Otherwise, correct `data_dir` of that member in the \
+             config file: it is the --data-dir of its server.",
         ));
     }
     Ok(())
