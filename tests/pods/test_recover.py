@@ -170,6 +170,8 @@ class Traps(Recovery):
         self.lose(0, 1)
         self.start_writer("node1", "etcd", self.hosts[0])()
         self.signal(2, "SIGCONT")
+        # A pod of the pair can restart when the survivor returns.
+        wait("the pair has a quorum", lambda: "--assume-dead=etcd-0,etcd-1" in self.recover("plan", codes=[4]).stderr)
         self.assertIn("--assume-dead=etcd-0,etcd-1", self.recover("run", "--yes", codes=[4]).stderr)
         self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
         self.assert_recovered(keys)

@@ -40,6 +40,8 @@ class Recovery(Project):
         self.lose(2, verb)
         self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
         self.recover(keys)
+        # Consul takes no snapshot while its last entry is a change of members.
+        keys |= self.start_writer("docker1", system, self.list_addresses()[2])()
         saved = self.keep_snapshot()
         self.lose(3, "create")
         self.recover(keys, f"--snapshot {saved}")
@@ -64,6 +66,7 @@ class Recovery(Project):
     def test_a_removed_container_whose_volume_is_left(self):
         self.begin("etcd")
         on("docker1", f"docker rm --force {self.containers[0]} {self.containers[1]} && docker volume rm store_etcd1")
+        self.wait_for("the survivor misses its leader", lambda cluster: any(one["role"] == "leaderless" for one in cluster["members"]))
         refusal = " ".join(self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr.split())
         self.assertNotIn("--assume-dead=", refusal)
         on("docker1", refusal.split("`")[1].replace("docker compose", self.compose))
