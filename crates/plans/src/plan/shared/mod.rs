@@ -167,9 +167,14 @@ impl<'a> SharedJournal<'a> {
         match self.store.write(consent, &entry, &self.stored_plan).await {
             Ok(()) => drop(self.entry.replace(entry)),
             Err(WriteError::Taken) => {
-                return Err(GateError::TakenOver(self.name_successor(&entry.run).await));
+                let successor = self.find_successor(&entry).await;
+                return Err(GateError::TakenOver(successor.unwrap_or_else(|| "another process".to_owned())));
             }
             Err(WriteError::Failed(why)) => {
+                // A write also runs out of time while this process is suspended, and then a colleague may have the run.
+                if let Some(successor) = self.find_successor(&entry).await {
+                    return Err(GateError::TakenOver(successor));
+                }
                 self.has_failed.set(true);
                 self.driver.notify(&format!(
                     "warning: only this machine can continue the run, because no copy of its journal was written: {why}"
@@ -179,12 +184,12 @@ impl<'a> SharedJournal<'a> {
         Ok(())
     }
 
-    async fn name_successor(&self, run: &str) -> String {
+    /// The operator who has written this entry of the run, or a later one.
+    async fn find_successor(&self, own: &Entry) -> Option<String> {
         let runs = self.store.read_runs(Deadline::after(self.driver.limits.host)).await;
-        let own = self.entry.borrow().holder.clone();
-        let other =
-            runs.into_iter().map(|stored| stored.entry).find(|entry| entry.run == run && entry.holder != own);
-        other.map_or_else(|| "another process".to_owned(), |entry| entry.holder.operator)
+        let is_later =
+            |entry: &Entry| entry.run == own.run && entry.holder != own.holder && entry.number >= own.number;
+        runs.into_iter().map(|stored| stored.entry).find(is_later).map(|entry| entry.holder.operator)
     }
 }
 
