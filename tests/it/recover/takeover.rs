@@ -149,7 +149,8 @@ fn over_ssh_a_colleague_logs_in_by_other_names() {
 fn of_two_colleagues_who_confirm_at_once_one_takes_it() {
     let (cluster, clients) = lose_quorum("etcd", "3.6.16");
     let id = cluster.run(&["recover", "plan", "-o", "json"]).exits(0).json()["cluster_id"].take();
-    kill_when_it_says(command_elsewhere(&cluster, &["recover", "run", "--yes"]), "stop-n1: done");
+    // The steps before this one depend on whether the survivor has applied the last write.
+    kill_when_it_says(command_elsewhere(&cluster, &["recover", "run", "--yes"]), "aside-data-n1: done");
     let mut late = Running::at_a_terminal(&cluster, &["recover", "rollback", "--config", cluster.config()]);
     late.says("to continue: ");
     assert!(late.text().contains("begun by colleague@"), "{}", late.text());
