@@ -102,11 +102,15 @@ impl<'a> Vacancy<'a> {
         let has_led = |event: &Event| {
             matches!(event.kind, EventKind::CutOff | EventKind::LostQuorum | EventKind::Deposed)
         };
+        // A leader that has followed another one since then has lost an earlier term.
+        let is_current = |event: &&Event| {
+            let has_followed =
+                event.kind == EventKind::Follows && event.seconds_after(self.filled) < -TOLERANCE_SECONDS;
+            Some(event.time) > self.since && !has_followed
+        };
         let near = |member: &'a Member| member.list_around(self.filled, -RECENT_SECONDS, TIMEOUT_SECONDS);
-        let led = self
-            .members
-            .iter()
-            .find(|member| near(member).iter().any(|e| has_led(e) && Some(e.time) > self.since));
+        let led =
+            self.members.iter().find(|member| near(member).iter().rev().take_while(is_current).any(has_led));
         let mut down = self.members.iter().filter(|member| {
             let next = member.list_around(self.filled, 0.0, f64::MAX).first();
             next.is_some_and(|next| next.kind == EventKind::Start && was_silent_at(next, self.filled))

@@ -41,6 +41,11 @@ struct Claim<'a> {
 }
 
 impl Claim<'_> {
+    /// A follower of ZooKeeper always logs that it follows, but not always in which epoch.
+    fn is_bare(&self) -> bool {
+        self.leader.is_none() && self.event.term.is_none()
+    }
+
     /// The leader that the reporter had lost before.
     fn find_lost_leader(&self, since: Option<Timestamp>, members: &[Member]) -> Option<String> {
         let earlier = self.reporter.list_around(self.event.time, f64::MIN, 0.0).iter().rev();
@@ -51,14 +56,22 @@ impl Claim<'_> {
         Some(name_peer(peer, members))
     }
 
-    fn is_election(&self, current: Option<&Claim<'_>>, members: &[Member]) -> bool {
+    fn is_election(
+        &self,
+        current: Option<&Claim<'_>>,
+        current_term: Option<u64>,
+        members: &[Member],
+    ) -> bool {
         let has_won = self.event.kind == EventKind::Won;
+        if self.is_bare() {
+            return current.is_some_and(|current| current.leader.as_ref() == Some(&self.reporter.name));
+        }
         let Some(current) = current else {
             // A follower that reconnects reports the leader that it had before.
             let lost = self.find_lost_leader(None, members);
             return has_won || lost.is_some() && lost != self.leader;
         };
-        if let Some((term, current_term)) = self.event.term.zip(current.event.term) {
+        if let Some((term, current_term)) = self.event.term.zip(current_term) {
             // A cluster that was wiped begins with a low term. A follower with an early clock reports a term before its winner.
             let is_repeated = term < current_term || current.event.kind == EventKind::Won;
             let is_later = self.event.seconds_after(current.event.time) > ECHO_SECONDS;
@@ -93,21 +106,24 @@ pub(super) fn list_elections(members: &[Member]) -> Vec<Election> {
     // The winner's own report counts. A follower can log the same term a little earlier.
     let won: Vec<_> =
         claims.iter().filter(|claim| claim.event.kind == EventKind::Won).map(|claim| claim.event).collect();
-    let is_won = |event: &Event| {
-        won.iter().any(|won| won.term == event.term && won.seconds_after(event.time).abs() < ECHO_SECONDS)
+    let is_echo = |claim: &Claim<'_>| {
+        let is_same =
+            |won: &Event| claim.is_bare() || claim.event.term.is_some() && won.term == claim.event.term;
+        won.iter().any(|won| is_same(won) && won.seconds_after(claim.event.time).abs() < ECHO_SECONDS)
     };
-    claims.retain(|claim| {
-        claim.event.kind == EventKind::Won || claim.event.term.is_none() || !is_won(claim.event)
-    });
+    claims.retain(|claim| claim.event.kind == EventKind::Won || !is_echo(claim));
     claims.sort_by_key(|claim| (claim.event.time, claim.event.kind));
 
     let mut changes = Vec::new();
     let mut current: Option<&Claim<'_>> = None;
+    let mut term = None;
     for claim in &claims {
-        if claim.is_election(current, members) {
+        if claim.is_election(current, term, members) {
+            term =
+                if claim.is_bare() { term.map(|term: u64| term.saturating_add(1)) } else { claim.event.term };
             changes.push((current.replace(claim), claim));
-        } else {
-            current.get_or_insert(claim);
+        } else if current.is_none() && !claim.is_bare() {
+            (current, term) = (Some(claim), claim.event.term);
         }
     }
     let kept = &changes[changes.len().saturating_sub(MAX_ELECTIONS)..];

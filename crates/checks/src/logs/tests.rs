@@ -232,3 +232,28 @@ fn another_unit_and_a_gap_in_the_log_are_no_cause() {
     let history = read_history(&[("a", lead_and(&[]).1 + unit + &later), follow_and_win(0.0)]);
     assert_eq!(list_causes(&history)[1], (ElectionCause::NotKnown, None));
 }
+
+#[test]
+fn a_leader_of_zookeeper_that_follows_has_been_replaced() {
+    let log = write_log(&[
+        (
+            10.0,
+            "INFO Have quorum of supporters, sids: [[1, 3]]; starting up and setting last processed zxid: 0x300000000",
+        ),
+        (50.0, "ERROR Unexpected exception in LearnerHandler: java.net.SocketTimeoutException"),
+        (51.0, "INFO Peer state changed: looking"),
+        (60.0, "INFO Peer state changed: following - broadcast"),
+        (90.0, "INFO Peer state changed: looking"),
+        (
+            91.0,
+            "INFO Have quorum of supporters, sids: [[1, 3]]; starting up and setting last processed zxid: 0x500000000",
+        ),
+    ]);
+    // It reports the next epoch before the old leader has given up.
+    let follower = write_log(&[(49.0, "INFO Set the current epoch to 4")]);
+    assert_eq!(read_history(&[("a", log.clone()), ("b", follower)]).elections[2].previous_leader, None);
+    let history = read_history(&[("a", log)]);
+    let previous: Vec<_> =
+        history.elections.iter().map(|election| election.previous_leader.as_deref()).collect();
+    assert_eq!(previous, [None, Some("a"), None]);
+}
