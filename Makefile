@@ -43,7 +43,7 @@ test-kubernetes:
 	bash -c '. scripts/build-settings.sh && cargo build'
 	@scripts/test-kubernetes
 
-# clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and 20 minutes.
+# clusters in pods, from a laptop that reaches only the API server, and in Docker. Needs root, micromamba and over an hour.
 test-pods:
 	@scripts/setup all
 	bash -c '. scripts/build-settings.sh && cargo build'
