@@ -24,6 +24,10 @@ impl Identity {
     pub(super) fn add_name(&mut self, name: OwnName) {
         match name {
             OwnName::Name(name) => self.name = Some(name),
+            OwnName::BannerId(id) => {
+                self.note_start();
+                self.add_name(OwnName::Id(id));
+            }
             OwnName::Id(id) => {
                 let earlier = self.current[usize::from(is_address(&id))].replace(id.clone());
                 self.has_changed_in_run |= earlier.is_some_and(|earlier| earlier != id);

@@ -86,6 +86,8 @@ pub(super) struct Captured {
 /// What a line says about its own server.
 pub(super) enum OwnName {
     Id(String),
+    /// Written at a start, before the line that counts as that start.
+    BannerId(String),
     Name(String),
 }
 
@@ -140,7 +142,8 @@ impl Rules {
         self.names.list_matching(text).into_iter().filter_map(move |at| {
             let found = self.names.each[at].captures(text.as_bytes())?;
             let group = |name| text.get(found.name(name)?.range()).map(str::to_owned);
-            group("id").map(OwnName::Id).or_else(|| group("name").map(OwnName::Name))
+            let id = group("id").map(OwnName::Id).or_else(|| group("banner_id").map(OwnName::BannerId));
+            id.or_else(|| group("name").map(OwnName::Name))
         })
     }
 
