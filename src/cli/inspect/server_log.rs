@@ -4,7 +4,7 @@ use crate::causes::{LoggedServer, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
 use crate::log_files::{LogText, strip_rotation};
-use crate::logs::{BuiltInError, History, LabelledDigest, LogDigest, LogReader, can_follow};
+use crate::logs::{BuiltInError, LabelledDigest, LogDigest, LogReader, build_history, can_follow};
 use crate::offline::{self, Unrecognised};
 use crate::render::{self, escape};
 use crate::report::server_log::{LogFiles, ServerLogReport};
@@ -87,7 +87,7 @@ pub(super) fn inspect_server_logs(
     }
     let mut logs = digests.iter();
     servers.retain(|_| logs.next().is_some_and(|log| !digests.iter().any(|other| continues(other, log))));
-    let report = ServerLogReport::new(files, &servers, History::new(digests).map_err(fail)?);
+    let report = ServerLogReport::new(files, &servers, build_history(digests).map_err(fail)?);
     context.answer(output, &report, |page| render::write_server_log(&report, page))?;
     Ok(Some(match report.verdict {
         "serving" => 0,

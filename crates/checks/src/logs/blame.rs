@@ -1,11 +1,10 @@
 //! Why a cluster had to elect. The rules are in README.md.
 
-use super::events::{Event, EventKind};
+use super::events::Event;
 use super::members::{Member, name_peer};
+use crate::facts::history::{ElectionCause, EventKind};
 use crate::value::format_millis;
 use jiff::Timestamp;
-use schemars::JsonSchema;
-use serde::Serialize;
 
 /// For clocks that differ a little, and for lines that have only whole seconds.
 const TOLERANCE_SECONDS: f64 = 1.0;
@@ -21,40 +20,6 @@ const LATE_SECONDS: f64 = 3.0;
 
 /// What a member did so recently can still disturb the leader.
 const RECENT_SECONDS: f64 = 60.0;
-
-/// What ended the term of a leader.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum ElectionCause {
-    /// The cluster started, and had no leader yet.
-    Start,
-    /// A member was stopped, was killed or crashed.
-    Restart,
-    /// The leadership was transferred on request.
-    Handover,
-    /// A write to a disk took too long.
-    DiskStall,
-    /// A process did not run: garbage collection, swapping, CPU throttling or a frozen machine.
-    Pause,
-    /// Members ran, and could not reach each other.
-    Link,
-    /// The logs do not show it.
-    NotKnown,
-}
-
-impl ElectionCause {
-    pub fn label(self) -> &'static str {
-        match self {
-            ElectionCause::Start => "start",
-            ElectionCause::Restart => "restart",
-            ElectionCause::Handover => "handover",
-            ElectionCause::DiskStall => "disk stall",
-            ElectionCause::Pause => "pause",
-            ElectionCause::Link => "link",
-            ElectionCause::NotKnown => "not known",
-        }
-    }
-}
 
 pub(super) struct Blame {
     pub(super) cause: ElectionCause,

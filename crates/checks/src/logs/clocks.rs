@@ -1,7 +1,8 @@
 //! Sets the logs of a cluster to one clock, by the elections that its members have logged.
 
-use super::events::{Event, EventKind};
+use super::events::Event;
 use super::members::{Member, name_peer};
+use crate::facts::history::EventKind;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::VecDeque;
 

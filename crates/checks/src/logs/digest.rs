@@ -2,13 +2,13 @@
 
 use super::BuiltInError;
 use super::clocks::ZONE_STEP_SECONDS;
-use super::events::{Event, EventKind, Events};
+use super::events::{Event, Events};
 use super::fields::JSON_BYTES;
-use super::header::Level;
 use super::identity::Identity;
 use super::line::Line;
 use super::messages::{Groups, Message};
 use super::rules::Rules;
+use crate::facts::history::{EventKind, Level};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 

@@ -1,37 +1,16 @@
 //! The elections of a cluster, from what its members logged.
 
-use super::blame::{ElectionCause, Vacancy, explain_vacancy};
-use super::events::{Event, EventKind};
+use super::blame::{Vacancy, explain_vacancy};
+use super::events::Event;
 use super::members::{Member, name_peer};
+use crate::facts::history::{Election, EventKind};
 use jiff::Timestamp;
-use schemars::JsonSchema;
-use serde::Serialize;
 
 /// Reports of one election come within this time, and so do those that follow a start.
 const ECHO_SECONDS: f64 = 5.0;
 
 /// The last so many are explained.
 const MAX_ELECTIONS: usize = 1024;
-
-/// A new leader, or a new term of the same one.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct Election {
-    /// When it was won, or first reported.
-    #[schemars(with = "String")]
-    pub time: Timestamp,
-    /// The term, or ZooKeeper's epoch; `null` if no log has it.
-    pub term: Option<u64>,
-    /// The name of the winner, or its id if its log is missing.
-    pub leader: Option<String>,
-    /// The leader before it.
-    pub previous_leader: Option<String>,
-    /// What ended the term of the previous leader.
-    pub cause: ElectionCause,
-    /// The member that had the fault; `null` if the cause is not known.
-    pub member: Option<String>,
-    /// What the logs show of the cause, or why they do not show it.
-    pub evidence: String,
-}
 
 /// A report of a leader.
 struct Claim<'a> {

@@ -1,8 +1,7 @@
 //! What happens in the life of a server, in terms that all systems share.
 
+use crate::facts::history::EventKind;
 use jiff::{SignedDuration, Timestamp};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Of each kind in one log. Older ones make room.
@@ -10,58 +9,6 @@ const MAX_EVENTS: usize = 1024;
 
 /// Servers report one occurrence several times within this time, such as once for each peer.
 const REPETITION: SignedDuration = SignedDuration::from_secs(1);
-
-/// What a line reports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum EventKind {
-    /// The process begins.
-    Start,
-    /// It is told to stop.
-    Stop,
-    /// It crashes, exits with an error, or is killed.
-    Exit,
-    /// It becomes the leader.
-    Won,
-    /// It learns of a leader or a term.
-    Follows,
-    /// It has lost its leader, or stands for election.
-    Candidate,
-    /// The leadership is transferred on request.
-    Handover,
-    /// A leader that runs does not hear from its followers in time.
-    CutOff,
-    /// A leader steps down for want of a majority. It may have been paused itself.
-    LostQuorum,
-    /// A leader learns that it is no longer the leader.
-    Deposed,
-    /// One write to the disk takes a second or more.
-    DiskStall,
-    /// The process measured that it did not run.
-    Pause,
-    /// A leader sends a heartbeat late, because of its disk or because it did not run.
-    LateHeartbeat,
-    /// It loses contact with a peer.
-    PeerLost,
-    /// It saves a snapshot.
-    Snapshot,
-    /// It is so far behind that it gets a snapshot from the leader.
-    SnapshotReceived,
-}
-
-impl EventKind {
-    /// The timeline has the election instead.
-    pub(super) fn is_part_of_election(self) -> bool {
-        matches!(
-            self,
-            EventKind::Won
-                | EventKind::Follows
-                | EventKind::Candidate
-                | EventKind::Handover
-                | EventKind::Deposed
-        )
-    }
-}
 
 #[derive(Debug, Clone)]
 pub(super) struct Event {

@@ -1,49 +1,32 @@
 //! What a line of text has before its message: the time, the level, and thread and class in brackets.
 
 use super::time::WrittenTime;
-use schemars::JsonSchema;
-use serde::Serialize;
+use crate::facts::history::Level;
 
 /// Parts in brackets that are skipped in search of the level.
 const MAX_PARTS: usize = 4;
 
-/// How serious the server calls a line.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Level {
-    /// Also debug and trace.
-    Info,
-    /// Also a line of a lower level, or of none, that reports a failure.
-    Warning,
-    /// An operation failed.
-    Error,
-    /// The server ends.
-    Fatal,
+pub(super) fn parse_level(word: &[u8]) -> Option<Level> {
+    let is = |names: &[&str]| names.iter().any(|name| word.eq_ignore_ascii_case(name.as_bytes()));
+    if is(&["info", "debug", "trace", "notice"]) {
+        Some(Level::Info)
+    } else if is(&["warn", "warning"]) {
+        Some(Level::Warning)
+    } else if is(&["error", "err", "severe"]) {
+        Some(Level::Error)
+    } else {
+        is(&["fatal", "panic", "dpanic", "critical"]).then_some(Level::Fatal)
+    }
 }
 
-impl Level {
-    pub(super) fn parse(word: &[u8]) -> Option<Level> {
-        let is = |names: &[&str]| names.iter().any(|name| word.eq_ignore_ascii_case(name.as_bytes()));
-        if is(&["info", "debug", "trace", "notice"]) {
-            Some(Level::Info)
-        } else if is(&["warn", "warning"]) {
-            Some(Level::Warning)
-        } else if is(&["error", "err", "severe"]) {
-            Some(Level::Error)
-        } else {
-            is(&["fatal", "panic", "dpanic", "critical"]).then_some(Level::Fatal)
-        }
-    }
-
-    /// Of capnslog and klog.
-    fn from_letter(letter: u8) -> Option<Level> {
-        match letter {
-            b'I' | b'N' | b'D' | b'T' => Some(Level::Info),
-            b'W' => Some(Level::Warning),
-            b'E' => Some(Level::Error),
-            b'C' | b'F' => Some(Level::Fatal),
-            _ => None,
-        }
+/// Of capnslog and klog.
+fn parse_level_letter(letter: u8) -> Option<Level> {
+    match letter {
+        b'I' | b'N' | b'D' | b'T' => Some(Level::Info),
+        b'W' => Some(Level::Warning),
+        b'E' => Some(Level::Error),
+        b'C' | b'F' => Some(Level::Fatal),
+        _ => None,
     }
 }
 
@@ -74,7 +57,7 @@ impl Header {
 }
 
 fn parse_klog(text: &[u8]) -> Option<(Option<WrittenTime>, Option<Level>, &[u8])> {
-    let level = Level::from_letter(*text.first()?)?;
+    let level = parse_level_letter(*text.first()?)?;
     let (time, rest) = WrittenTime::parse_klog(&text[1..])?;
     let end = rest.iter().position(|byte| *byte == b']')?;
     Some((Some(time), Some(level), &rest[end + 1..]))
@@ -100,12 +83,12 @@ fn skip_host_and_program(text: &[u8]) -> &[u8] {
 
 fn take_level(mut rest: &[u8]) -> Option<(Level, &[u8])> {
     if let [b' ', letter, b' ', b'|', message @ ..] = rest {
-        return Some((Level::from_letter(*letter)?, message));
+        return Some((parse_level_letter(*letter)?, message));
     }
     for _ in 0..MAX_PARTS {
         rest = skip_separators(rest);
         let Some((inside, after)) = take_brackets(rest) else { break };
-        if let Some(level) = Level::parse(inside.trim_ascii()) {
+        if let Some(level) = parse_level(inside.trim_ascii()) {
             return Some((level, after));
         }
         rest = after;
@@ -115,7 +98,7 @@ fn take_level(mut rest: &[u8]) -> Option<(Level, &[u8])> {
     let (word, after) = rest.split_at(rest.iter().take_while(|byte| byte.is_ascii_alphabetic()).count());
     // "error getting x" and "panic: x" are messages.
     let is_label = named.is_some() || word.iter().all(u8::is_ascii_uppercase) || after.starts_with(b"\t");
-    Some((Level::parse(word).filter(|_| is_label)?, after.strip_prefix(b":").unwrap_or(after)))
+    Some((parse_level(word).filter(|_| is_label)?, after.strip_prefix(b":").unwrap_or(after)))
 }
 
 /// ZooKeeper has `[thread:class@line] - ` after the level. Other brackets belong to the message.

@@ -1,18 +1,16 @@
 //! What happened in a cluster, by the logs of its members.
 
 use super::BuiltInError;
-use super::elections::{Election, list_elections};
-use super::events::{Event, EventKind};
-use super::header::Level;
+use super::elections::list_elections;
+use super::events::Event;
 use super::members::{LabelledDigest, Member, add_group, join_members, name_peer, replace_ids};
 use super::messages::Group;
-use super::outlier::{Outlier, find_outlier};
+use super::outlier::find_outlier;
 use super::redact::{redact, shorten};
 use super::rules::Rules;
 use super::template::ERROR_MARK;
+use crate::facts::history::{EventKind, History, MemberLog, MessageGroup, TimelineEvent};
 use jiff::Timestamp;
-use schemars::JsonSchema;
-use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,113 +24,27 @@ const SLOW_MS: f64 = 1000.0;
 /// Three or more events of one kind, member and peer are one row while they follow each other within this time.
 const SERIES_SECONDS: f64 = 60.0;
 
-/// What the logs show, from their beginning. Times without a zone are taken as UTC.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct History {
-    /// One for each server; rotated files are joined.
-    pub members: Vec<MemberLog>,
-    /// The member that differs from the others, if one does.
-    pub outlier: Option<Outlier>,
-    /// In the order of time; at most the last 1024.
-    pub elections: Vec<Election>,
-    /// Starts, stops, stalls, lost peers and snapshots, in the order of time; at most the last 1000.
-    pub events: Vec<TimelineEvent>,
-    /// Warnings and errors, the most important first; at most 200 groups.
-    pub messages: Vec<MessageGroup>,
-    /// How many warnings and errors are in no group of `messages`.
-    pub other_messages: u64,
-}
-
-/// The log of one server.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct MemberLog {
-    /// As the server calls itself; else the name of its file or container.
-    pub name: String,
-    /// How many lines were read.
-    pub lines: u64,
-    /// The time of its first line; `null` if no line has one.
-    #[schemars(with = "Option<String>")]
-    pub first: Option<Timestamp>,
-    /// The time of its last line.
-    #[schemars(with = "Option<String>")]
-    pub last: Option<Timestamp>,
-    /// What was added to its times, so that it agrees with the other members on the times of elections.
-    pub clock_shift_ms: i64,
-    /// It has the lines of several members, which cannot be told apart. It then adds no events and no elections.
-    pub mixed: bool,
-}
-
-/// One event, or a series of them.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct TimelineEvent {
-    /// Of the first one.
-    #[schemars(with = "String")]
-    pub time: Timestamp,
-    /// Of the last one.
-    #[schemars(with = "String")]
-    pub until: Timestamp,
-    /// The member that logged it.
-    pub member: String,
-    /// What happened.
-    pub kind: EventKind,
-    /// The other member that it is about.
-    pub peer: Option<String>,
-    /// How often it happened.
-    pub count: u64,
-    /// The longest stall or pause.
-    pub worst_ms: Option<f64>,
-    /// For a start: the log has an earlier run, which logged no end.
-    pub after_silent_end: bool,
-}
-
-/// Messages that differ only in their values.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct MessageGroup {
-    /// How serious it is.
-    pub level: Level,
-    /// Healthy servers log it too.
-    pub routine: bool,
-    /// The one with the worst duration, or else the last one, without secrets. Of several members, ids are replaced by names.
-    pub example: String,
-    /// In all logs.
-    pub count: u64,
-    /// How many each member logged.
-    pub members: BTreeMap<String, u64>,
-    /// The time of the first one.
-    #[schemars(with = "Option<String>")]
-    pub first: Option<Timestamp>,
-    /// The time of the last one.
-    #[schemars(with = "Option<String>")]
-    pub last: Option<Timestamp>,
-    /// The longest duration that one of them reports.
-    pub worst_ms: Option<f64>,
-    /// The IP addresses in them, the most frequent first; at most 16.
-    pub addresses: Vec<String>,
-}
-
-impl History {
-    pub fn new(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError> {
-        let members = join_members(logs);
-        let elections = list_elections(&members);
-        let events = list_events(&members);
-        let (messages, other_messages) = rank_messages(&members)?;
-        let describe = |member: &Member| MemberLog {
-            name: member.name.clone(),
-            lines: member.lines,
-            first: member.first,
-            last: member.last,
-            clock_shift_ms: member.shift.as_millis() as i64,
-            mixed: member.is_mixed,
-        };
-        Ok(History {
-            outlier: find_outlier(&members, &messages),
-            members: members.iter().map(describe).collect(),
-            elections,
-            events,
-            messages,
-            other_messages,
-        })
-    }
+pub fn build_history(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError> {
+    let members = join_members(logs);
+    let elections = list_elections(&members);
+    let events = list_events(&members);
+    let (messages, other_messages) = rank_messages(&members)?;
+    let describe = |member: &Member| MemberLog {
+        name: member.name.clone(),
+        lines: member.lines,
+        first: member.first,
+        last: member.last,
+        clock_shift_ms: member.shift.as_millis() as i64,
+        mixed: member.is_mixed,
+    };
+    Ok(History {
+        outlier: find_outlier(&members, &messages),
+        members: members.iter().map(describe).collect(),
+        elections,
+        events,
+        messages,
+        other_messages,
+    })
 }
 
 fn list_events(members: &[Member]) -> Vec<TimelineEvent> {

@@ -2,8 +2,9 @@
 
 use super::BuiltInError;
 use super::fields::{Field, Fields};
-use super::header::{Header, Level};
+use super::header::Header;
 use super::time::WrittenTime;
+use crate::facts::history::Level;
 use regex::bytes::{Regex, RegexBuilder};
 use std::borrow::Cow;
 use std::sync::LazyLock;
@@ -127,7 +128,8 @@ impl Line {
             };
             return self.read_message(inner.as_bytes().trim_ascii_end(), false, patterns);
         }
-        self.header.level = fields.take_text(&LEVEL_KEYS).and_then(|level| Level::parse(level.as_bytes()));
+        self.header.level =
+            fields.take_text(&LEVEL_KEYS).and_then(|level| super::header::parse_level(level.as_bytes()));
         self.header.time = fields.take(&TIME_KEYS).and_then(read_time);
         self.text.reserve(message.len());
         self.text.push_str(&fields.take_text(&MESSAGE_KEYS).unwrap_or_default());

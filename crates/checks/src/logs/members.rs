@@ -2,8 +2,9 @@
 
 use super::clocks::align_clocks;
 use super::digest::LogDigest;
-use super::events::{Event, EventKind};
+use super::events::Event;
 use super::messages::Group;
+use crate::facts::history::EventKind;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
 //! Warnings and errors, grouped by their text without the variable parts.
 
-use super::header::Level;
 use super::rules::Rules;
 use super::template::write_template;
+use crate::facts::history::Level;
 use jiff::Timestamp;
 use std::collections::HashMap;
 

@@ -20,14 +20,10 @@ mod template;
 mod tests;
 mod time;
 
-pub use blame::ElectionCause;
+pub use crate::facts::history::*;
 pub use digest::{LogDigest, LogReader};
-pub use elections::Election;
-pub use events::EventKind;
-pub use header::Level;
-pub use history::{History, MemberLog, MessageGroup, TimelineEvent};
+pub use history::build_history;
 pub use members::{LabelledDigest, can_follow};
-pub use outlier::Outlier;
 
 pub(crate) use digest::MAX_SOURCES;
 pub(crate) use line::{Line, compile};

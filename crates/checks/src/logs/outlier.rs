@@ -1,10 +1,7 @@
 //! The member that differs from the others.
 
-use super::events::EventKind;
-use super::history::MessageGroup;
 use super::members::Member;
-use schemars::JsonSchema;
-use serde::Serialize;
+use crate::facts::history::{EventKind, MessageGroup, Outlier};
 
 /// A member differs if it has so many times as much of something as any other.
 const FACTOR: u64 = 4;
@@ -12,15 +9,6 @@ const FACTOR: u64 = 4;
 /// Fewer can be chance.
 const MIN_EVENTS: u64 = 3;
 const MIN_MESSAGES: u64 = 20;
-
-/// A member whose log stands out.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct Outlier {
-    /// Its name.
-    pub member: String,
-    /// How it differs.
-    pub evidence: String,
-}
 
 /// A member's own trouble comes first: when one member is down, it is the others that fill their logs.
 pub(super) fn find_outlier(members: &[Member], messages: &[MessageGroup]) -> Option<Outlier> {

@@ -1,8 +1,8 @@
 //! The patterns by which a log is read. README.md describes the files.
 
 use super::BuiltInError;
-use super::events::EventKind;
 use super::line::compile;
+use crate::facts::history::EventKind;
 use regex::bytes::{Regex, RegexSet, RegexSetBuilder};
 use serde::Deserialize;
 use std::sync::LazyLock;

@@ -15,7 +15,7 @@ fn read_history(logs: &[(&str, String)]) -> History {
         let label = |digest| LabelledDigest { label: (*label).to_owned(), digest };
         digests.extend(reader.finish().expect("valid rules").into_iter().map(label));
     }
-    History::new(digests).expect("valid rules")
+    build_history(digests).expect("valid rules")
 }
 
 /// Lines of etcd, each with its second and its level.

@@ -13,6 +13,7 @@ mod drill;
 mod etcd;
 mod files;
 mod forming;
+pub mod history;
 mod latency;
 mod machine;
 mod open_run;
