@@ -289,7 +289,16 @@ fn judge_quorum(facts: &CommonFacts, seen: &VoterCounts) -> (QuorumState, Option
     if seen.may_suffice {
         return (QuorumState::Unknown, None, explain_unreachable_voters(facts, seen));
     }
-    let why = if voters == 1 && seen.down == 1 {
+    let has_no_address =
+        |voter: &&Member| voter.trouble.as_ref().is_some_and(|t| t.kind == TroubleKind::NoAddress);
+    let unasked: Vec<String> = facts.voters().filter(has_no_address).map(Member::label).collect();
+    let why = if answering == 0 && seen.down == voters && (1..voters).contains(&unasked.len()) {
+        let (refusing, source) = (voters - unasked.len(), membership_source_word(facts));
+        format!(
+            "{refusing} of the {voters} {source} voters refused the connection, and no client address is known of {}; {asks}",
+            unasked.join(" and ")
+        )
+    } else if voters == 1 && seen.down == 1 {
         "the only voter is not running: it refuses connections".to_owned()
     } else if answering == 0 && seen.down == voters {
         format!(

@@ -297,6 +297,9 @@ pub struct CommonFacts {
     /// the cluster is not whole.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub runs: Vec<super::OpenRun>,
+    /// Only `diagnose` measures it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub activity: Option<Box<super::activity::Activity>>,
 }
 
 /// Which sets of voters are a quorum.

@@ -29,6 +29,25 @@ pub struct ConsulFacts {
     pub zones: Observed<RedundancyZones>,
     /// Whether a token was given.
     pub token: bool,
+    /// Since each earlier run that is remembered.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub term_growth: Vec<TermGrowth>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub departed: Vec<DepartedServer>,
+}
+
+/// Each election that a server starts raises raft's term.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct TermGrowth {
+    pub terms: u64,
+    pub window: super::Window,
+}
+
+/// A voter of an earlier run that is in no member list now, and has no successor.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DepartedServer {
+    pub name: String,
+    pub seen_at: Timestamp,
 }
 
 /// What one server reports about itself.

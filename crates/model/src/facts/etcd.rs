@@ -6,7 +6,7 @@ mod quota;
 pub use process::*;
 pub use quota::Quota;
 
-use super::{CommonFacts, Histogram, Member, Observed, Window};
+use super::{CommonFacts, Histogram, LongerWindow, Member, Observed, Window};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -134,6 +134,8 @@ pub struct EtcdMember {
     pub metrics: Observed<EtcdMetrics>,
     /// What changed in the metrics over a window; `Unknown` when there was nothing to compare with.
     pub window: Observed<EtcdWindow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub longer_windows: Vec<LongerWindow<EtcdWindow>>,
     /// `/debug/vars`.
     pub vars: Observed<EtcdVars>,
     /// `/members` on the peer port.
@@ -280,6 +282,9 @@ pub struct EtcdWindow {
     /// Failed sends in it to each peer by its hex id.
     #[serde(default)]
     pub peer_sent_failures: BTreeMap<String, f64>,
+    /// A lower bound, in milliseconds.
+    #[serde(default)]
+    pub slowest_fsync_ms: f64,
 }
 
 /// `/debug/vars`: how the process was started, and raft's own view.
@@ -315,6 +320,23 @@ impl EtcdVars {
 
     pub fn config_file(&self) -> Option<&str> {
         self.find_setting("config-file")
+    }
+
+    /// The flags and variables that were given beside a config file, as the user has written their names.
+    pub fn list_ignored_settings(&self) -> Vec<String> {
+        if self.config_file().is_none() {
+            return Vec::new();
+        }
+        let flags = self.cmdline.iter().skip(1).filter_map(|word| word.strip_prefix('-'));
+        let flags = flags.filter_map(|flag| flag.trim_start_matches('-').split('=').next());
+        let flags = flags
+            .filter(|flag| flag.starts_with(char::is_alphabetic))
+            .map(|flag| (flag, format!("--{flag}")));
+        let variables = self.environment.known().into_iter().flat_map(BTreeMap::keys);
+        let variables = variables.map(|flag| (flag.as_str(), etcd_variable(flag)));
+        // The last is no flag, and is read in any case.
+        let is_ignored = |flag: &str| !matches!(flag, "config-file" | "unsupported-arch");
+        flags.chain(variables).filter(|(flag, _)| is_ignored(flag)).map(|(_, written)| written).collect()
     }
 
     /// Why settings may be missing here; `None` if all are known.

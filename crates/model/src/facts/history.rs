@@ -20,6 +20,21 @@ pub struct History {
     pub messages: Vec<MessageGroup>,
     /// How many warnings and errors are in no group of `messages`.
     pub other_messages: u64,
+    /// The longest waits that the members logged, over time; only from `diagnose`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waits: Vec<LoggedWait>,
+}
+
+/// The longest wait that a member logged in a short time.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LoggedWait {
+    /// When it ended.
+    #[schemars(with = "String")]
+    pub time: Timestamp,
+    /// The member that logged it.
+    pub member: String,
+    /// How long a request, a write or a pause took.
+    pub ms: f64,
 }
 
 /// The log of one server.

@@ -1,5 +1,6 @@
 //! Latency as servers publish it: cumulative histograms. They give only an upper and a lower bound for a percentile.
 
+use super::Observed;
 use serde::{Deserialize, Serialize};
 
 /// Over which time counters and histograms were counted.
@@ -13,6 +14,11 @@ pub enum Window {
     },
     /// Since quorate last looked and saved the counters.
     SinceLastRun {
+        /// Length in seconds.
+        seconds: f64,
+    },
+    /// Since a run before the last one.
+    SinceEarlierRun {
         /// Length in seconds.
         seconds: f64,
     },
@@ -34,6 +40,7 @@ impl Window {
         match self {
             Window::SinceStart { seconds } => seconds,
             Window::SinceLastRun { seconds }
+            | Window::SinceEarlierRun { seconds }
             | Window::LastInterval { seconds }
             | Window::Measured { seconds } => Some(seconds),
         }
@@ -44,10 +51,20 @@ impl Window {
         match self {
             Window::SinceStart { .. } => "since start",
             Window::SinceLastRun { .. } => "since last run",
+            Window::SinceEarlierRun { .. } => "since an earlier run",
             Window::LastInterval { .. } => "last interval",
             Window::Measured { .. } => "measured now",
         }
     }
+}
+
+/// What a member has counted over a time that began before the last run. A check also judges these: else each run would erase the
+/// findings of the one before.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LongerWindow<W> {
+    pub counters: Observed<W>,
+    pub log_sync: Observed<SyncLatency>,
+    pub store_commit: Observed<SyncLatency>,
 }
 
 /// A cumulative histogram: how many samples were at most each bound.

@@ -3,6 +3,7 @@
 //! Nothing here judges a cluster. A value that could not be read is `Observed::Unknown` with the reason, never a
 //! default; members that disagree keep their own answers. This module never does I/O and never reads a clock.
 
+pub mod activity;
 mod backups;
 mod baseline;
 mod certificate;
@@ -23,6 +24,7 @@ mod start;
 #[cfg(test)]
 pub(crate) mod testing;
 mod trouble;
+mod windows;
 mod workload;
 mod zookeeper;
 

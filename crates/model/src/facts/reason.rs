@@ -17,6 +17,8 @@ pub enum Reason {
     KeyringNotAsked,
     /// Consul does not know the token.
     UnknownToken,
+    /// Consul's own answer, where only the primary datacenter can resolve a token.
+    PrimaryDatacenterDown,
     /// Consul's own answer.
     MeshDisabled,
     /// Consul's own answer.
@@ -42,6 +44,7 @@ impl Reason {
             Reason::NeedsDeep => "asked only by --deep",
             Reason::KeyringNotAsked => "not asked, because the query can crash",
             Reason::UnknownToken => "ACL not found",
+            Reason::PrimaryDatacenterDown => "primary-dc-down",
             Reason::MeshDisabled => "Connect must be enabled",
             Reason::UntrackedLeader => "Raft leader not found in server lookup mapping",
             Reason::NoLeader => "no leader",

@@ -23,6 +23,7 @@ pub(crate) fn build_cluster(members: &str) -> CommonFacts {
         votes: VoteRule::Majority,
         forming: None,
         relayed_leader: None,
+        activity: None,
         workload: None,
         runs: Vec::new(),
     }

@@ -65,6 +65,8 @@ pub struct ZookeeperMember {
     pub digest_matches_again: bool,
     /// What changed in them since an earlier look; `Unknown` when there was nothing to compare with.
     pub window: Observed<ZookeeperWindow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub longer_windows: Vec<super::LongerWindow<ZookeeperWindow>>,
     /// How the server is set up.
     pub settings: ZookeeperSettings,
     pub admin: Observed<ZookeeperAdmin>,
@@ -97,6 +99,11 @@ pub struct ZookeeperLocalFacts {
     pub exposed: Vec<String>,
     /// Memory of its process that is swapped out, in bytes (`VmSwap`); `None` where the system does not tell.
     pub swapped_bytes: Option<u64>,
+    /// `-Xmx`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_heap_bytes: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub memory: Option<super::ProcessMemory>,
     /// Its newest snapshot; `None` without one that may be read.
     pub snapshot: Option<ZookeeperSnapshot>,
     /// What it will find when it is started again.

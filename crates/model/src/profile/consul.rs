@@ -19,6 +19,7 @@ pub(super) const PROFILE: Profile = Profile {
         has_lock_delay: true,
         denies_wrong_password_late: false,
         drops_surplus_connections: false,
+        gateway_uses_server_certificate: false,
         commits_denied_writes: false,
         has_quota: false,
         can_store_kubernetes: false,

@@ -19,6 +19,7 @@ pub(super) const PROFILE: Profile = Profile {
         has_lock_delay: false,
         denies_wrong_password_late: false,
         drops_surplus_connections: false,
+        gateway_uses_server_certificate: true,
         commits_denied_writes: false,
         has_quota: true,
         can_store_kubernetes: true,

@@ -44,6 +44,8 @@ pub struct ClientProfile {
     pub denies_wrong_password_late: bool,
     /// It closes the connections of a client that has too many, and serves other clients.
     pub drops_surplus_connections: bool,
+    /// Its HTTP gateway is a client of the server, with the server's own certificate.
+    pub gateway_uses_server_certificate: bool,
     /// Even the refusal of a write proves a quorum.
     pub commits_denied_writes: bool,
     /// Its database file has a limit, above which it grants no write and no lease, and is defragmented.

@@ -19,6 +19,7 @@ pub(super) const PROFILE: Profile = Profile {
         has_lock_delay: false,
         denies_wrong_password_late: true,
         drops_surplus_connections: true,
+        gateway_uses_server_certificate: false,
         commits_denied_writes: true,
         has_quota: false,
         can_store_kubernetes: false,

@@ -154,6 +154,7 @@ impl Facts {
                 votes: super::VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                activity: None,
                 workload: None,
                 runs: Vec::new(),
                 drills: None,

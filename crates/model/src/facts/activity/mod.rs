@@ -1,0 +1,322 @@
+//! What `diagnose` adds to the facts: who uses the cluster, its processes, and its recent past. The types are part of its JSON.
+//! No value of a key is in them.
+
+mod usage;
+
+pub use usage::{Counter, Gauge, Reading, RequestKind, RequestTotals, Sample, Usage};
+
+use super::history::History;
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What was measured beyond a check. Each part that is `null` has its reason in `unread`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Activity {
+    /// When the window began.
+    #[schemars(with = "String")]
+    pub began_at: Timestamp,
+    /// Length of the window.
+    pub window_ms: u64,
+    /// Logs were read from this time on.
+    #[schemars(with = "String")]
+    pub since: Timestamp,
+    /// One for each member.
+    pub members: Vec<MemberActivity>,
+    /// The writes during the window.
+    pub writes: Option<Writes>,
+    /// The keys that exist now, without their history.
+    pub stored: Option<StoredKeys>,
+    /// What the logs show.
+    pub history: Option<History>,
+    /// What could not be read.
+    pub unread: Vec<Unread>,
+}
+
+/// One member.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MemberActivity {
+    /// As in findings.
+    pub name: String,
+    /// By its metrics.
+    pub usage: Option<Usage>,
+    /// By its machine, else by its metrics.
+    pub process: ProcessUse,
+    /// By its machine's sockets, or by its own list.
+    pub clients: Option<Clients>,
+    /// Connections that were tried from its machine to the peer ports of the others.
+    pub links: Vec<PeerLink>,
+    /// Settings that only `diagnose` asks for, without texts that can be secrets.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, String>,
+    /// A command that shows its log.
+    pub log_command: Option<String>,
+}
+
+/// A server's process against its limits. What is not known is `null`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ProcessUse {
+    /// Without the pages of mapped files, which the kernel can take back.
+    pub memory_bytes: Option<u64>,
+    /// That of its control group, or the memory of the machine if that is less.
+    pub memory_limit_bytes: Option<u64>,
+    /// Memory that is swapped out.
+    pub swapped_bytes: Option<u64>,
+    /// Java's largest heap.
+    pub heap_limit_bytes: Option<u64>,
+    /// CPU time for each second of the window.
+    pub cpu_cores: Option<f64>,
+    /// The quota of its control group.
+    pub cpu_limit_cores: Option<f64>,
+    /// Scheduling periods of the window in which it had used up that quota.
+    pub throttled_percent: Option<f64>,
+    /// Files and sockets.
+    pub open_files: Option<u64>,
+    /// Its soft limit.
+    pub open_files_limit: Option<u64>,
+    /// What it sent to the disks.
+    pub disk_bytes_per_second: Option<f64>,
+    /// On the file system of its data directory.
+    pub disk_free_bytes: Option<u64>,
+    /// How fast that space shrank, as far as the process can have written it.
+    pub disk_fill_bytes_per_second: Option<f64>,
+    /// Whether a signal has stopped it.
+    pub is_suspended: bool,
+    /// How often its service has started it again.
+    pub restarts: Option<u64>,
+    /// Whether the kernel ended its previous run for lack of memory.
+    pub was_out_of_memory: bool,
+    /// During the window.
+    pub machine: Option<MachineLoad>,
+}
+
+/// How the CPUs of a machine spent the window.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MachineLoad {
+    /// How many it has.
+    pub cores: u64,
+    /// In any process, or in the kernel.
+    pub busy_percent: f64,
+    /// Idle while a process waited for a disk.
+    pub iowait_percent: f64,
+    /// Given to other virtual machines.
+    pub steal_percent: f64,
+}
+
+/// The connections to one member at the end of the window.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Clients {
+    /// From all addresses.
+    pub connections: u64,
+    /// Of those, how many the server has not accepted yet.
+    pub waiting: u64,
+    /// The busiest first; at most 20.
+    pub addresses: Vec<Client>,
+}
+
+/// The connections from one address to one port.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Client {
+    /// Without a port.
+    pub address: String,
+    /// The server's port; `null` if the server itself listed the connections.
+    pub port: Option<u16>,
+    /// The program, pod or container with the most of them.
+    pub program: Option<String>,
+    /// Open now.
+    pub connections: u64,
+    /// How many the server allows from one address.
+    pub limit: Option<u64>,
+    /// At least so many were opened during the window.
+    pub opened: u64,
+    /// Only ZooKeeper counts them by client.
+    pub requests_per_second: Option<f64>,
+    /// Only ZooKeeper lists them by client, and only those on data.
+    pub watches: Option<u64>,
+}
+
+impl Client {
+    /// `10.0.0.7 (kube-apiserver)`.
+    pub fn label(&self) -> String {
+        match &self.program {
+            Some(program) => format!("{} ({program})", self.address),
+            None => self.address.clone(),
+        }
+    }
+}
+
+/// One attempt to connect from a member's machine to a peer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeerLink {
+    /// Its name.
+    pub peer: String,
+    /// `HOST:PORT`.
+    pub address: String,
+    /// What came of it.
+    pub state: LinkState,
+}
+
+/// The result of an attempt to connect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LinkState {
+    /// The connection was accepted.
+    Open,
+    /// Nothing listens there, or a firewall rejects it.
+    Refused,
+    /// Nothing came back within two seconds.
+    Silent,
+    /// The name does not resolve, or there is no route.
+    Unreachable,
+}
+
+/// Amounts of keys, or of writes to them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct KeyTotals {
+    /// Keys, or writes.
+    pub count: u64,
+    /// Of keys and values.
+    pub bytes: u64,
+    /// Of the largest one; 0 if that is not known.
+    pub largest_bytes: u64,
+    /// Writes that are known to have made a key.
+    pub created: u64,
+    /// Writes that removed a key.
+    pub deleted: u64,
+}
+
+/// The keys that begin alike.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PrefixUse {
+    /// `*` stands for a number or an id. A name that ends with `(other)` is without the longer prefixes in the list.
+    pub prefix: String,
+    /// Its amounts.
+    #[serde(flatten)]
+    pub totals: KeyTotals,
+}
+
+/// Amounts by prefix.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct KeyUse {
+    /// Of all prefixes.
+    pub total: KeyTotals,
+    /// The largest share of the count or of the bytes first; at most 20.
+    pub prefixes: Vec<PrefixUse>,
+}
+
+impl KeyUse {
+    /// The prefix with the most of something, and its percentage of the total.
+    pub fn find_top(&self, amount: fn(&KeyTotals) -> u64) -> Option<(&PrefixUse, f64)> {
+        let top = self.prefixes.iter().rev().max_by_key(|prefix| amount(&prefix.totals))?;
+        let share = amount(&top.totals) as f64 / amount(&self.total).max(1) as f64;
+        (share > 0.0).then_some((top, (share * 100.0).round()))
+    }
+}
+
+/// Writes, by a watch or by the transaction log of one member.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Writes {
+    /// The time that they cover. A watch ends early when it has received 64 MiB.
+    pub seconds: f64,
+    /// By prefix.
+    #[serde(flatten)]
+    pub keys: KeyUse,
+}
+
+impl Writes {
+    pub fn per_second(&self, amount: u64) -> f64 {
+        amount as f64 / self.seconds.max(0.001)
+    }
+}
+
+/// The data of one member.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct StoredKeys {
+    /// False if some keys were not read: the amounts are then lower bounds.
+    pub is_complete: bool,
+    /// By prefix.
+    #[serde(flatten)]
+    pub keys: KeyUse,
+}
+
+/// A part that could not be read.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Unread {
+    /// `null` for the cluster.
+    pub member: Option<String>,
+    /// Which part.
+    pub topic: Topic,
+    /// The reason, and what to do.
+    pub why: String,
+}
+
+/// A part of a diagnosis.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Topic {
+    /// The counters of a member.
+    Requests,
+    /// Its text log.
+    Log,
+    /// Its process and its machine.
+    Process,
+    /// Its connections.
+    Clients,
+    /// The way to its peers.
+    Links,
+    /// Its settings.
+    Settings,
+    /// Writes by prefix.
+    Writes,
+    /// Data by prefix.
+    Stored,
+}
+
+impl Topic {
+    pub fn label(self) -> &'static str {
+        match self {
+            Topic::Requests => "requests",
+            Topic::Log => "log",
+            Topic::Process => "process",
+            Topic::Clients => "clients",
+            Topic::Links => "links to peers",
+            Topic::Settings => "settings",
+            Topic::Writes => "writes by prefix",
+            Topic::Stored => "data by prefix",
+        }
+    }
+}
+
+impl Activity {
+    /// The members whose metrics were read.
+    pub fn list_usages(&self) -> impl Iterator<Item = (&MemberActivity, &Usage)> {
+        self.members.iter().filter_map(|member| Some((member, member.usage.as_ref()?)))
+    }
+
+    /// The highest value among the members.
+    pub fn find_highest(&self, value: impl Fn(&Usage) -> Option<f64>) -> Option<f64> {
+        self.list_usages().filter_map(|(_, usage)| value(usage)).reduce(f64::max)
+    }
+
+    /// The requests of all members together, the most frequent first.
+    pub fn sum_requests(&self) -> Vec<RequestKind> {
+        let mut kinds = BTreeMap::<&str, RequestKind>::new();
+        for own in self.list_usages().flat_map(|(_, usage)| &usage.requests) {
+            kinds.entry(&own.kind).and_modify(|sum| sum.add(own)).or_insert_with(|| own.clone());
+        }
+        let mut kinds: Vec<RequestKind> = kinds.into_values().collect();
+        kinds.sort_by(|a, b| b.per_second.total_cmp(&a.per_second));
+        kinds
+    }
+}
