@@ -7,6 +7,7 @@ use super::fields::JSON_BYTES;
 use super::identity::Identity;
 use super::line::Line;
 use super::messages::{Groups, Message};
+use super::recent::{KeptLines, RecentPast};
 use super::rules::Rules;
 use crate::facts::history::{EventKind, Level};
 use jiff::{SignedDuration, Timestamp};
@@ -44,6 +45,9 @@ pub struct LogDigest {
     pub(super) identity: Identity,
     pub(super) events: Events,
     pub(super) messages: Groups,
+    /// By the part of the recent past: the longest wait in milliseconds, and its end.
+    pub(super) waits: BTreeMap<i64, (Timestamp, f64)>,
+    recent: Option<RecentPast>,
     has_levels: bool,
     naming_since: u64,
     /// The lines before and after the last silence.
@@ -93,17 +97,39 @@ impl LogDigest {
             return;
         }
         self.read_events(message, previous, rules);
-        if let Some(level) = rate_line(line, rules) {
+        if let Some(level) = rate_line(line, rules).filter(|_| self.is_recent()) {
+            self.note_wait(message, now, rules);
             self.pending = Some(Message { level, time: self.clock, text: message.to_owned() });
         }
     }
 
+    /// Whether the current line counts. One without any time before it does.
+    fn is_recent(&self) -> bool {
+        self.recent.zip(self.clock).is_none_or(|(recent, time)| time >= recent.since)
+    }
+
+    fn note_wait(&mut self, message: &str, now: Timestamp, rules: &Rules) {
+        if let Some((recent, time)) = self.recent.zip(self.clock)
+            && let Some((part, ms)) = recent.find_part(time, now).zip(rules.find_duration(message))
+            && self.waits.get(&part).is_none_or(|(_, longest)| ms > *longest)
+        {
+            self.waits.insert(part, (time, ms));
+        }
+    }
+
     fn advance_clock(&mut self, line: &Line, now: Timestamp) {
-        let own = line.header.time.and_then(|time| time.resolve(now));
+        let mut own = line.header.time.and_then(|time| time.resolve(now));
         let collected = line.collected.and_then(|time| time.resolve(now));
-        if let Some((own, collected)) = own.zip(collected) {
+        let shift = own.zip(collected).map(|(own, collected)| {
             let steps = (own.duration_since(collected).as_secs_f64() / ZONE_STEP_SECONDS).round();
-            self.collector_shift = SignedDuration::from_secs((steps * ZONE_STEP_SECONDS) as i64);
+            SignedDuration::from_secs((steps * ZONE_STEP_SECONDS) as i64)
+        });
+        match self.recent {
+            Some(recent) if line.header.time.is_some_and(|time| !time.has_zone()) => {
+                own = own.and_then(|own| own.checked_sub(shift.unwrap_or(recent.utc_offset)).ok());
+            }
+            Some(_) => {}
+            None => self.collector_shift = shift.unwrap_or(self.collector_shift),
         }
         let Some(mut time) = own.or_else(|| collected?.checked_add(self.collector_shift).ok()) else {
             return;
@@ -141,6 +167,10 @@ impl LogDigest {
                 message.text.push_str(": ");
             }
             message.text.push_str(exception);
+            self.is_in_probe = rules.probe.is_match(message.text.as_bytes());
+            if self.is_in_probe {
+                return;
+            }
             self.read_events(&message.text, previous, rules);
         }
         self.pending = Some(message);
@@ -185,7 +215,10 @@ impl LogDigest {
     }
 
     fn flush(&mut self, rules: &Rules) {
-        if let Some(message) = self.pending.take() {
+        let since = self.recent.map(|recent| recent.since);
+        if let Some(message) =
+            self.pending.take().filter(|message| message.time.is_none() || message.time >= since)
+        {
             self.messages.add(&message, rules);
         }
     }
@@ -223,6 +256,10 @@ pub struct LogReader {
     digests: BTreeMap<Option<String>, LogDigest>,
     /// Whether it has more containers than are told apart.
     pub has_left_out: bool,
+    /// `None` for the whole log.
+    pub recent: Option<RecentPast>,
+    /// Set it to keep the lines that count.
+    pub kept: Option<KeptLines>,
 }
 
 impl LogReader {
@@ -233,6 +270,8 @@ impl LogReader {
             partial: Vec::new(),
             digests: BTreeMap::new(),
             has_left_out: false,
+            recent: None,
+            kept: None,
         })
     }
 
@@ -272,11 +311,15 @@ impl LogReader {
         }
         let line = Line::parse(raw)?;
         if self.digests.len() < MAX_SOURCES && !self.digests.contains_key(&line.source) {
-            let digest = LogDigest { source: line.source.clone(), ..LogDigest::default() };
+            let digest =
+                LogDigest { source: line.source.clone(), recent: self.recent, ..LogDigest::default() };
             self.digests.insert(line.source.clone(), digest);
         }
         match self.digests.get_mut(&line.source) {
-            Some(digest) => digest.read_line(&line, self.now, self.rules),
+            Some(digest) => {
+                digest.read_line(&line, self.now, self.rules);
+                self.kept.iter_mut().filter(|_| digest.is_recent()).for_each(|kept| kept.add(raw));
+            }
             None => self.has_left_out = true,
         }
         Ok(())

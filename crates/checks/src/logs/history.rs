@@ -9,7 +9,7 @@ use super::outlier::find_outlier;
 use super::redact::{redact, shorten};
 use super::rules::Rules;
 use super::template::ERROR_MARK;
-use crate::facts::history::{EventKind, History, MemberLog, MessageGroup, TimelineEvent};
+use crate::facts::history::{EventKind, History, LoggedWait, MemberLog, MessageGroup, TimelineEvent};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,9 +25,22 @@ const SLOW_MS: f64 = 1000.0;
 const SERIES_SECONDS: f64 = 60.0;
 
 pub fn build_history(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError> {
-    let members = join_members(logs);
-    let elections = list_elections(&members);
-    let events = list_events(&members);
+    describe_members(join_members(logs), None)
+}
+
+pub(super) fn describe_members(
+    mut members: Vec<Member>,
+    since: Option<Timestamp>,
+) -> Result<History, BuiltInError> {
+    let mut elections = list_elections(&members);
+    elections.retain(|election| Some(election.time) >= since);
+    let events = list_events(&members, since);
+    for member in &mut members {
+        member.events.retain(|event| Some(event.time) >= since);
+    }
+    let waits = members.iter().flat_map(|member| {
+        member.waits.iter().map(|(time, ms)| LoggedWait { time: *time, member: member.name.clone(), ms: *ms })
+    });
     let (messages, other_messages) = rank_messages(&members)?;
     let describe = |member: &Member| MemberLog {
         name: member.name.clone(),
@@ -44,12 +57,17 @@ pub fn build_history(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError>
         events,
         messages,
         other_messages,
+        waits: waits.collect(),
     })
 }
 
-fn list_events(members: &[Member]) -> Vec<TimelineEvent> {
-    let mut rows: Vec<_> =
-        members.iter().flat_map(|member| fold_series(list_member_events(member, members))).collect();
+fn list_events(members: &[Member], since: Option<Timestamp>) -> Vec<TimelineEvent> {
+    let list = |member| {
+        let mut rows = list_member_events(member, members);
+        rows.retain(|row| Some(row.time) >= since);
+        fold_series(rows)
+    };
+    let mut rows: Vec<_> = members.iter().flat_map(list).collect();
     rows.sort_by_key(|row| row.time);
     rows.split_off(rows.len().saturating_sub(MAX_EVENTS))
 }

@@ -4,6 +4,7 @@ use super::clocks::align_clocks;
 use super::digest::LogDigest;
 use super::events::Event;
 use super::messages::Group;
+use super::recent::LEAST_ID_BYTES;
 use crate::facts::history::EventKind;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +33,8 @@ pub(super) struct Member {
     pub(super) incomplete_until: Option<Timestamp>,
     pub(super) groups: BTreeMap<Vec<u8>, Group>,
     pub(super) ungrouped: u64,
+    /// In milliseconds.
+    pub(super) waits: Vec<(Timestamp, f64)>,
     /// It is the log of several members, and so has no events.
     pub(super) is_mixed: bool,
 }
@@ -70,6 +73,7 @@ impl Member {
         }
         self.first = self.first.into_iter().chain(digest.first).min();
         self.last = self.last.max(digest.last);
+        self.waits.extend(digest.waits.into_values());
         self.ungrouped += digest.messages.ungrouped;
         for (key, group) in digest.messages.groups {
             add_group(&mut self.groups, key, group);
@@ -80,6 +84,7 @@ impl Member {
         let add = |time: &mut Timestamp| *time = time.checked_add(shift).unwrap_or(*time);
         self.shift = shift;
         [&mut self.first, &mut self.last, &mut self.incomplete_until].into_iter().flatten().for_each(add);
+        self.waits.iter_mut().for_each(|(time, _)| add(time));
         for event in &mut self.events {
             add(&mut event.time);
             event.silent_since.iter_mut().for_each(add);
@@ -144,7 +149,6 @@ pub(super) fn name_peer(peer: &str, members: &[Member]) -> String {
 
 /// Not the short ids of ZooKeeper, and not addresses: they can mean something else in a message.
 pub(super) fn replace_ids(mut text: String, members: &[Member]) -> String {
-    const LEAST_ID_BYTES: usize = 12;
     for member in members.iter().filter(|_| members.len() > 1) {
         for id in member.ids.iter().filter(|id| id.len() >= LEAST_ID_BYTES && !id.contains(':')) {
             text = text.replace(id, &member.name);

@@ -1,5 +1,6 @@
 //! The text logs of servers: their lines, and what happened in a cluster by them. README.md describes the rules.
 
+mod abridge;
 mod blame;
 mod clocks;
 mod digest;
@@ -13,6 +14,7 @@ mod line;
 mod members;
 mod messages;
 mod outlier;
+mod recent;
 mod redact;
 mod rules;
 mod template;
@@ -21,9 +23,11 @@ mod tests;
 mod time;
 
 pub use crate::facts::history::*;
+pub use abridge::abridge_message;
 pub use digest::{LogDigest, LogReader};
 pub use history::build_history;
 pub use members::{LabelledDigest, can_follow};
+pub use recent::{KeptLines, RecentPast, build_recent_history};
 
 pub(crate) use digest::MAX_SOURCES;
 pub(crate) use line::{Line, compile};

@@ -16,6 +16,8 @@ static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
         // Protocol buffers as text, Go's maps, a label, the paths of Consul's old ACL API, and a login.
         r#"(?i)((?:token|passw(?:or)?d|secret|\bvalue):)(?:\\?"(?:[^"\\]|\\.)*"?|\[[^\]]*\])"#,
         r#"(?i)(password: |auth token: |/acl/(?:info|clone|destroy)/|--user[ =][^\s:]+:|digest [^\s:]+:)[^\s,&"]+"#,
+        // ZooKeeper prints a request that failed, with its value.
+        r"(Dumping request buffer[^:]*: ).+",
         r"(://)[^/\s@]+@",
         r"()(?:eyJ[\w-]{8,}\.[\w.-]+|-----BEGIN [A-Z ]*PRIVATE KEY-----(?s:.*))",
         // Gossip keys and ZooKeeper's digests: 16 to 32 bytes in base64.

@@ -112,7 +112,8 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
         ))?,
         crash: compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")?,
         exception: compile(r"^(?:Caused by: )?(?:\w+\.)+[\w$]+(?:Exception|Error)(?::|$)")?,
-        probe: compile(r"[\d\]]:[3-6]\d\d77\b")?,
+        // A quorum port of ZooKeeper takes random bytes of the probe's TLS handshake for a length, and logs no address with it.
+        probe: compile(r"[\d\]]:[3-6]\d\d77\b|LearnerHandler.*Unreasonable length = (?:-\d|\d{8})")?,
         // Not a limit, such as `expected-duration=100ms`.
         duration: compile(&format!(
             r"(?:\btook(?: too long)?|exceeded-duration|time spent|[^f] time|[ :]duration(?: of)?|(?:timeout|exceeded) for|approximately)[= (\[]+{DURATION}"

@@ -13,15 +13,19 @@ const ANY_YEAR: i16 = 2000;
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct WrittenTime {
     civil: DateTime,
-    /// UTC where the line has none.
-    offset: Offset,
+    /// Taken as UTC where the line has none.
+    offset: Option<Offset>,
     has_year: bool,
 }
 
 impl WrittenTime {
     pub(super) fn from_unix_seconds(seconds: f64) -> Option<WrittenTime> {
         let moment = Timestamp::from_millisecond((seconds * 1000.0) as i64).ok()?;
-        Some(WrittenTime { civil: Offset::UTC.to_datetime(moment), offset: Offset::UTC, has_year: true })
+        Some(WrittenTime {
+            civil: Offset::UTC.to_datetime(moment),
+            offset: Some(Offset::UTC),
+            has_year: true,
+        })
     }
 
     /// Returns the text after the time too. The forms are ISO 8601 and its relatives, and that of syslog.
@@ -48,16 +52,21 @@ impl WrittenTime {
         rest.take_clock(None, month, day)
     }
 
+    pub(super) fn has_zone(self) -> bool {
+        self.offset.is_some()
+    }
+
     /// Without a year, it is the last such time. A day is allowed for, because the zone is missing too.
     pub(super) fn resolve(self, now: Timestamp) -> Option<Timestamp> {
+        let offset = self.offset.unwrap_or(Offset::UTC);
         if self.has_year {
-            return self.offset.to_timestamp(self.civil).ok();
+            return offset.to_timestamp(self.civil).ok();
         }
         let latest = now.checked_add(SignedDuration::from_hours(24)).ok()?;
         let year = Offset::UTC.to_datetime(latest).year();
         (year - 4..=year)
             .rev()
-            .filter_map(|year| self.offset.to_timestamp(self.civil.with().year(year).build().ok()?).ok())
+            .filter_map(|year| offset.to_timestamp(self.civil.with().year(year).build().ok()?).ok())
             .find(|moment| *moment <= latest)
     }
 }
@@ -100,12 +109,17 @@ impl<'a> Cursor<'a> {
         Some((WrittenTime { civil, offset, has_year: year.is_some() }, self.0))
     }
 
-    fn take_offset(&mut self) -> Option<Offset> {
-        let Some(sign @ (b'+' | b'-')) = self.take_one_of(b"Z+-") else { return Some(Offset::UTC) };
+    /// `Some(None)` if the time has none.
+    fn take_offset(&mut self) -> Option<Option<Offset>> {
+        let sign = match self.take_one_of(b"Z+-") {
+            None => return Some(None),
+            Some(b'Z') => return Some(Some(Offset::UTC)),
+            Some(sign) => sign,
+        };
         let hours = self.take_number(2)?;
         self.take_one_of(b":");
         let seconds = hours * 3600 + self.take_number(2).unwrap_or(0) * 60;
-        Offset::from_seconds(if sign == b'-' { -seconds } else { seconds }).ok()
+        Offset::from_seconds(if sign == b'-' { -seconds } else { seconds }).ok().map(Some)
     }
 }
 

@@ -1,0 +1,22 @@
+//! A message of a log, short enough for a screen.
+
+const EXAMPLE_CHARS: usize = 360;
+const WORD_CHARS: usize = 64;
+
+/// Leaves out what only developers read, and shortens dumps before it shortens sentences.
+pub fn abridge_message(text: &str) -> String {
+    let is_detail =
+        |word: &&str| ["caller=", "local-member-id=", "logger="].iter().any(|key| word.starts_with(key));
+    let words: Vec<_> =
+        text.split(' ').filter(|word| !is_detail(word)).map(|word| keep_ends(word, WORD_CHARS)).collect();
+    keep_ends(words.join(" ").trim_end_matches(':'), EXAMPLE_CHARS)
+}
+
+/// A message begins with what failed, and often ends with why.
+fn keep_ends(text: &str, most: usize) -> String {
+    let chars: Vec<char> = text.chars().collect();
+    if chars.len() <= most {
+        return text.to_owned();
+    }
+    chars[..most / 2].iter().chain(&['…']).chain(&chars[chars.len() - most / 2..]).collect()
+}
