@@ -4,6 +4,7 @@ mod data_dir;
 mod log;
 mod peers_file;
 
+pub use log::{PlaybackEnding, play_back_log};
 pub use peers_file::{read_node_id, read_peers_file, report_missing_data};
 
 use super::recognise::{

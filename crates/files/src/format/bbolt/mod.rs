@@ -13,6 +13,7 @@ mod walk;
 mod edit;
 mod append;
 mod head;
+mod scan;
 #[cfg(test)]
 pub(in crate::format) mod fixtures;
 

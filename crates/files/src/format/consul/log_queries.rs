@@ -153,7 +153,7 @@ fn parse_node(mut request: &[u8]) -> Result<ConsulWrite, MsgpackError> {
 }
 
 /// One text of the next map; empty if there is no such text.
-fn read_field(reader: &mut MsgpackReader<'_>, wanted: &[u8]) -> Result<String, MsgpackError> {
+pub(super) fn read_field(reader: &mut MsgpackReader<'_>, wanted: &[u8]) -> Result<String, MsgpackError> {
     let mut text = String::new();
     reader.read_map(&mut |reader, field| {
         if field == wanted {

@@ -7,6 +7,7 @@ mod keys;
 pub(super) mod kinds;
 mod landmarks;
 mod last_seen;
+mod log_changes;
 mod log_queries;
 mod seed;
 mod settings;
@@ -28,6 +29,7 @@ pub use archive::{
 };
 pub use landmarks::read_log_keys;
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
+pub use log_changes::{ConsulChange, ConsulEntry, play_back_entries, scan_recent_entries};
 pub use log_queries::{ConsulWrite, read_log_servers, read_log_writes};
 pub use seed::{SeedSnapshot, TERM_JUMP, append_key_write};
 pub use settings::parse_settings;

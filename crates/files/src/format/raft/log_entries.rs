@@ -34,6 +34,21 @@ pub(in crate::format) struct StoredEntry {
     pub(in crate::format) chunk: bool,
 }
 
+impl StoredEntry {
+    pub(in crate::format) fn name_kind(&self) -> String {
+        match (self.kind, self.command.first()) {
+            (0, _) if self.chunk => COMMAND_PART.to_owned(),
+            // the highest bit means that a server that does not know the type may ignore the entry
+            (0, Some(kind)) => kind_label(kind & 0x7f),
+            (0, None) => "empty command".to_owned(),
+            (1, _) => "noop".to_owned(),
+            (4, _) => "barrier".to_owned(),
+            (5, _) => "configuration".to_owned(),
+            (other, _) => format!("raft's kind {other}"),
+        }
+    }
+}
+
 /// A command that a recovery adds to a log.
 pub(in crate::format) struct NewEntry {
     pub(in crate::format) index: u64,
@@ -86,17 +101,7 @@ impl LogCollector<'_> {
     fn add_entry_after_snapshot(&mut self, entry: &StoredEntry) {
         let log = &mut self.log;
         log.behind_snapshot += 1;
-        let kind = match (entry.kind, entry.command.first()) {
-            (0, _) if entry.chunk => COMMAND_PART.to_owned(),
-            // the highest bit means that a server that does not know the type may ignore the entry
-            (0, Some(kind)) => kind_label(kind & 0x7f),
-            (0, None) => "empty command".to_owned(),
-            (1, _) => "noop".to_owned(),
-            (4, _) => "barrier".to_owned(),
-            (5, _) => "configuration".to_owned(),
-            (other, _) => format!("raft's kind {other}"),
-        };
-        *log.behind_by_kind.entry(kind).or_default() += 1;
+        *log.behind_by_kind.entry(entry.name_kind()).or_default() += 1;
         let change = entry
             .command
             .split_first()

@@ -94,3 +94,15 @@ pub(in crate::format) fn read_log_entries(
     }
     (collector.log, collector.damages)
 }
+
+/// The entries after the index that can be read while a server writes, in no order.
+pub(in crate::format) fn scan_log_entries(
+    store: &LogStore<'_>,
+    after: u64,
+    each: &mut dyn FnMut(&StoredEntry),
+) {
+    match store {
+        LogStore::BoltDb(database) => raft_db::scan_entries(database, after, each),
+        LogStore::Wal(_) => drop(read_log_entries(store, after, each)),
+    }
+}

@@ -8,10 +8,26 @@ use super::msgpack::{MsgpackError, MsgpackReader, encode_bytes, encode_map, enco
 use crate::facts::ConsulLogStore;
 use crate::format::bbolt::{BucketVisitor, Cursor, Database, EditedDatabase, TreeItem, build_database_file};
 use crate::format::source::{Damage, Location};
+use std::collections::BTreeSet;
 
 pub(super) fn collect_entries(database: &Database<'_>, collector: &mut LogCollector<'_>) {
     let walked = database.walk_buckets(&mut BucketReader(collector));
     collector.damages.merge(walked.damages);
+}
+
+/// Each entry after the index once, in no order.
+pub(super) fn scan_entries(database: &Database<'_>, after: u64, each: &mut dyn FnMut(&StoredEntry)) {
+    let mut seen = BTreeSet::new();
+    database.scan_leaves(&mut |key, value| {
+        if let Ok(index) = key.try_into().map(u64::from_be_bytes)
+            && index > after
+            && !seen.contains(&index)
+            && let Some(entry) = read_entry(value, true).ok().filter(|entry| entry.index == Some(index))
+        {
+            seen.insert(index);
+            each(&entry);
+        }
+    });
 }
 
 pub(super) fn find_last_entry(database: &Database<'_>) -> Result<Option<(u64, u64)>, Damage> {

@@ -1,10 +1,12 @@
 //! The log store of a server, which may be running.
 
 use super::super::lock_holder;
-use super::super::recognise::list_names;
+use super::super::recognise::{
+    Unrecognised, is_raft_log_store, list_names, unexpected_content, unreadable_path,
+};
 use crate::facts::{ConsulDataDir, ConsulFiles, ConsulFilesKind, ConsulLog, ConsulLogStore};
 use crate::files::{ConsulLogFiles, FileSource};
-use crate::format::consul::{LogStore, is_segment_name, read_log_store};
+use crate::format::consul::{ConsulEntry, LogStore, is_segment_name, play_back_entries, read_log_store};
 use crate::format::source::{Damage, Damages, Location, Source};
 use std::io;
 use std::path::Path;
@@ -23,6 +25,46 @@ pub(super) fn read_single_log(
     let log = read_log(store, database, 0, facts, damages);
     let holder = name_lock_holder(database, facts);
     facts.data_dir = Some(ConsulDataDir { holder, log, ..ConsulDataDir::default() });
+}
+
+/// What [`play_back_log`] could not read.
+#[derive(Debug)]
+pub struct PlaybackEnding {
+    pub damages: Vec<String>,
+    /// A server that writes can make a sound log look damaged.
+    pub is_in_use: bool,
+}
+
+/// The entries from the index on, of the log at `path` or in the data directory there.
+pub fn play_back_log(
+    path: &Path,
+    from: u64,
+    each: &mut dyn FnMut(ConsulEntry),
+) -> Result<PlaybackEnding, Unrecognised> {
+    let find = |store: ConsulLogStore| {
+        let inside = Path::new(store.database_path());
+        let name = inside.file_name()?;
+        let places = [path.join("raft").join(inside), path.join(inside), path.join(name), path.to_owned()];
+        Some((store, places.into_iter().find(|place| place.is_file() && place.file_name() == Some(name))?))
+    };
+    let renamed = || FileSource::open(path).is_ok_and(|source| is_raft_log_store(&source));
+    let found = ConsulLogStore::ALL.into_iter().find_map(find);
+    let Some((store, database)) =
+        found.or_else(|| renamed().then(|| (ConsulLogStore::BoltDb, path.to_owned())))
+    else {
+        return Err(unexpected_content(
+            path,
+            "of Consul, but has no log for --log",
+            Some("the data directory of a server"),
+        ));
+    };
+    let files = open_files(store, &database).map_err(|error| unreadable_path(&database, error))?;
+    let damages = match files.open_store() {
+        Ok(opened) => play_back_entries(&opened, from.saturating_sub(1), each).first,
+        Err(damage) => vec![damage],
+    };
+    let damages = damages.into_iter().map(|damage| place_in_log(store, damage).to_string()).collect();
+    Ok(PlaybackEnding { damages, is_in_use: !is_unlocked(&database) })
 }
 
 pub(super) fn is_unlocked(file: &Path) -> bool {
