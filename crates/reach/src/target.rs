@@ -11,6 +11,7 @@ use async_trait::async_trait;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::fs::File;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -80,6 +81,20 @@ pub trait Platform: Debug + Send + Sync {
         deadline: Deadline,
     ) -> Result<CommandOutput, String>;
 
+    /// Writes what its server has logged in the last `span`, also in the run before, with the platform's time before each line.
+    async fn copy_log(
+        &self,
+        container: &str,
+        span: Duration,
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<(), String>;
+
+    fn find_limits(&self, container: &str) -> ContainerLimits;
+
+    /// The pod or the container that has this address, if it may be seen.
+    async fn name_address(&self, address: IpAddr, deadline: Deadline) -> Option<String>;
+
     /// Read now.
     async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String>;
 
@@ -98,6 +113,13 @@ pub trait Platform: Debug + Send + Sync {
 
     /// What a person would type for that.
     fn restart_command(&self, container: &str) -> Vec<String>;
+}
+
+/// What the spec of a container allows it.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub struct ContainerLimits {
+    pub memory_bytes: Option<u64>,
+    pub cpu_cores: Option<f64>,
 }
 
 /// One life of a pod, or one run of a container of Docker.

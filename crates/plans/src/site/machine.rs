@@ -9,26 +9,30 @@ mod settings;
 
 pub use disk::find_damage;
 pub use doubt::Doubt;
-pub use here::add_members_here;
+pub use here::{add_all_members_here, add_members_here};
 pub use runs::find_runs_of_new_members;
 
 use crate::discovery::find_servers_of;
 use crate::discovery::start::{StartPlace, read_start};
 use crate::facts::{
-    BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, StartFacts,
-    StartObstacle, TroubleKind,
+    BackendKind, CommonFacts, Facts, Member, MemberMachine, Observed, ServerActivity, ServiceRuns,
+    StartFacts, StartObstacle, TroubleKind,
 };
 use crate::host::launch::LaunchCommand;
 use crate::host::{Host, HostSpec, Hosts, Process, trusted};
 use crate::plan::ProcessSpec;
 use crate::plan::later_history::list_later_histories;
 use crate::quorum::fails_read_alone;
-use crate::service::{Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file};
+use crate::service::{
+    Launch, LogTail, RunStatus, Service, ServiceHistory, ServiceState, read_log_file, run_script,
+};
 use crate::target::{DeclaredMember, Target};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
 use settings::ServerSettings;
 use std::path::{Path, PathBuf};
+
+const UNKNOWN_LOG: &str = "it is not known where the log is: set `log` of the member in the config file";
 
 /// A machine, and the logs from which its `log` is still to be read.
 pub struct MachineLook {
@@ -106,6 +110,17 @@ fn find_declared<'a>(
     })
 }
 
+/// What the config file says of this member.
+pub fn find_declaration<'a>(target: &'a Target, member: &Member) -> Option<&'a DeclaredMember> {
+    let at_address = || {
+        target
+            .members
+            .values()
+            .find(|declared| declared.endpoint.is_some() && declared.endpoint == member.endpoint)
+    };
+    target.members.get(&member.name).or_else(at_address)
+}
+
 fn needs_look(name: &str, declared: &DeclaredMember, target: &Target, common: &CommonFacts) -> bool {
     let is_serving = |member: &Member| may_serve(common, member);
     let listed = || find_declared(name, declared, &common.members);
@@ -130,13 +145,22 @@ fn may_serve(facts: &CommonFacts, member: &Member) -> bool {
         || matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
 }
 
-async fn look_at_machine(
+struct FoundServer {
+    service: Option<ServiceRuns>,
+    /// Those that its service knows of.
+    logs: Vec<Result<LogTail, String>>,
+    settings: ServerSettings,
+    trace: Option<ProcessSpec>,
+    pid: Option<u32>,
+}
+
+async fn find_server(
     backend: BackendKind,
     member: &DeclaredMember,
     at: &HostSpec,
     host: &dyn Host,
     deadline: Deadline,
-) -> Result<MachineLook, String> {
+) -> Result<FoundServer, String> {
     let manager = member.service.as_ref().map(|service| service.kind());
     let (processes, history, launch) = tokio::join!(
         host.list_processes(&["ETCD_", "ZOO"], deadline),
@@ -144,7 +168,7 @@ async fn look_at_machine(
         async { manager?.read_launch(host, deadline).await.ok() },
     );
     let processes = processes.map_err(|error| error.to_string())?;
-    let (service, mut logs) = match history {
+    let (service, logs) = match history {
         Some(Ok(ServiceHistory { runs, logs })) => (Some(runs), logs),
         Some(Err(why)) => (None, vec![Err(why)]),
         None => (None, Vec::new()),
@@ -166,7 +190,42 @@ async fn look_at_machine(
     if let Some(process) = process.as_ref().filter(|_| settings == ServerSettings::default()) {
         settings = ServerSettings::read(backend, &Launch::Command(LaunchCommand::from_process(process)));
     }
-    let pid = process.map(|process| process.id.pid);
+    Ok(FoundServer { service, logs, settings, trace, pid: process.map(|process| process.id.pid) })
+}
+
+/// The process and the log of a server, whether it serves or not.
+pub struct LocatedServer {
+    pub pid: Option<u32>,
+    pub service: Option<ServiceRuns>,
+    pub log: Result<LogTail, String>,
+}
+
+pub async fn locate_server(
+    backend: BackendKind,
+    member: &DeclaredMember,
+    at: &HostSpec,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<LocatedServer, String> {
+    let FoundServer { service, logs, settings, pid, .. } =
+        find_server(backend, member, at, host, deadline).await?;
+    let files = read_log_files(member, &settings, pid, host, deadline).await;
+    let log = files
+        .into_iter()
+        .chain(logs)
+        .min_by_key(|log| (log.is_err(), log.as_ref().is_ok_and(|log| log.text.is_empty())));
+    Ok(LocatedServer { pid, service, log: log.unwrap_or_else(|| Err(UNKNOWN_LOG.to_owned())) })
+}
+
+async fn look_at_machine(
+    backend: BackendKind,
+    member: &DeclaredMember,
+    at: &HostSpec,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<MachineLook, String> {
+    let FoundServer { service, mut logs, settings, trace, pid } =
+        find_server(backend, member, at, host, deadline).await?;
     let user = service.as_ref().and_then(|service| service.user.as_deref());
     let (state, files, disk, run, start) = tokio::join!(
         read_state(member, trace.as_ref(), pid, host, deadline),
@@ -178,8 +237,7 @@ async fn look_at_machine(
     logs.splice(..0, files);
     let (activity, obstacle) = state;
     let unread = logs.iter().find_map(|log| log.as_ref().err()).map(String::as_str);
-    let unread =
-        unread.unwrap_or("it is not known where the log is: set `log` of the member in the config file");
+    let unread = unread.unwrap_or(UNKNOWN_LOG);
     let mut machine = MemberMachine {
         ssh: (*at != HostSpec::Local).then(|| at.name()),
         activity,
@@ -324,8 +382,20 @@ async fn read_log_files(
     join_all(file.iter().map(|file| read_log_file(host, file, deadline))).await
 }
 
-/// The file to which the output of a process goes.
+/// The file to which the output of a process goes, else a log that it has open.
 async fn find_output(pid: Option<u32>, host: &dyn Host, deadline: Deadline) -> Option<PathBuf> {
-    let path = host.real_path(Path::new(&format!("/proc/{}/fd/2", pid?)), deadline).await.ok()?;
-    (!path.starts_with("/dev") && !path.starts_with("/proc")).then_some(path)
+    const OPEN_LOG: &str =
+        r#"find "$1" -lname '*.log' ! -ilname '*gc*.log' ! -ilname '*audit*.log' -print -quit"#;
+    let resolve = async |link: &str| {
+        let path = host.real_path(Path::new(link), deadline).await.ok()?;
+        let is_file =
+            !path.starts_with("/proc") && (!path.starts_with("/dev") || path.starts_with("/dev/shm"));
+        is_file.then_some(path)
+    };
+    let files = format!("/proc/{}/fd", pid?);
+    if let Some(output) = resolve(&format!("{files}/2")).await {
+        return Some(output);
+    }
+    let link = run_script(host, OPEN_LOG, &[&files], deadline).await.ok()?;
+    resolve(String::from_utf8_lossy(&link).lines().next()?).await
 }

@@ -4,7 +4,7 @@ use crate::deadline::Deadline;
 use crate::facts::ServiceRuns;
 use crate::host::Host;
 use crate::quote::command_line;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Bytes of the end of a log that are read. A start has a few dozen lines.
 pub(super) const TAIL_BYTES: &str = "524288";
@@ -22,6 +22,20 @@ pub struct LogTail {
     /// What a person types to see it.
     pub command: String,
     pub text: Vec<u8>,
+    pub source: LogSource,
+}
+
+/// Where the whole of a log is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LogSource {
+    /// Its rotated files are beside it.
+    File(PathBuf),
+    /// All files in it are parts of the log.
+    Directory(PathBuf),
+    /// The journal of this unit.
+    Journal(String),
+    /// With the platform that runs its container.
+    Container,
 }
 
 /// The server's user can put a link in the place of its log.
@@ -33,7 +47,7 @@ exec tail -c "$2" -- "$1"
 pub async fn read_log_file(host: &dyn Host, path: &Path, deadline: Deadline) -> Result<LogTail, String> {
     let path = path.display().to_string();
     let text = run_script(host, TAIL_OF_FILE, &[&path, TAIL_BYTES], deadline).await?;
-    Ok(LogTail { command: command_line("tail -n 50", &[&path]), text })
+    Ok(LogTail { command: command_line("tail -n 50", &[&path]), text, source: LogSource::File(path.into()) })
 }
 
 /// The output of a script that changes nothing. The error is its message.

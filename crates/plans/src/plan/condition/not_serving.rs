@@ -89,6 +89,7 @@ mod tests {
                 votes: Default::default(),
                 forming: None,
                 relayed_leader: None,
+                activity: None,
                 workload: None,
                 runs: Vec::new(),
             };

@@ -72,6 +72,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
                 votes: VoteRule::Majority,
                 forming: None,
                 relayed_leader: None,
+                activity: None,
                 workload: None,
                 runs: Vec::new(),
                 drills: None,

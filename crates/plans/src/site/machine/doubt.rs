@@ -15,6 +15,8 @@ const ESTABLISHED: &str = "01";
 pub enum Doubt {
     /// It is declared and has a data directory, but is in no member list and does not answer.
     Unlisted,
+    /// It is declared and answers, but is in no member list.
+    Outside,
     /// It has no peer, but another machine is connected to its peer port.
     UnknownCallers,
     /// These hosts of voters do not resolve on this machine, and no peer can tell whether those voters serve.
@@ -29,11 +31,13 @@ pub(super) fn find_declared_doubt(
     if let Some(member) = find_declared(name, declared, &facts.members).next() {
         return find_doubt(facts, member);
     }
-    let has_answered = find_declared(name, declared, &facts.unlisted).next().is_some()
-        || facts
-            .endpoints
-            .iter()
-            .any(|at| Some(&at.url) == declared.endpoint.as_ref() && at.reach.is_answered());
+    if find_declared(name, declared, &facts.unlisted).next().is_some() {
+        return Some(Doubt::Outside);
+    }
+    let has_answered = facts
+        .endpoints
+        .iter()
+        .any(|at| Some(&at.url) == declared.endpoint.as_ref() && at.reach.is_answered());
     (!has_answered && declared.data_dir.as_ref().is_some_and(|dir| dir.exists())).then_some(Doubt::Unlisted)
 }
 

@@ -1,7 +1,7 @@
 //! The members of a cluster that are installed on this machine, where the user has only given addresses.
 
 use super::doubt::find_doubt;
-use super::may_serve;
+use super::{find_declaration, may_serve};
 use crate::address::Address;
 use crate::discovery::{InstalledServer, find_servers_of};
 use crate::facts::{CommonFacts, Member};
@@ -12,14 +12,31 @@ use crate::transport::Deadline;
 
 /// Adds those that may not serve, or are in doubt. The machine is searched only if the cluster has such a member at one of its addresses.
 pub async fn add_members_here(target: &mut Target, facts: &CommonFacts, deadline: Deadline) {
-    if target.containers.is_some()
-        || target.members.values().any(|member| member.host == Some(HostSpec::Local))
-    {
+    if !target.members.values().any(|member| member.host == Some(HostSpec::Local)) {
+        let is_troubled = |member: &Member| !may_serve(facts, member) || find_doubt(facts, member).is_some();
+        add_chosen_members(target, facts, &is_troubled, deadline).await;
+    }
+}
+
+/// Adds those too that serve.
+pub async fn add_all_members_here(target: &mut Target, facts: &CommonFacts, deadline: Deadline) {
+    let declared = target.clone();
+    let lacks_host =
+        |member: &Member| find_declaration(&declared, member).is_none_or(|found| found.host.is_none());
+    add_chosen_members(target, facts, &lacks_host, deadline).await;
+}
+
+async fn add_chosen_members(
+    target: &mut Target,
+    facts: &CommonFacts,
+    is_chosen: &(dyn Fn(&Member) -> bool + Sync),
+    deadline: Deadline,
+) {
+    if target.containers.is_some() {
         return;
     }
-    let is_troubled = |member: &&Member| !may_serve(facts, member) || find_doubt(facts, member).is_some();
-    let troubled = facts.members.iter().chain(&facts.unlisted).filter(is_troubled);
-    let mut suspects: Vec<(Option<&Member>, &String)> = troubled
+    let chosen = facts.members.iter().chain(&facts.unlisted).filter(|member| is_chosen(member));
+    let mut suspects: Vec<(Option<&Member>, &String)> = chosen
         .flat_map(|member| {
             member.endpoint.iter().chain(&member.peer_urls).map(move |url| (Some(member), url))
         })

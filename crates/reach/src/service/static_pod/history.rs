@@ -5,7 +5,7 @@ use crate::deadline::Deadline;
 use crate::facts::{ServiceRuns, StartObstacle};
 use crate::host::{Host, HostError};
 use crate::quote::command_line;
-use crate::service::history::{LogTail, ServiceHistory, TAIL_BYTES, run_script};
+use crate::service::history::{LogSource, LogTail, ServiceHistory, TAIL_BYTES, run_script};
 use serde_json::Value;
 use std::path::Path;
 
@@ -53,7 +53,11 @@ pub(super) async fn read_history(
         let end = memchr::memchr(b'\n', &output).unwrap_or_default();
         let path = String::from_utf8_lossy(&output[..end]).into_owned();
         runs.restarts = Path::new(&path).file_stem().and_then(|run| run.to_str()?.parse().ok());
-        LogTail { command: command_line("tail -n 50", &[&path]), text: output[end..].to_vec() }
+        LogTail {
+            command: command_line("tail -n 50", &[&path]),
+            text: output[end..].to_vec(),
+            source: LogSource::Directory(Path::new(&path).with_file_name("")),
+        }
     });
     Ok(ServiceHistory { runs, logs: vec![log] })
 }

@@ -5,7 +5,7 @@ use crate::deadline::Deadline;
 use crate::facts::{RunEnding, ServiceRuns, StartObstacle};
 use crate::host::Host;
 use crate::quote::command_line;
-use crate::service::history::{LogTail, ServiceHistory, TAIL_BYTES, read_log_file, run_script};
+use crate::service::history::{LogSource, LogTail, ServiceHistory, TAIL_BYTES, read_log_file, run_script};
 use std::path::Path;
 
 /// `systemctl show` does not report the file to which a unit writes.
@@ -30,7 +30,11 @@ pub(super) async fn read_history(
     let shown = String::from_utf8_lossy(&shown?).into_owned();
     let journal = journal.and_then(|text| match text.is_empty() {
         true => Err("the journal has no line of it that this user may read".to_owned()),
-        false => Ok(LogTail { command: command_line("journalctl -n 50 -u", &[unit]), text }),
+        false => Ok(LogTail {
+            command: command_line("journalctl -n 50 -u", &[unit]),
+            text,
+            source: LogSource::Journal(unit.to_owned()),
+        }),
     });
     let mut logs = Vec::new();
     if let Some(file) = find_value(&shown, "LogFile") {

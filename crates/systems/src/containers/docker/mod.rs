@@ -17,8 +17,8 @@ use crate::facts::{
     Trouble, TroubleKind, Workload, is_among_hosts,
 };
 use crate::host::CommandOutput;
-use crate::service::LogTail;
-use crate::target::{ContainerInstance, Platform};
+use crate::service::{LogSource, LogTail};
+use crate::target::{ContainerInstance, ContainerLimits, Platform};
 use async_trait::async_trait;
 use container::Container;
 use engine::Engine;
@@ -35,6 +35,7 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The engine passes on the server's standard error as its own.
 const READ_LOG: &str = r#""$1" logs --tail "$2" "$3" 2>&1 | tail -c 524288"#;
+const COPY_LOG: &str = r#""$1" logs --timestamps --since "$2" "$3" 2>&1 | tail -c 67108864"#;
 
 #[derive(Debug)]
 enum PortAccess {
@@ -187,6 +188,7 @@ impl Platform for DockerCluster {
         let log = log.map(|output| LogTail {
             command: self.engine.format_command(&["logs", "--tail=50", name]),
             text: output.stdout,
+            source: LogSource::Container,
         });
         let obstacle = match container.find_start_error() {
             Some(why) => Some((PodObstacle::Settings, why.to_owned())),
@@ -230,6 +232,36 @@ impl Platform for DockerCluster {
         deadline: Deadline,
     ) -> Result<CommandOutput, String> {
         self.engine.run(&[&[self.engine.program, "exec", container], argv].concat(), into, deadline).await
+    }
+
+    async fn copy_log(
+        &self,
+        name: &str,
+        span: Duration,
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        let span = format!("{}s", span.as_secs());
+        self.engine
+            .run(&["sh", "-c", COPY_LOG, "sh", self.engine.program, &span, name], Some(into), deadline)
+            .await
+            .map(drop)
+    }
+
+    fn find_limits(&self, name: &str) -> ContainerLimits {
+        let members = self.list_members();
+        let own = members.iter().find(|member| member.container.name() == name);
+        let read = |key: &str| own?.container.0["HostConfig"][key].as_u64().filter(|number| *number > 0);
+        let by_quota = || Some(read("CpuQuota")? as f64 / read("CpuPeriod").unwrap_or(100_000) as f64);
+        ContainerLimits {
+            memory_bytes: read("Memory"),
+            cpu_cores: read("NanoCpus").map(|nanos| nanos as f64 / 1e9).or_else(by_quota),
+        }
+    }
+
+    async fn name_address(&self, address: IpAddr, deadline: Deadline) -> Option<String> {
+        let mut all = self.engine.list_containers(deadline).await.ok()?.containers.into_iter().map(Container);
+        all.find(|one| one.list_hosts().contains(&address.to_string())).map(|one| one.name().to_owned())
     }
 
     async fn read_instance(&self, name: &str, deadline: Deadline) -> Result<ContainerInstance, String> {

@@ -9,7 +9,7 @@ use crate::facts::{
 };
 use crate::kubernetes::{Method, describe_answer, encode};
 use crate::quote::{command_line, shell_join};
-use crate::service::LogTail;
+use crate::service::{LogSource, LogTail};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
@@ -191,6 +191,7 @@ impl StatefulSetPods {
         Ok(LogTail {
             command: command_line(&command_line(&verb, &[&self.container]), &[&pod.name]),
             text: answer.body,
+            source: LogSource::Container,
         })
     }
 }

@@ -1,6 +1,7 @@
 //! Clusters that are StatefulSets. Their members come from the owner, never from a Service or from readiness: a pod without a quorum
 //! may be in neither.
 
+mod activity;
 mod discover;
 mod exec;
 mod forward;
@@ -24,12 +25,13 @@ use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Troubl
 use crate::host::CommandOutput;
 use crate::kubernetes::{ApiServer, encode};
 use crate::service::LogTail;
-use crate::target::{ContainerInstance, Platform};
+use crate::target::{ContainerInstance, ContainerLimits, Platform};
 use async_trait::async_trait;
 use pod::MemberPod;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use template::Referenced;
@@ -183,6 +185,27 @@ impl Platform for StatefulSetPods {
     ) -> Result<CommandOutput, String> {
         let ran = deadline.run(self.run_in_pod(container, argv, into, deadline)).await;
         ran.unwrap_or_else(|| Err("the command did not end in time".into()))
+    }
+
+    async fn copy_log(
+        &self,
+        container: &str,
+        span: Duration,
+        into: &File,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        self.copy_pod_log(container, span, into, deadline).await
+    }
+
+    fn find_limits(&self, container: &str) -> ContainerLimits {
+        let pods = self.list_pods();
+        let own = pods.iter().find(|pod| pod.name == container);
+        own.map(|pod| activity::read_limits(template::find_container(&pod.object, &self.container)))
+            .unwrap_or_default()
+    }
+
+    async fn name_address(&self, address: IpAddr, deadline: Deadline) -> Option<String> {
+        self.find_pod_at(address, deadline).await
     }
 
     async fn read_instance(&self, container: &str, deadline: Deadline) -> Result<ContainerInstance, String> {

@@ -1,0 +1,114 @@
+//! What `diagnose` reads of pods: their recent logs, their limits, and which pod has an address.
+
+use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
+use crate::deadline::Deadline;
+use crate::kubernetes::{Method, describe_answer, encode};
+use crate::target::ContainerLimits;
+use serde_json::Value;
+use std::fs::File;
+use std::io::Write;
+use std::net::IpAddr;
+use std::time::Duration;
+
+/// An answer has at most 16 MiB. If so many lines are more, fewer are asked for.
+const LOG_LINES: [u32; 2] = [30_000, 3000];
+/// The suffixes of a quantity.
+const UNITS: [(&str, f64); 10] = [
+    ("", 1.0),
+    ("m", 1e-3),
+    ("k", 1e3),
+    ("M", 1e6),
+    ("G", 1e9),
+    ("T", 1e12),
+    ("Ki", (1_u64 << 10) as f64),
+    ("Mi", (1_u64 << 20) as f64),
+    ("Gi", (1_u64 << 30) as f64),
+    ("Ti", (1_u64 << 40) as f64),
+];
+
+impl StatefulSetPods {
+    pub(super) async fn copy_pod_log(
+        &self,
+        pod: &str,
+        span: Duration,
+        mut into: &File,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        let (previous, last) = tokio::join!(
+            self.fetch_log(pod, span, true, deadline),
+            self.fetch_log(pod, span, false, deadline)
+        );
+        let last = last?;
+        // A container that waits for its next start has one log under both names.
+        let previous = previous.ok().filter(|text| *text != last).unwrap_or_default();
+        [previous, last].iter().try_for_each(|text| into.write_all(text)).map_err(|error| error.to_string())
+    }
+
+    async fn fetch_log(
+        &self,
+        pod: &str,
+        span: Duration,
+        is_previous: bool,
+        deadline: Deadline,
+    ) -> Result<Vec<u8>, String> {
+        let mut why = String::new();
+        for lines in LOG_LINES {
+            let request = format!(
+                "log?container={}&timestamps=true&sinceSeconds={}&tailLines={lines}&previous={is_previous}",
+                encode(&self.container),
+                span.as_secs().max(1)
+            );
+            match self.api.send(Method::GET, &self.pod_path(pod, &request), None, deadline).await {
+                Ok(answer) if answer.status == 200 => return Ok(answer.body),
+                Ok(answer) => return Err(describe_answer(&answer).detail),
+                Err(trouble) => why = trouble.detail,
+            }
+        }
+        Err(why)
+    }
+
+    /// In all namespaces, or else in that of the cluster. A pod in the network of its node is not told apart from that node.
+    pub(super) async fn find_pod_at(&self, address: IpAddr, deadline: Deadline) -> Option<String> {
+        let selector = encode(&format!("status.podIP={address},status.phase=Running"));
+        for pods in ["/api/v1/pods".to_owned(), path_beside(&self.set, "pods")] {
+            // With a resource version the API server answers from its cache, and not from the etcd that may be in trouble.
+            let Ok(list) =
+                self.api.get(&format!("{pods}?fieldSelector={selector}&resourceVersion=0"), deadline).await
+            else {
+                continue;
+            };
+            let list = list?;
+            let pod = read_list(&list["items"]).iter().find(|pod| pod["spec"]["hostNetwork"] != true)?;
+            return Some(format!("{}/{}", read_text(&pod["metadata"]["namespace"]), read_name(pod)));
+        }
+        None
+    }
+}
+
+pub(super) fn read_limits(container: &Value) -> ContainerLimits {
+    let read = |resource: &str| {
+        let quantity = read_text(&container["resources"]["limits"][resource]);
+        let number = quantity.trim_end_matches(char::is_alphabetic);
+        let (_, factor) = UNITS.iter().find(|(unit, _)| *unit == &quantity[number.len()..])?;
+        Some(number.parse::<f64>().ok()? * factor).filter(|amount| amount.is_normal())
+    };
+    ContainerLimits { memory_bytes: read("memory").map(|bytes| bytes as u64), cpu_cores: read("cpu") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limits_are_read_in_their_units() {
+        let read = |cpu: &str, memory: &str| {
+            let limits = read_limits(
+                &serde_json::json!({ "resources": { "limits": { "cpu": cpu, "memory": memory } } }),
+            );
+            (limits.cpu_cores, limits.memory_bytes)
+        };
+        assert_eq!(read("250m", "1536Mi"), (Some(0.25), Some(1536 << 20)));
+        assert_eq!(read("2", "1G"), (Some(2.0), Some(1_000_000_000)));
+        assert_eq!(read("", "lots"), (None, None));
+    }
+}
