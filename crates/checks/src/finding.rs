@@ -44,6 +44,8 @@ pub enum Family {
     Replication,
     Disk,
     Resources,
+    /// What only `diagnose` measures.
+    Activity,
     Versions,
     Membership,
     Transport,
@@ -64,6 +66,7 @@ impl Family {
             Family::Replication => "replication",
             Family::Disk => "disk",
             Family::Resources => "resources",
+            Family::Activity => "activity",
             Family::Versions => "versions",
             Family::Membership => "membership",
             Family::Transport => "transport",
@@ -79,7 +82,7 @@ impl Family {
     pub fn runbook_topic(self) -> &'static str {
         match self {
             Family::Quorum => "stuck-quorum",
-            Family::Replication | Family::Resources => "slow-cluster",
+            Family::Replication | Family::Resources | Family::Activity => "slow-cluster",
             Family::Disk => "full-disk",
             Family::Versions => "rolling-upgrade",
             Family::Membership => "membership-drift",

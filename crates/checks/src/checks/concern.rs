@@ -53,6 +53,7 @@ pub fn find_concern(check: &Check) -> Concern {
         | Family::Replication
         | Family::Disk
         | Family::Resources
+        | Family::Activity
         | Family::Versions
         | Family::Membership
         | Family::Pods

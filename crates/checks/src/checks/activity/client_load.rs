@@ -1,0 +1,122 @@
+use super::{judge_activity, round_rate};
+use crate::facts::Facts;
+use crate::facts::activity::{Client, Counter, Gauge, MemberActivity, Topic};
+use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::policy::{Limit, Policy, Threshold};
+
+const CONNECTIONS_WARN: Threshold = Threshold {
+    key: "connections_of_one_client_warn",
+    default: Limit::Count(1000.0),
+    source: "our own: an API server of Kubernetes keeps one for each resource, a few hundred",
+};
+const CONNECTS_WARN: Threshold = Threshold {
+    key: "new_connections_per_second_warn",
+    default: Limit::PerSecond(50.0),
+    source: "our own: far more than probes and scripts open",
+};
+const WATCHES_WARN: Threshold = Threshold {
+    key: "watches_of_one_member_warn",
+    default: Limit::Count(100_000.0),
+    source: "our own: each takes memory, and time at every write",
+};
+const NEAR_LIMIT: f64 = 0.8;
+/// A connection also waits for a moment when all is well.
+const LEAST_WAITING: u64 = 5;
+const LEAKED_WATCHES_PER_SECOND: f64 = 10.0;
+
+pub(super) const CHECK: Check = Check {
+    slug: "client-load",
+    family: Family::Activity,
+    question: "Does every client keep few connections and watches, and reuse them?",
+    why: "A client that never closes its connections uses up the open files of a member, or the limit of its \
+          address. One that connects for each request costs a handshake and a login each time.",
+    runbook: None,
+    thresholds: &[CONNECTIONS_WARN, CONNECTS_WARN, WATCHES_WARN],
+    sources: &[
+        "/proc/PID/net/tcp, on a member's machine",
+        "ZooKeeper: the AdminServer commands connections and watches, or the words cons and wchc",
+        "Consul: limits.http_max_conns_per_client, limits.rpc_max_conns_per_client",
+    ],
+    rules: &[Rule::Whole {
+        judge,
+        remedy: Remedy::same(
+            "Make that client close its connections and watches, and share one connection among its requests. Raise a \
+          limit only if it needs so many.",
+        ),
+    }],
+};
+
+fn judge(facts: &Facts, policy: &Policy) -> Outcome {
+    judge_activity(facts, &[Topic::Clients], |activity, tally| {
+        let seconds = activity.window_ms as f64 / 1000.0;
+        for member in &activity.members {
+            let problems = [
+                describe_connections(member, policy),
+                describe_churn(member, seconds, policy),
+                describe_watches(member, policy),
+            ];
+            tally.add_problems(problems.into_iter().flatten().map(|problem| problem.on_member(&member.name)));
+        }
+    })
+}
+
+fn list_clients(member: &MemberActivity) -> impl Iterator<Item = &Client> {
+    member.clients.iter().flat_map(|clients| &clients.addresses)
+}
+
+fn describe_connections(member: &MemberActivity, policy: &Policy) -> Option<Problem> {
+    let is_near = |used: u64, limit: &u64| used as f64 >= *limit as f64 * NEAR_LIMIT;
+    let describe = |client: &Client, message| {
+        Problem::new(Severity::Warning, message)
+            .with_value("client", client.label())
+            .with_value("connections", client.connections)
+    };
+    let at_limit = list_clients(member)
+        .find_map(|client| Some((client, client.limit.filter(|limit| is_near(client.connections, limit))?)));
+    if let Some((client, limit)) = at_limit {
+        let message =
+            "{client} has {connections} connections, and the server allows {limit} from one address";
+        return Some(describe(client, message).with_value("limit", limit));
+    }
+    let most = list_clients(member).max_by_key(|client| client.connections)?;
+    // Some servers keep a part of their files from clients, so those wait before the limit is reached.
+    let is_waiting = member.clients.as_ref()?.waiting >= LEAST_WAITING;
+    let files = member.process.open_files.zip(member.process.open_files_limit);
+    match files.filter(|(open, limit)| is_near(*open, limit) || is_waiting && 2 * open >= *limit) {
+        Some((open, limit)) if 4 * most.connections >= open => Some(
+            describe(most, "{client} has {connections} connections, and the server is out of open files ({open} of {limit})")
+                .with_value("open", open)
+                .with_value("limit", limit),
+        ),
+        _ => (most.connections as f64 >= policy.value(&CONNECTIONS_WARN)).then(|| describe(most, "{client} has {connections} connections")),
+    }
+}
+
+fn describe_churn(member: &MemberActivity, seconds: f64, policy: &Policy) -> Option<Problem> {
+    let most = list_clients(member).max_by_key(|client| client.opened).filter(|client| client.opened > 0);
+    let counted = member.usage.as_ref().and_then(|usage| usage.rate(Counter::Connects)).unwrap_or_default();
+    let rate = counted.max(most.map_or(0.0, |client| client.opened as f64 / seconds));
+    let problem = Problem::new(Severity::Warning, "clients open {rate} connections a second{most}")
+        .with_value("rate", round_rate(rate))
+        .with_value(
+            "most",
+            most.map(|client| format!(", most of them {}", client.label())).unwrap_or_default(),
+        );
+    (rate >= policy.value(&CONNECTS_WARN)).then_some(problem)
+}
+
+fn describe_watches(member: &MemberActivity, policy: &Policy) -> Option<Problem> {
+    let usage = member.usage.as_ref()?;
+    let (watches, growth) = usage.gauge(Gauge::Watches).zip(usage.trend(Gauge::Watches))?;
+    let is_leaking = growth >= LEAKED_WATCHES_PER_SECOND && watches >= policy.value(&WATCHES_WARN) / 10.0;
+    let most = list_clients(member).filter_map(|client| Some((client.watches?, client.label()))).max();
+    let problem =
+        Problem::new(Severity::Warning, "it has {watches} watches, and {growth} more each second{most}")
+            .with_value("watches", watches as u64)
+            .with_value("growth", round_rate(growth.max(0.0)))
+            .with_value(
+                "most",
+                most.map(|(watches, client)| format!("; {client} has {watches}")).unwrap_or_default(),
+            );
+    (is_leaking || watches >= policy.value(&WATCHES_WARN)).then_some(problem)
+}

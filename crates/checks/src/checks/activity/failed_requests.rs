@@ -1,0 +1,79 @@
+use super::judge_activity;
+use crate::facts::Facts;
+use crate::facts::activity::{Counter, Topic};
+use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
+use crate::policy::{Limit, Policy, Threshold};
+
+const FAILED_WARN: Threshold = Threshold {
+    key: "failed_requests_warn",
+    default: Limit::Percent(5.0),
+    source: "etcd contrib/mixin/alerts: etcdHighNumberOfFailedGRPCRequests (critical above 5 %)",
+};
+/// Fewer can be the mistakes of a person.
+const LEAST_FAILURES: u64 = 5;
+
+pub(super) const CHECK: Check = Check {
+    slug: "failed-requests",
+    family: Family::Activity,
+    question: "Do the requests of clients succeed?",
+    why: "A cluster with a quorum can still refuse its clients: for an expired login, a compacted revision, a lost \
+          lease or a limit.",
+    runbook: None,
+    thresholds: &[FAILED_WARN],
+    sources: &[
+        "etcd: grpc_server_handled_total",
+        "ZooKeeper mntr: connection_rejected, stale_sessions_expired",
+        "Consul telemetry: consul.client.rpc.exceeded, consul.rpc.rate_limit.exceeded",
+    ],
+    rules: &[Rule::Whole {
+        judge,
+        remedy: Remedy::same(
+            "Find the client and the reason: `quorate diagnose -v` lists the clients, and the warnings in the log with \
+          their addresses.",
+        ),
+    }],
+};
+
+fn judge(facts: &Facts, policy: &Policy) -> Outcome {
+    judge_activity(facts, &[Topic::Requests], |activity, tally| {
+        for (member, usage) in activity.list_usages() {
+            let count = |per_second: f64| {
+                Some((per_second * usage.seconds).round() as u64).filter(|count| *count >= LEAST_FAILURES)
+            };
+            let mut report = |problem: Problem, count: u64| {
+                let problem = problem
+                    .with_value("count", count)
+                    .with_value("window", Value::Seconds(usage.seconds.round()));
+                tally.add_problem(problem.on_member(&member.name));
+            };
+            for kind in &usage.requests {
+                let percent = (kind.failed_per_second / kind.per_second * 100.0).min(100.0).round();
+                if let Some(count) =
+                    count(kind.failed_per_second).filter(|_| percent >= policy.value(&FAILED_WARN))
+                {
+                    let problem = Problem::new(
+                        Severity::Warning,
+                        "{count} {kind} requests ({percent}) failed in {window}, most with {error}",
+                    )
+                    .with_value("kind", kind.kind.as_str())
+                    .with_value("percent", Value::Percent(percent))
+                    .with_value("error", kind.error.clone().unwrap_or_default());
+                    report(problem, count);
+                }
+            }
+            if let Some(count) = usage.rate(Counter::Refusals).and_then(count) {
+                report(
+                    Problem::new(
+                        Severity::Warning,
+                        "a limit refused {count} connections or requests in {window}",
+                    ),
+                    count,
+                );
+            }
+            // Some applications let their leases run out on purpose.
+            if let Some(count) = usage.rate(Counter::Expiries).and_then(count) {
+                report(Problem::new(Severity::Info, "{count} sessions or leases ran out in {window}"), count);
+            }
+        }
+    })
+}
