@@ -4,6 +4,7 @@
 mod keeper;
 mod next_start;
 mod access;
+mod activity;
 mod at_rest;
 mod backup;
 mod baseline_helpers;
@@ -16,6 +17,7 @@ mod consul_helpers;
 mod consul_snapshot;
 mod disk;
 mod hazards;
+mod longer_windows;
 mod membership;
 mod pods;
 mod quorum;
@@ -37,6 +39,7 @@ use crate::finding::{
 };
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
+pub use activity::ranking::{is_explained_by_diagnosis, rank_cause};
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
@@ -58,6 +61,7 @@ const FAMILIES: &[&[&Check]] = &[
     replication::CHECKS,
     disk::CHECKS,
     resources::CHECKS,
+    activity::CHECKS,
     versions::CHECKS,
     membership::CHECKS,
     transport::CHECKS,
@@ -91,6 +95,13 @@ pub fn needs_machines(selection: &Selection) -> bool {
     selection.includes(&quorum::start_failure::CHECK) || selection.includes(&quorum::unfinished_run::CHECK)
 }
 
+/// Whether the selected checks ask only whether the voters serve, as long as all of them do.
+pub fn needs_only_quorum(selection: &Selection) -> bool {
+    let mut selected = catalogue().filter(|check| selection.includes(check));
+    selected
+        .all(|check| matches!(check.slug, "quorum-lost" | "even-voters" | "single-voter" | "too-many-voters"))
+}
+
 /// Whether a selected check asks who else writes to the disks of local members. A healthy check does not wait for that.
 pub fn needs_disk_writers(facts: &Facts, policy: &Policy, selection: &Selection, deep: bool) -> bool {
     let is_slow = || match disk::wal_fsync::CHECK.run(facts, policy) {
@@ -119,17 +130,12 @@ pub fn evaluate_checks(
     selection: &Selection,
 ) -> Vec<Finding> {
     let selected = catalogue().filter(|check| selection.includes(check));
-    let outcomes = selected
-        .map(|check| {
-            (
-                check,
-                drop_gaps_of_forming_cluster(
-                    keeper::judge_keeper(check, facts, policy).unwrap_or_else(|| check.run(facts, policy)),
-                    facts,
-                ),
-            )
-        })
-        .collect();
+    let judge = |check: &'static Check, facts: &Facts| {
+        let outcome = keeper::judge_keeper(check, facts, policy).unwrap_or_else(|| check.run(facts, policy));
+        drop_gaps_of_forming_cluster(outcome, facts)
+    };
+    let mut outcomes: Vec<_> = selected.map(|check| (check, judge(check, facts))).collect();
+    longer_windows::judge_longer_windows(&mut outcomes, facts, judge);
     let mut findings = collect_findings(outcomes, facts, waivers, selection);
     quorum::start_failure::mark_consequences(&mut findings, &facts.common);
     pods::remedies::fit_remedies(&mut findings, &facts.common);

@@ -50,6 +50,7 @@ pub fn etcd_cluster(n: usize) -> TestFacts {
         votes: VoteRule::Majority,
         forming: None,
         relayed_leader: None,
+        activity: None,
         workload: None,
         runs: Vec::new(),
         drills: None,
@@ -222,7 +223,9 @@ fn etcd_member(id: &str, ids: &[String]) -> EtcdMember {
             grown: zero_counters(),
             peer_rtt: Default::default(),
             peer_sent_failures: Default::default(),
+            slowest_fsync_ms: 1.0,
         }),
+        longer_windows: Vec::new(),
         vars: Observed::Known(vars),
         peer: Observed::Known(EtcdPeerView {
             url: format!("https://10.0.0.{id}:2380"),

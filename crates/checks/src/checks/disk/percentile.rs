@@ -103,7 +103,7 @@ fn latency_values(limits: &LatencyLimits, latency: &SyncLatency, limit: f64) -> 
 }
 
 /// Over which time, as it follows a count.
-fn describe_window(window: Window) -> String {
+pub(super) fn describe_window(window: Window) -> String {
     match window {
         Window::SinceStart { seconds: None } => "since its start".into(),
         Window::SinceStart { seconds: Some(seconds) } => {
@@ -111,6 +111,9 @@ fn describe_window(window: Window) -> String {
         }
         Window::SinceLastRun { seconds } => {
             format!("since the last run {} ago", Value::Seconds(seconds.round()).to_text())
+        }
+        Window::SinceEarlierRun { seconds } => {
+            format!("since a run {} ago", Value::Seconds(seconds.round()).to_text())
         }
         Window::LastInterval { seconds } | Window::Measured { seconds } => {
             format!("in {}", Value::Seconds(seconds.round()).to_text())

@@ -2,8 +2,8 @@ mod consul;
 mod zookeeper;
 
 use super::percentile::{self, LatencyLimits};
-use crate::facts::{CommonFacts, EtcdFacts};
-use crate::finding::{Check, Family, Outcome, Rule};
+use crate::facts::{CommonFacts, EtcdFacts, EtcdMember, Window};
+use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Value};
 use crate::policy::{FSYNC_P99_WARN, Limit, Policy, Threshold};
 
 pub(super) use consul::SLOW_LOG_DISK;
@@ -58,7 +58,35 @@ pub(in crate::checks) const CHECK: Check = Check {
 };
 
 fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
-    percentile::judge_percentile(&FSYNC_LATENCY, etcd, common, policy)
+    let stalls = etcd.responding_members(common).filter_map(|(member, _)| find_stall(member));
+    stalls.fold(percentile::judge_percentile(&FSYNC_LATENCY, etcd, common, policy), Outcome::with_problem)
+}
+
+const DEFAULT_ELECTION_TIMEOUT_MS: f64 = 1000.0;
+
+/// One such fsync stops the member for long enough to cause an election, and is too rare for a percentile.
+fn find_stall(member: &EtcdMember) -> Option<Problem> {
+    let counted = member.window.known()?;
+    let given = member.vars.known().and_then(|vars| vars.flag_value("election-timeout")?.parse().ok());
+    let timeout_ms = given.unwrap_or(DEFAULT_ELECTION_TIMEOUT_MS);
+    if counted.slowest_fsync_ms < timeout_ms {
+        return None;
+    }
+    let message = "the disk has stalled: an fsync {window} took more than {slowest}, and the election timeout is {election_timeout}";
+    let problem = Problem::new(grade_stall(counted.window), message)
+        .with_value("window", percentile::describe_window(counted.window))
+        .with_value("slowest", Value::Millis(counted.slowest_fsync_ms))
+        .with_value("election_timeout", Value::Millis(timeout_ms));
+    Some(problem.on_member(member.label()))
+}
+
+/// The slowest fsync since the start may be a month old.
+fn grade_stall(window: Window) -> Severity {
+    if window.seconds().is_some_and(|seconds| seconds > 86_400.0) {
+        Severity::Info
+    } else {
+        Severity::Warning
+    }
 }
 
 #[cfg(test)]
@@ -82,6 +110,21 @@ mod tests {
             window: Window::Measured { seconds: 30.0 },
         });
         sample
+    }
+
+    #[test]
+    fn one_stall_is_reported_whatever_the_percentile() {
+        let stalled = |slowest_fsync_ms, seconds| {
+            let mut sample = etcd_cluster(3);
+            if let Observed::Known(counted) = &mut sample.etcd_member_mut("n2").window {
+                (counted.slowest_fsync_ms, counted.window) =
+                    (slowest_fsync_ms, Window::SinceStart { seconds: Some(seconds) });
+            }
+            sample
+        };
+        assert_problems(&CHECK, &stalled(512.0, 600.0), &[]);
+        assert_problems(&CHECK, &stalled(1024.0, 600.0), &[Severity::Warning]);
+        assert_problems(&CHECK, &stalled(1024.0, 900_000.0), &[Severity::Info]);
     }
 
     #[test]

@@ -15,8 +15,29 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Consul { judge, remedy: "Check the settings: `consul operator autopilot get-config`." }],
 };
 
+/// The member list of such a cluster looks whole. start-failure reports a server whose machine was looked at.
+fn list_departures<'a>(
+    consul: &'a ConsulFacts,
+    facts: &'a CommonFacts,
+) -> impl Iterator<Item = Problem> + 'a {
+    let voters = facts.voters().count();
+    let severity = if voters < 3 || voters.is_multiple_of(2) { Severity::Warning } else { Severity::Info };
+    consul.departed.iter().filter(|server| !facts.machines.contains_key(&server.name)).map(move |server| {
+        let message = "{server} was a voter at {seen_at}, and is no member now; {voters} voters are left";
+        let remedy = "Autopilot removes a server that is down. Unless it was retired, start it: it joins again by itself. If it \
+                      does not start, `quorate inspect LOGFILE` says why. This finding ends when another server joins, or \
+                      after a day.";
+        Problem::new(severity, message)
+            .with_value("server", server.name.as_str())
+            .with_value("seen_at", server.seen_at.strftime("%F %H:%M UTC").to_string())
+            .with_value("voters", voters)
+            .with_remedy(remedy)
+    })
+}
+
 fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     let mut tally = Tally::new();
+    tally.add_problems(list_departures(consul, facts));
     let Some(config) = tally.need("autopilot's configuration", &consul.autopilot, Severity::Warning) else {
         return tally.into_outcome();
     };

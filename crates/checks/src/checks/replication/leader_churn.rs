@@ -1,7 +1,7 @@
 use super::window::{self, WindowText};
 use crate::checks::consul_helpers::counter;
 use crate::checks::zookeeper_helpers::{each_server_with_metrics, metric_growth, need_metric};
-use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, Window, ZookeeperFacts};
+use crate::facts::{CommonFacts, ConsulFacts, EtcdFacts, TermGrowth, Window, ZookeeperFacts};
 use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, Tally, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -100,7 +100,7 @@ fn judge_zookeeper(zookeeper: &ZookeeperFacts, _: &CommonFacts, _: &Policy) -> O
     })
 }
 
-fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
+fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) -> Outcome {
     let mut tally = each_member(consul.responding_members(facts), Severity::Warning, |(_, native), tally| {
         let Some(metrics) = tally.need("its metrics", &native.metrics, Severity::Warning) else { return };
         let started = counter(metrics, "raft.state.candidate");
@@ -117,6 +117,14 @@ fn judge_consul(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcom
             tally.add_problem(Problem::new(severity, message).with_value("times", started));
         }
     });
+    let is_churn =
+        |growth: &&TermGrowth| changes_in_span(growth.terms as f64, growth.window) >= policy.value(&WARN);
+    if let Some(growth) = consul.term_growth.iter().find(is_churn) {
+        let problem = Problem::new(Severity::Warning, "the servers started {elections} elections {during}");
+        tally.add_problem(
+            problem.with_value("elections", growth.terms).with_value("during", growth.window.describe()),
+        );
+    }
     let term = consul.leader(facts).and_then(|(_, native)| Some(native.raft.known()?.term));
     if let Some(term) = term {
         tally.add_evidence("term", term);

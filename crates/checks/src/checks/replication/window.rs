@@ -23,6 +23,9 @@ impl WindowText for Window {
             }
             Window::SinceStart { seconds: None } => "since its start".into(),
             Window::SinceLastRun { seconds } => format!("in the {} since the last run", length(*seconds)),
+            Window::SinceEarlierRun { seconds } => {
+                format!("in the {} since an earlier run", length(*seconds))
+            }
             Window::LastInterval { seconds } | Window::Measured { seconds } => {
                 format!("in the {} measured", length(*seconds))
             }

@@ -83,6 +83,7 @@ pub fn consul_cluster(n: usize) -> TestFacts {
         }]),
         zones: Observed::unknown("it was not asked"),
         token: true,
+        ..ConsulFacts::default()
     });
     sample
 }

@@ -68,6 +68,7 @@ pub fn zookeeper_ensemble(n: usize) -> TestFacts {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            activity: None,
             workload: None,
             runs: Vec::new(),
             drills: None,
@@ -193,6 +194,7 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
         }),
         digest_matches_again: false,
         window: Observed::unknown("there is no earlier look to compare with"),
+        longer_windows: Vec::new(),
         settings: ZookeeperSettings {
             properties: settings_map(&[
                 ("admin.serverAddress", "127.0.0.1"),
@@ -241,6 +243,8 @@ fn zookeeper_member(id: &str, config: &ZookeeperConfig) -> ZookeeperMember {
                 .into(),
             exposed: vec![],
             swapped_bytes: Some(0),
+            max_heap_bytes: None,
+            memory: None,
             snapshot: None,
             start: start_files(id, config),
             stores: BTreeMap::new(),

@@ -10,6 +10,9 @@ pub(super) const APPEND_WARN: Threshold = Threshold {
     source: "our own, as etcd's limit for fsync; Consul's documentation only says to watch the trend",
 };
 
+/// The mean of fewer appends does not describe the disk.
+const MIN_APPENDS: u64 = 3;
+
 /// The remedy for a slow log disk.
 pub(in crate::checks::disk) const SLOW_LOG_DISK: &str = "Put data_dir on its own SSD, move other disk writers elsewhere, and measure the disk with `quorate probe disk DIR`.";
 
@@ -34,6 +37,12 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, policy: &Policy) 
         let message = if lease.is_some_and(|lease| sample.max > lease / 2.0) {
             "an append to the log ({store}) took {slowest}, more than half of the leader lease ({lease}): a delay as \
              long as the lease makes the leader step down"
+        } else if sample.mean > warn && sample.count < MIN_APPENDS {
+            let slowest = Value::Millis(sample.max).to_text();
+            let missing = format!(
+                "the latency of its log: an append took {slowest}, but there were too few for a result"
+            );
+            return tally.add_gap(missing, Severity::Warning);
         } else if sample.mean > warn {
             "average append latency of the log ({store}) is {mean} (limit {limit}); the slowest of {samples} appends \
              took {slowest}"

@@ -2,7 +2,7 @@
 //! slow log does to clients.
 
 use crate::checks::zookeeper_helpers::shared_unknown_reason;
-use crate::facts::{CommonFacts, Window, ZookeeperFacts};
+use crate::facts::{CommonFacts, ZookeeperFacts};
 use crate::finding::{Outcome, Problem, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -46,11 +46,11 @@ pub(super) fn judge(zookeeper: &ZookeeperFacts, facts: &CommonFacts, policy: &Po
         }
         let slowest = native.metric("fsynctime_max").unwrap_or_default();
         if slowest >= policy.value(&SLOWEST_WARN) {
-            // The slowest fsync since the start may be a month old: only an info.
-            let old = matches!(latency.window, Window::SinceStart { seconds: Some(s) } if s > 86_400.0);
-            let severity = if old { Severity::Info } else { Severity::Warning };
             let message = "the slowest fsync of the log since its start took {slowest}";
-            tally.add_problem(Problem::new(severity, message).with_value("slowest", Value::Millis(slowest)));
+            tally.add_problem(
+                Problem::new(super::grade_stall(latency.window), message)
+                    .with_value("slowest", Value::Millis(slowest)),
+            );
         }
         let values = vec![("slowest_member", member.label().into()), ("mean", Value::Millis(mean))];
         tally.keep_nearest(mean, values);
