@@ -32,6 +32,13 @@ fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Outcome {
     if consul.token && denied.values().any(|(why, _)| Reason::UnknownToken.is_in(why)) {
         return Outcome::NotApplicable("the cluster does not know the token: see auth".into());
     }
+    if denied.values().any(|(why, _)| Reason::PrimaryDatacenterDown.is_in(why)) {
+        let message =
+            "the servers cannot resolve the token, because they do not reach the primary datacenter";
+        let remedy = "Repair the primary datacenter or the way to it: `consul members -wan` shows its servers. The token itself may \
+                      be right. With acl.enable_token_replication, this datacenter resolves tokens alone.";
+        return Outcome::from_problem(Problem::new(Severity::Warning, message).with_remedy(remedy));
+    }
     let mut tally = Tally::new();
     for (path, (why, servers)) in denied {
         let problem = if consul.token {

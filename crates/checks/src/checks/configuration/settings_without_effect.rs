@@ -1,6 +1,6 @@
 use crate::checks::zookeeper_helpers::{each_server_with_settings, missing_settings_severity};
-use crate::facts::{CommonFacts, Observed, ZookeeperConfig, ZookeeperFacts};
-use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity};
+use crate::facts::{CommonFacts, EtcdFacts, Observed, ZookeeperConfig, ZookeeperFacts};
+use crate::finding::{Check, Family, Outcome, Problem, Rule, Severity, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
 
@@ -8,20 +8,41 @@ pub(super) const CHECK: Check = Check {
     slug: "settings-without-effect",
     family: Family::Configuration,
     question: "Do all settings take effect, and are they the same on all servers?",
-    why: "ZooKeeper accepts any key in zoo.cfg without a warning, but reads some settings only from the JVM options. \
-          If a size limit differs between servers, one of them cannot read what the others write.",
+    why: "Servers accept settings that they do not use: etcd ignores all flags beside a config file, and ZooKeeper reads some \
+          settings only from the JVM options. If a size limit differs between servers, one of them cannot read what the others \
+          write.",
     runbook: None,
     thresholds: &[],
     sources: &[
+        "etcd server/etcdmain/config.go: parse",
         "ZooKeeper QuorumPeerConfig.parseProperties: unknown keys become zookeeper.KEY",
         "ZooKeeper BinaryInputArchive: Integer.getInteger(\"jute.maxbuffer\")",
     ],
-    rules: &[Rule::Zookeeper {
-        judge,
-        remedy: "Move the setting to the JVM options (SERVER_JVMFLAGS=-Djute.maxbuffer=…). Use the same value on \
+    rules: &[
+        Rule::Etcd {
+            judge: judge_etcd,
+            remedy: "Write the settings that you want into the config file, remove the flags and variables, and restart the members one \
+                 at a time.",
+        },
+        Rule::Zookeeper {
+            judge,
+            remedy: "Move the setting to the JVM options (SERVER_JVMFLAGS=-Djute.maxbuffer=…). Use the same value on \
                  every server and client, and restart the servers one at a time.",
-    }],
+        },
+    ],
 };
+
+fn judge_etcd(etcd: &EtcdFacts, common: &CommonFacts, _: &Policy) -> Outcome {
+    let tally = each_member(etcd.responding_members(common), Severity::Info, |(member, _), tally| {
+        let Some(vars) = tally.need("its start arguments", &member.vars, Severity::Info) else { return };
+        let ignored = vars.list_ignored_settings();
+        if !ignored.is_empty() {
+            let problem = Problem::new(Severity::Warning, "beside --config-file, etcd ignores {settings}");
+            tally.add_problem(problem.with_value("settings", ignored));
+        }
+    });
+    tally.into_outcome()
+}
 
 /// Keys that work only as JVM options, and the consequence.
 const IGNORED_KEYS: [(&str, &str); 2] = [

@@ -75,7 +75,7 @@ fn judge_usage(member: &EtcdMember, status: &EtcdStatus, quota: u64, policy: &Po
     tally.add_problem(
         Problem::new(
             severity,
-            "database size is {used} of the {quota} quota ({percent}); live data uses {in_use}",
+            "database size is {used} of the {quota} quota ({percent}); the keys with their history use {in_use}",
         )
         .with_value("used", Value::Bytes(status.db_size))
         .with_value("quota", Value::Bytes(quota))

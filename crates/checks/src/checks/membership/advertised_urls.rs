@@ -100,10 +100,11 @@ fn is_same_address(endpoint: &Endpoint, address: &Address) -> bool {
     Address::parse(&endpoint.url, address.tls, 2379).is_ok_and(|a| a == *address)
 }
 
-/// Whether the cluster uses more than this machine: a reached address, or one of another member, is not loopback.
+/// Whether the cluster uses more than this machine: a reached address, a peer URL or the client URL of another member is not
+/// loopback.
 fn uses_other_machines(facts: &CommonFacts, member: &Member) -> bool {
     let elsewhere = |url: &String| Address::parse(url, false, 2379).is_ok_and(|a| !a.is_loopback());
-    member.endpoint.as_ref().is_some_and(elsewhere)
+    member.endpoint.iter().chain(&member.peer_urls).any(elsewhere)
         || facts
             .members
             .iter()

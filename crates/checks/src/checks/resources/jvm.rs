@@ -45,6 +45,7 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
     // A default server publishes neither heap nor pauses, so a missing value is only an info.
     let mut tally = each_member(zookeeper.responding_members(), Severity::Info, |member, tally| {
         tally.add_problems(swap_problem(member, policy));
+        tally.add_problems(find_oversized_heap(member));
         if unread.is_none() {
             judge_heap_and_pauses(member, policy, tally);
         }
@@ -54,6 +55,19 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
     }
     tally.add_evidence("servers", zookeeper.responding_members().count());
     tally.into_outcome()
+}
+
+/// The JVM grows its heap to the maximum before it collects in earnest, so the kernel ends it first.
+fn find_oversized_heap(member: &ZookeeperMember) -> Option<Problem> {
+    let here = member.here.known()?;
+    let (heap, limit) = (here.max_heap_bytes?, here.memory?.limit_bytes);
+    let message =
+        "its heap may grow to {max_heap}, but its memory is limited to {limit}: the kernel will kill it";
+    let problem = Problem::new(Severity::Warning, message)
+        .with_value("max_heap", Value::Bytes(heap))
+        .with_value("limit", Value::Bytes(limit))
+        .with_remedy("Set -Xmx (zkEnv.sh: ZK_SERVER_HEAP) to at most three quarters of the memory limit, or raise the limit.");
+    (heap >= limit).then_some(problem)
 }
 
 /// Memory on the swap device, which only its own machine shows.

@@ -102,6 +102,15 @@ fn find_faults(
                        member is a client of the others";
         problems.push(Problem::new(Severity::Warning, message));
     }
+    let wants_certificates =
+        listener.kind == ListenerKind::Client && listener.anonymous == Observed::Known(false);
+    if backend.profile().client.gateway_uses_server_certificate && wants_certificates && !leaf.client_auth {
+        let message = "the HTTP gateway (/v3/…) fails: it calls the server with the {listener} certificate, whose extended key usage \
+                       lacks clientAuth";
+        let remedy = "If a client uses the HTTP API, as Patroni and APISIX do, issue the certificate of --cert-file with \
+                      extendedKeyUsage serverAuth and clientAuth. Clients of gRPC are not affected.";
+        problems.push(Problem::new(Severity::Info, message).with_remedy(remedy));
+    }
     if leaf.key.starts_with("RSA") && f64::from(leaf.key_bits) < policy.value(&MIN_RSA_BITS) {
         let message = "the key of the {listener} certificate is too short: {key}";
         problems.push(Problem::new(Severity::Warning, message).with_value("key", leaf.key.clone()));

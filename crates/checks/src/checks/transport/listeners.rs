@@ -84,7 +84,8 @@ pub(super) fn judge_listeners(
                 }
             }
             if !faulty.is_empty() {
-                let found = FaultyListeners { all: listeners.len(), faulty };
+                let all = listeners.iter().filter(|listener| open(listener).known().is_some()).count();
+                let found = FaultyListeners { all, faulty };
                 let addresses = found.addresses();
                 tally.add_problem(problem(member, found).with_value("listeners", addresses));
             }
@@ -95,7 +96,7 @@ pub(super) fn judge_listeners(
 
 /// The faulty sockets of one member.
 pub(super) struct FaultyListeners<'a> {
-    /// How many of that kind the member has.
+    /// How many of that kind could be judged.
     all: usize,
     faulty: Vec<&'a Listener>,
 }

@@ -226,6 +226,8 @@ fn diagnose_log(
         // Otherwise it served in spite of that, and has ended for another reason.
         Effect::Isolated => is_running || !log.has_served,
         Effect::Impaired => is_running,
+        // The others have formed the cluster without it.
+        Effect::Waits if facts.unlisted.iter().any(|server| server.name == name) => is_running,
         Effect::Waits => {
             is_running
                 && !is_refused
