@@ -3,6 +3,7 @@
 use super::last_run::{self, LastRun};
 use super::membership::ListedMembers;
 use super::memory::{Kept, RunMemory};
+use super::samples::{self, Sample};
 use super::{ObserveOptions, OpenError};
 use crate::facts::*;
 use crate::port_probe::certificate;
@@ -165,12 +166,25 @@ impl Connection {
     }
 
     /// Best effort: without this file, the next run has no earlier sample and no remembered members.
-    pub(crate) fn save_last_run(&self, options: &ObserveOptions, run: LastRun) {
+    pub(crate) fn save_last_run(&self, options: &ObserveOptions, mut run: LastRun, last: Option<LastRun>) {
         if let Some(memory) = &self.memory {
             memory.save_run(run);
         } else if let Some(dir) = &options.state_dir {
+            let same = last.filter(|last| last.cluster_id == run.cluster_id);
+            run.samples = same.map(|last| samples::keep_samples(last, options.now)).unwrap_or_default();
             let _ = last_run::save_last_run(dir, &self.state_key(), &run);
         }
+    }
+
+    /// Where the longer windows begin; `None` is the start of each server. A measured window stands alone, and a backend that keeps
+    /// its state compares with some minutes ago in any case.
+    pub(crate) fn list_window_beginnings<'l>(
+        &self,
+        options: &ObserveOptions,
+        last: Option<&'l LastRun>,
+    ) -> Vec<Option<&'l Sample>> {
+        let last = last.filter(|_| options.window.is_none() && self.memory.is_none());
+        last.map(|last| samples::list_beginnings(last, options.now)).unwrap_or_default()
     }
 
     fn state_key(&self) -> String {
@@ -228,6 +242,7 @@ impl Connection {
             votes: VoteRule::Majority,
             forming: None,
             relayed_leader: None,
+            activity: None,
             workload: None,
             runs: Vec::new(),
         }

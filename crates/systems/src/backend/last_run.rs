@@ -1,7 +1,8 @@
 //! Metrics and members that one run saves for the next, in one small file per cluster. Without the file, the next run only lacks
 //! rates and remembered members.
 
-use crate::facts::{EtcdMetrics, ListedMember, MembershipSource, VoteRule, ZookeeperMetrics};
+use super::samples::Sample;
+use crate::facts::{DepartedServer, EtcdMetrics, ListedMember, MembershipSource, VoteRule, ZookeeperMetrics};
 use crate::private;
 use crate::stored::{NewerFormat, ParseError, StoredFormat};
 use crate::target::Target;
@@ -34,6 +35,14 @@ pub struct LastRun {
     pub raft_index: u64,
     #[serde(default)]
     pub cluster_id: String,
+    /// Of a system that counts no elections.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub departed: Vec<DepartedServer>,
+    /// Of the runs before, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub samples: Vec<Sample>,
 }
 
 impl LastRun {

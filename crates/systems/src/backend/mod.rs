@@ -10,8 +10,10 @@ pub mod membership;
 pub(crate) mod memory;
 pub(crate) mod quorum_read;
 pub(crate) mod refused_connection;
+pub mod samples;
 pub mod snapshots;
 pub mod upkeep_mark;
+pub mod usage;
 mod workload;
 
 pub use crate::consul::client as consul;
@@ -74,10 +76,15 @@ pub trait Backend: Send {
     /// All observations must then use one runtime. To see all of it again, open a new backend.
     fn keep_state(&mut self, memory: Arc<RunMemory>);
 
+    /// From now on it may leave out whatever the quorum does not rest on, as long as all voters serve.
+    fn limit_to_quorum(&mut self) {}
+
     /// Ends the connections that it has kept, and keeps the rest.
     fn close_connections(&self);
 
     fn marks(&self) -> &dyn upkeep_mark::MarkStore;
+
+    fn usage(&self) -> &dyn usage::UsageSource;
 
     fn commit_probe(&self) -> Option<&dyn commit_probe::CommitProbe> {
         None

@@ -5,6 +5,7 @@ use crate::discovery::InstalledServer;
 use crate::discovery::launched::LaunchedServer;
 use crate::facts::{BackendKind, ConsulLogStore, StartSettings};
 use crate::format::consul::parse_settings;
+use crate::format::process::SocketTable;
 use crate::host::Host;
 use crate::host::launch::LaunchCommand;
 use crate::target::{DeclaredMember, KnownPeers, Secret, TlsFiles};
@@ -13,6 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 const DEFAULT_HTTP_PORT: i64 = 8500;
+
+/// About 400,000 sockets.
+const SOCKET_TABLE_LIMIT: u64 = 64 << 20;
 
 /// The settings that decide whether a Consul server without data joins its cluster.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -94,7 +98,17 @@ pub(super) async fn describe_server(
     if !is_dev && !command.has_switch("server") && !settings.is_true("server") {
         return Err("it is a client agent, not a server".to_owned());
     }
-    let endpoint = choose_endpoint(command, &settings)?;
+    let mut endpoint = choose_endpoint(command, &settings)?;
+    let addresses = ["client_addr", "addresses.http", "addresses.https"].map(|key| settings.text(key));
+    if addresses
+        .iter()
+        .flatten()
+        .map(String::as_str)
+        .chain(command.flag("client"))
+        .any(|text| text.contains("{{"))
+    {
+        endpoint = find_listener(server, &endpoint, host, deadline).await.unwrap_or(endpoint);
+    }
     let data_dir = command.flag("data-dir").map(str::to_owned).or_else(|| settings.text("data_dir"));
     let hostname = server.read_file(host, Path::new("/proc/sys/kernel/hostname"), deadline).await;
     let name = command.flag("node").map(str::to_owned).or_else(|| settings.text("node_name"));
@@ -123,6 +137,29 @@ pub(super) async fn describe_server(
         paths: server.paths.clone(),
         found_as: server.found_as(),
     })
+}
+
+/// Only Consul evaluates a template: its result is the one address at which something listens on that port.
+async fn find_listener(
+    server: &LaunchedServer,
+    endpoint: &str,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<String> {
+    let presumed = Address::parse(endpoint, false, 8500).ok()?;
+    let mut tables = String::new();
+    for table in ["tcp", "tcp6"] {
+        let path = PathBuf::from(format!("/proc/{}/net/{table}", server.pid?));
+        tables += &String::from_utf8_lossy(
+            &host.read_file(&path, SOCKET_TABLE_LIMIT, deadline).await.unwrap_or_default(),
+        );
+    }
+    match SocketTable::from_rows(&tables).list_listeners(&[presumed.port])[..] {
+        [only] if !only.ip().is_unspecified() => {
+            Some(Address { host: only.ip().to_string(), ..presumed }.url())
+        }
+        _ => None,
+    }
 }
 
 fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {

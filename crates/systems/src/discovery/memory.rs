@@ -4,7 +4,7 @@ use crate::facts::ProcessMemory;
 use crate::trust;
 use std::path::Path;
 
-pub(super) fn read_memory(pid: u32) -> Option<ProcessMemory> {
+pub(crate) fn read_memory(pid: u32) -> Option<ProcessMemory> {
     let used_bytes = read_kibibytes(&format!("/proc/{pid}/status"), "RssAnon:")?;
     let machine = read_kibibytes("/proc/meminfo", "MemTotal:")?;
     let groups = trust::read_text(format!("/proc/{pid}/cgroup")).unwrap_or_default();

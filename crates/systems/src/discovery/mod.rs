@@ -11,7 +11,7 @@ pub mod data_dir;
 mod disk_writers;
 mod kubelet;
 pub(crate) mod launched;
-mod memory;
+pub(crate) mod memory;
 mod origin;
 mod pods;
 pub(crate) mod rancher;

@@ -90,8 +90,7 @@ pub(super) async fn describe_server(
         None => String::new(),
     };
     let list = parse_member_list(&dynamic).or_else(|| parse_member_list(&text)).unwrap_or_default();
-    let own = id.as_ref().and_then(|id| list.servers.get(id)?.client.clone());
-    let endpoint = choose_endpoint(&settings, own)?;
+    let endpoint = choose_endpoint(&settings, id.as_ref().and_then(|id| list.servers.get(id)))?;
     let tls = match endpoint.starts_with(TLS_SCHEME) {
         true => find_stores(&settings, &config, server),
         false => TlsFiles::default(),
@@ -196,7 +195,10 @@ async fn read_config(
 }
 
 /// The port without TLS if there is one: it needs no certificate.
-fn choose_endpoint(settings: &BTreeMap<String, String>, listed: Option<String>) -> Result<String, String> {
+fn choose_endpoint(
+    settings: &BTreeMap<String, String>,
+    own_line: Option<&ZookeeperServer>,
+) -> Result<String, String> {
     let local = |port: &String, address: &str| {
         let host = settings.get(address).map_or("0.0.0.0", |host| host.trim_matches(['[', ']']));
         match host.parse::<IpAddr>() {
@@ -208,11 +210,19 @@ fn choose_endpoint(settings: &BTreeMap<String, String>, listed: Option<String>) 
     if let Some(port) = settings.get("clientPort") {
         return Ok(local(port, "clientPortAddress"));
     }
-    if let Some(listed) = listed {
+    if let Some(listed) = own_line.and_then(|line| line.client.clone()) {
         return Ok(listed);
     }
     let port = settings.get("secureClientPort").ok_or("its configuration names no port for clients")?;
-    Ok(format!("{TLS_SCHEME}{}", local(port, "secureClientPortAddress")))
+    // A certificate has the name by which the peers know the server, and rarely loopback.
+    let known_as = own_line.and_then(|line| Address::parse(&line.quorum, false, 1).ok());
+    match known_as
+        .filter(|address| !address.is_unspecified() && !settings.contains_key("secureClientPortAddress"))
+        .zip(port.parse().ok())
+    {
+        Some((address, port)) => Ok(format!("{TLS_SCHEME}{}", Address { port, ..address }.authority())),
+        None => Ok(format!("{TLS_SCHEME}{}", local(port, "secureClientPortAddress"))),
+    }
 }
 
 /// The server's own stores. A password that is written in its `zoo.cfg` is read from there.

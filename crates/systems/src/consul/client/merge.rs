@@ -2,6 +2,7 @@
 
 use super::agent::Agent;
 use super::connect::is_token_refusal;
+use super::last_run::{build_last_run, list_term_growth};
 use super::main_cluster::{MainCluster, choose_main_cluster};
 use super::native_facts::to_consul_facts;
 use super::response::{MemberDetails, MemberStatus};
@@ -46,31 +47,18 @@ pub(super) fn merge_facts(
             .filter(|id| list.contains_key(id)),
         ..consul.connection.common_facts(membership)
     };
-    let native = to_consul_facts(consul, options, &responses);
+    let mut native = to_consul_facts(consul, options, &responses);
     leader::drop_stale_leader(&mut common.members, &native.members);
     if common.unconfirmed_membership_reason().is_none() {
-        consul.connection.save_last_run(options, build_last_run(options, &common));
+        let last = last.filter(|last| common.cluster_ids.first() == Some(&last.cluster_id));
+        let run = build_last_run(&common, last.as_ref(), options.now);
+        let beginnings = consul.connection.list_window_beginnings(options, last.as_ref());
+        native.term_growth =
+            last.as_ref().map(|last| list_term_growth(last, &beginnings, &run)).unwrap_or_default();
+        native.departed.clone_from(&run.departed);
+        consul.connection.save_last_run(options, run, last);
     }
     consul.connection.assemble_facts(options, duration_ms, common, NativeFacts::Consul(native))
-}
-
-fn build_last_run(options: &ObserveOptions, common: &CommonFacts) -> LastRun {
-    let members = common.members.iter().map(|member| {
-        let listed = ListedMember {
-            name: member.name.clone(),
-            voter: member.voter,
-            peer_urls: member.peer_urls.clone(),
-            // The cluster does not report HTTP addresses: this is where the member answered.
-            client_urls: member.endpoint.iter().cloned().collect(),
-        };
-        (member.id.clone(), listed)
-    });
-    LastRun {
-        taken_at: Some(options.now),
-        members: members.collect(),
-        cluster_id: common.cluster_ids.first().cloned().unwrap_or_default(),
-        ..LastRun::default()
-    }
 }
 
 /// The members of the main cluster, and the source of the list.

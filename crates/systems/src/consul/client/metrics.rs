@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Length of an interval: go-metrics' `NewInmemSink(10*time.Second, …)` in Consul's lib/telemetry.go.
-const INTERVAL_SECONDS: f64 = 10.0;
+pub(super) const INTERVAL_SECONDS: f64 = 10.0;
 
 const GAUGES: &[&str] = &[
     "agent.tls.cert.expiry",
@@ -59,35 +59,35 @@ const HEARTBEAT: &str = "raft.replication.heartbeat";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct MetricsPage<'a> {
-    timestamp: String,
+pub(super) struct MetricsPage<'a> {
+    pub(super) timestamp: String,
     #[serde(borrow, default)]
-    gauges: Vec<Gauge<'a>>,
+    pub(super) gauges: Vec<Gauge<'a>>,
     #[serde(borrow, default)]
-    counters: Vec<Sample<'a>>,
+    pub(super) counters: Vec<Sample<'a>>,
     #[serde(borrow, default)]
-    samples: Vec<Sample<'a>>,
+    pub(super) samples: Vec<Sample<'a>>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Gauge<'a> {
+pub(super) struct Gauge<'a> {
     #[serde(borrow)]
-    name: Cow<'a, str>,
+    pub(super) name: Cow<'a, str>,
     /// NaN if the server has no value, such as a follower for a metric of leaders.
     #[serde(default, deserialize_with = "parse::number")]
-    value: Option<f64>,
+    pub(super) value: Option<f64>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Sample<'a> {
+pub(super) struct Sample<'a> {
     #[serde(borrow)]
-    name: Cow<'a, str>,
+    pub(super) name: Cow<'a, str>,
     #[serde(default)]
-    count: u64,
+    pub(super) count: u64,
     #[serde(default, deserialize_with = "parse::number")]
-    sum: Option<f64>,
+    pub(super) sum: Option<f64>,
     #[serde(default, deserialize_with = "parse::number")]
     min: Option<f64>,
     #[serde(default, deserialize_with = "parse::number")]
@@ -95,7 +95,7 @@ struct Sample<'a> {
     #[serde(default, deserialize_with = "parse::number")]
     mean: Option<f64>,
     #[serde(borrow, default)]
-    labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
+    pub(super) labels: BTreeMap<Cow<'a, str>, Cow<'a, str>>,
 }
 
 pub(super) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
@@ -131,7 +131,7 @@ pub(super) fn parse_metrics(body: &[u8]) -> Result<ConsulMetrics, Trouble> {
 }
 
 /// The known name that `name` ends with after a dot.
-fn find_known_name(name: &str, names: &[&'static str]) -> Option<&'static str> {
+pub(super) fn find_known_name(name: &str, names: &[&'static str]) -> Option<&'static str> {
     names.iter().find(|known| name.strip_suffix(**known).is_some_and(|before| before.ends_with('.'))).copied()
 }
 

@@ -10,6 +10,7 @@ mod forming;
 mod gossip_keys;
 mod grpc_ports;
 mod keys;
+mod last_run;
 mod leader;
 mod listeners;
 mod local;
@@ -29,6 +30,7 @@ mod shared_address;
 mod shared_queries;
 mod snapshots;
 mod unlisted;
+mod usage;
 mod zones;
 
 pub(crate) use connect::{ServerConnection, is_consul_response, is_missing_key, require_success};
@@ -42,6 +44,7 @@ use crate::backend::membership::Membership;
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts, Listener, Trouble};
 use crate::target::Target;
@@ -97,6 +100,10 @@ impl Backend for Consul {
     }
 
     fn marks(&self) -> &dyn MarkStore {
+        self
+    }
+
+    fn usage(&self) -> &dyn UsageSource {
         self
     }
 

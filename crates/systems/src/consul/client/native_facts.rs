@@ -28,6 +28,8 @@ pub(super) fn to_consul_facts(
         roots: first_known(roots),
         zones: first_known(details().filter_map(|details| details.zones.clone())),
         token: consul.connection.credentials.has_login(),
+        term_growth: Vec::new(),
+        departed: Vec::new(),
     }
 }
 

@@ -230,9 +230,7 @@ async fn query_server(api: ServerApi<'_>, status: &MemberStatus, deadline: Deadl
     record_denial(&mut denied, "agent/metrics", page.as_ref().err());
     let metrics = match page {
         Ok(answer) => Observed::from_result(metrics::parse_metrics(&answer.body)),
-        Err(trouble) if trouble.detail.contains("no data") => Observed::unknown(NO_INTERVAL_YET),
-        Err(trouble) if trouble.detail.contains(NAN_ERROR) => Observed::unknown(NAN_EXPLANATION),
-        Err(trouble) => Observed::unknown(trouble.to_string()),
+        Err(trouble) => Observed::unknown(explain_missing_metrics(&trouble)),
     };
     if !serves_stale_reads(&status.agent) {
         let why = stale_read_trouble().to_string();
@@ -331,6 +329,16 @@ async fn query_quorum(
         }
     }
     details
+}
+
+pub(super) fn explain_missing_metrics(trouble: &Trouble) -> String {
+    if trouble.detail.contains("no data") {
+        NO_INTERVAL_YET.to_owned()
+    } else if trouble.detail.contains(NAN_ERROR) {
+        NAN_EXPLANATION.to_owned()
+    } else {
+        trouble.to_string()
+    }
 }
 
 const NO_INTERVAL_YET: &str = "the server is younger than one interval of its metrics (10 s)";

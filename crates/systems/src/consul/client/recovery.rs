@@ -22,8 +22,11 @@ impl Consul {
     /// From now on, these are the members while no server reports any.
     pub fn remember_members(&self, mut members: ListedMembers, options: &ObserveOptions) {
         super::merge::add_declared_names(&mut members, self);
-        self.connection
-            .save_last_run(options, LastRun { taken_at: Some(options.now), members, ..LastRun::default() });
+        self.connection.save_last_run(
+            options,
+            LastRun { taken_at: Some(options.now), members, ..LastRun::default() },
+            None,
+        );
     }
 
     /// Writes the epoch of fencing tokens as soon as there is a leader. A server would hold the request until then, but looks for

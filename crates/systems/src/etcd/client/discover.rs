@@ -7,7 +7,7 @@ use super::peer_port::{self, PeerResponse};
 use super::query::{self, MemberConnection, QueryProgress};
 use super::response::{MemberDetails, MemberStatus};
 use super::shared_address::is_own_page;
-use super::{Etcd, auth, hash, heard_peers, kubernetes, parse_address, window};
+use super::{Etcd, auth, brief, hash, heard_peers, kubernetes, parse_address, window};
 use crate::backend::ObserveOptions;
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
@@ -34,8 +34,14 @@ const SILENCE: Duration = Duration::from_millis(500);
 
 pub(super) async fn observe_cluster(etcd: &Etcd, options: &ObserveOptions) -> Facts {
     let deadline = Deadline::after(options.timeout);
-    let http = etcd.connection.open_http().ok();
     let last = etcd.connection.load_last_run(options);
+    if etcd.is_limited_to_quorum {
+        let limit = deadline.limited_to(SILENCE.min(options.timeout / 8));
+        if let Some(responses) = brief::query_serving_members(etcd, limit).await {
+            return merge::merge_facts(etcd, options, responses, last, deadline.elapsed_ms());
+        }
+    }
+    let http = etcd.connection.open_http().ok();
     let store = kubernetes::SharedStore::new(etcd.connection.target.kubernetes_prefix.as_deref())
         .with_earlier_result(etcd.kept.kubernetes.get(&()));
     let mut responses = {
@@ -403,7 +409,7 @@ impl<'a> Collector<'a> {
     }
 }
 
-fn client_addresses(members: &ListedMembers) -> impl Iterator<Item = (Address, EndpointOrigin)> {
+pub(super) fn client_addresses(members: &ListedMembers) -> impl Iterator<Item = (Address, EndpointOrigin)> {
     let urls = members.values().flat_map(|member| &member.client_urls);
     let addresses = urls.filter_map(|url| Address::parse(url, false, 2379).ok());
     addresses.map(|address| (address, EndpointOrigin::Discovered))

@@ -20,10 +20,11 @@ pub(super) fn build_last_run(
     list: &ListedMembers,
     natives: &[&EtcdMember],
     cluster_id: String,
-    last: Option<LastRun>,
+    last: Option<&LastRun>,
 ) -> LastRun {
-    let same = last.filter(|last| last.cluster_id == cluster_id).unwrap_or_default();
-    let mut etcd_metrics = same.etcd_metrics;
+    let none = LastRun::default();
+    let same = last.filter(|last| last.cluster_id == cluster_id).unwrap_or(&none);
+    let mut etcd_metrics = same.etcd_metrics.clone();
     etcd_metrics.retain(|id, _| list.is_empty() || list.contains_key(id));
     etcd_metrics.extend(natives.iter().filter_map(|n| Some((n.id.clone(), n.metrics.known()?.clone()))));
     let ours = natives.iter().filter_map(|n| n.status.known()).filter(|s| s.cluster_id == cluster_id);

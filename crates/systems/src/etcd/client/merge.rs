@@ -10,6 +10,7 @@ use crate::backend::ObserveOptions;
 use crate::backend::connection::{published_id, rank_cluster_ids};
 use crate::backend::last_run::LastRun;
 use crate::backend::membership::ListedMembers;
+use crate::backend::samples::Sample;
 use crate::facts::*;
 use crate::transport::address::Address;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,6 +61,7 @@ pub(super) fn merge_facts(
         list: &list,
         main: main.as_deref(),
         last: last.as_ref(),
+        beginnings: etcd.connection.list_window_beginnings(options, last.as_ref()),
     };
     let mut natives: Vec<EtcdMember> = statuses.iter().map(|status| merger.to_etcd_member(status)).collect();
     let endpoints: Vec<Endpoint> = statuses.iter().map(|status| to_endpoint(status, &shared)).collect();
@@ -78,7 +80,8 @@ pub(super) fn merge_facts(
     peers.mark_reachable(&mut common);
     let remembered = last.as_ref().and_then(|last| remembered_revision(last, main.as_deref()));
     if let Some(main) = main {
-        etcd.connection.save_last_run(options, build_last_run(options, &list, &own, main, last));
+        let run = build_last_run(options, &list, &own, main, last.as_ref());
+        etcd.connection.save_last_run(options, run, last);
     }
     listeners::add_listeners(responses.listeners, &mut common, &mut natives, options.now);
     common.members.iter_mut().for_each(|member| shared.drop_shared_listeners(member));
@@ -187,6 +190,7 @@ pub(super) struct MemberMerger<'a> {
     /// Id of the cluster that most endpoints belong to.
     pub(super) main: Option<&'a str>,
     last: Option<&'a LastRun>,
+    beginnings: Vec<Option<&'a Sample>>,
 }
 
 impl MemberMerger<'_> {
@@ -347,6 +351,13 @@ impl MemberMerger<'_> {
             window: details
                 .metrics
                 .map(|now| window::build_window(now, self.earlier_metrics(details, &id).as_ref())),
+            longer_windows: details.metrics.known().map_or_else(Vec::new, |now| {
+                let earlier = self
+                    .beginnings
+                    .iter()
+                    .map(|sample| sample.and_then(|sample| sample.etcd_metrics.get(&id)));
+                earlier.map(|then| window::build_longer_window(now, then)).collect()
+            }),
             metrics: details.metrics.clone(),
             vars: details.vars.clone(),
             peer: match listed {
@@ -449,6 +460,7 @@ mod tests {
             list: &ListedMembers::new(),
             main: None,
             last: None,
+            beginnings: Vec::new(),
         };
         merger.explain_silence(&listed, &peer_troubles.into_iter().collect(), Some(&status)).kind
     }

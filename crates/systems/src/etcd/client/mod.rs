@@ -1,6 +1,7 @@
 //! etcd 3.4 to 3.7, with and without TLS, client certificates and authentication.
 
 mod auth;
+mod brief;
 pub mod changes;
 mod commit;
 mod connect;
@@ -11,6 +12,7 @@ mod hash;
 mod heard_peers;
 mod http_pages;
 mod kept;
+mod key_usage;
 mod kubernetes;
 mod last_run;
 mod leases;
@@ -27,6 +29,7 @@ mod shared_address;
 mod snapshots;
 mod unlisted;
 pub mod upkeep;
+mod usage;
 mod window;
 
 pub use connect::{await_response, is_login_expired};
@@ -38,6 +41,7 @@ use crate::backend::connection::Connection;
 use crate::backend::membership::Membership;
 use crate::backend::snapshots::{Snapshots, StoreHashes};
 use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts};
 use crate::target::Target;
@@ -50,6 +54,7 @@ use std::sync::Arc;
 pub struct Etcd {
     connection: Connection,
     kept: kept::KeptState,
+    is_limited_to_quorum: bool,
 }
 
 impl Etcd {
@@ -59,7 +64,11 @@ impl Etcd {
 
     /// Reads the target's TLS files and its endpoints' addresses.
     pub fn open(target: Target) -> Result<Etcd, OpenError> {
-        Ok(Etcd { connection: Connection::open(target, parse_address)?, kept: Default::default() })
+        Ok(Etcd {
+            connection: Connection::open(target, parse_address)?,
+            kept: Default::default(),
+            is_limited_to_quorum: false,
+        })
     }
 
     pub fn set_second_login(&mut self, login: crate::target::Auth) {
@@ -105,12 +114,20 @@ impl Backend for Etcd {
         self.connection.memory = Some(memory);
     }
 
+    fn limit_to_quorum(&mut self) {
+        self.is_limited_to_quorum = true;
+    }
+
     fn close_connections(&self) {
         self.connection.close_http();
         self.kept.close_clients();
     }
 
     fn marks(&self) -> &dyn MarkStore {
+        self
+    }
+
+    fn usage(&self) -> &dyn UsageSource {
         self
     }
 

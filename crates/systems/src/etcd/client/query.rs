@@ -50,6 +50,13 @@ impl MemberConnection {
         let client = etcd.open_observer(&address, deadline).await;
         MemberConnection { address, origin, client }
     }
+
+    pub(super) async fn read_quorum(&self, deadline: Deadline) -> Observed<QuorumRead> {
+        match &self.client {
+            Ok(client) => retry_quorum_read(client, Deadline::after(Duration::ZERO), deadline).await,
+            Err(trouble) => Observed::unknown(trouble.to_string()),
+        }
+    }
 }
 
 /// What the status queries found, for the other queries that are still running.

@@ -76,7 +76,15 @@ pub(super) fn build_window(now: &EtcdMetrics, earlier: Option<&EarlierMetrics<'_
     let grown = |now: Option<f64>, then: Option<f64>| now.map(|n| (n - then.unwrap_or(0.0)).max(0.0));
     let a = &now.counters;
     let b = &base;
+    let fsyncs =
+        now.wal_fsync.as_ref().and_then(|all| match earlier.and_then(|e| e.metrics.wal_fsync.as_ref()) {
+            Some(then) => all.difference_since(then),
+            None => Some(all.clone()),
+        });
     EtcdWindow {
+        slowest_fsync_ms: fsyncs
+            .and_then(|fsyncs| fsyncs.quantile_bounds(1.0))
+            .map_or(0.0, |(low, _)| low * 1000.0),
         window: earlier.map_or_else(|| window_since_start(now), |e| e.window),
         grown: EtcdCounters {
             leader_changes: grown(a.leader_changes, b.leader_changes),
@@ -105,6 +113,19 @@ pub(super) fn build_window(now: &EtcdMetrics, earlier: Option<&EarlierMetrics<'_
                 Some((peer.clone(), grown))
             })
             .collect(),
+    }
+}
+
+/// Since the metrics of a run before the last one, else since the server's start.
+pub(super) fn build_longer_window(now: &EtcdMetrics, then: Option<&EtcdMetrics>) -> LongerWindow<EtcdWindow> {
+    let earlier = EarlierMetrics::choose(now, None, then).map(|earlier| EarlierMetrics {
+        window: Window::SinceEarlierRun { seconds: earlier.window.seconds().unwrap_or_default() },
+        ..earlier
+    });
+    LongerWindow {
+        counters: Observed::Known(build_window(now, earlier.as_ref())),
+        log_sync: sync_latency(now, earlier.as_ref(), |metrics| metrics.wal_fsync.as_ref()),
+        store_commit: sync_latency(now, earlier.as_ref(), |metrics| metrics.backend_commit.as_ref()),
     }
 }
 

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 type Settings = BTreeMap<String, String>;
-type JsonMap = serde_json::Map<String, serde_json::Value>;
+pub(super) type JsonMap = serde_json::Map<String, serde_json::Value>;
 
 /// Where a server's pages may be.
 #[derive(Debug, Clone)]
@@ -212,7 +212,7 @@ async fn query_configuration(
     Ok((clock, running))
 }
 
-async fn fetch_command(
+pub(super) async fn fetch_command(
     http: &HttpClient,
     url: &str,
     name: &str,

@@ -5,10 +5,12 @@ use super::admin_server::OTHER_PROPERTIES;
 use super::parse::{self, SERVER_CLASSES};
 use crate::backend::ObserveOptions;
 use crate::backend::exposure::is_world_readable;
+use crate::discovery::memory::read_memory;
 use crate::facts::{
     DataDir, Observed, PeerFiles, ZookeeperConfig, ZookeeperDirectory, ZookeeperFiles, ZookeeperKeyStore,
     ZookeeperLocalFacts, ZookeeperSnapshot,
 };
+use crate::format::process::parse_heap_option;
 use crate::host::local::LocalHost;
 use crate::host::{Host, HostSpec, Process};
 use crate::port_probe::{certificate, peer_files};
@@ -158,6 +160,7 @@ struct ServerProcess {
     pid: u32,
     /// `-D` options.
     options: BTreeMap<String, String>,
+    max_heap_bytes: Option<u64>,
     /// Its `zoo.cfg`.
     path: PathBuf,
     text: String,
@@ -173,6 +176,7 @@ impl ServerProcess {
         let options = words[..class].iter().filter_map(|word| word.strip_prefix("-D")?.split_once('='));
         Some(ServerProcess {
             pid: process.id.pid,
+            max_heap_bytes: words[..class].iter().rev().find_map(|word| parse_heap_option(word)),
             options: options.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
             path,
             text,
@@ -215,6 +219,8 @@ impl ServerProcess {
                 directories: read_directories(&settings),
                 exposed: self.exposed_files(&settings),
                 swapped_bytes: read_swapped_bytes(self.pid),
+                max_heap_bytes: self.max_heap_bytes,
+                memory: read_memory(self.pid),
                 snapshot: settings.get("dataDir").and_then(|dir| find_newest_snapshot(Path::new(dir), now)),
                 stores: read_key_stores(&settings, &self.text, now),
                 peer_files: read_quorum_stores(
@@ -393,6 +399,7 @@ mod tests {
         }
         let started = ServerProcess {
             pid: std::process::id(),
+            max_heap_bytes: None,
             options: [("zookeeper.skipACL", "yes"), ("zookeeper.forceSync", "yes"), ("java.io.tmpdir", "/t")]
                 .map(|(key, value)| (key.to_owned(), value.to_owned()))
                 .into(),

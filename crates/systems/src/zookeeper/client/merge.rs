@@ -31,7 +31,7 @@ pub(super) fn merge_facts(
 ) -> Facts {
     let Responses { servers, members, .. } = responses;
     let natives: Vec<ZookeeperMember> =
-        (0..servers.len()).map(|index| to_zookeeper_member(zookeeper, index, responses)).collect();
+        (0..servers.len()).map(|index| to_zookeeper_member(zookeeper, options, index, responses)).collect();
     let merger = MemberMerger {
         zookeeper,
         responses,
@@ -48,7 +48,11 @@ pub(super) fn merge_facts(
         ..zookeeper.connection.common_facts(members.source.clone())
     };
     if common.unconfirmed_membership_reason().is_none() {
-        zookeeper.connection.save_last_run(options, build_last_run(options, members, &natives));
+        zookeeper.connection.save_last_run(
+            options,
+            build_last_run(options, members, &natives),
+            responses.last.clone(),
+        );
     }
     let first_known = |select: fn(&SessionResponse) -> &Observed<bool>| {
         let reported = servers.iter().map(|server| select(&server.session).clone());
@@ -350,7 +354,12 @@ fn membership_views(
     members.responses.iter().filter_map(to_view).collect()
 }
 
-fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Responses) -> ZookeeperMember {
+fn to_zookeeper_member(
+    zookeeper: &Zookeeper,
+    options: &ObserveOptions,
+    index: usize,
+    responses: &Responses,
+) -> ZookeeperMember {
     let server = &responses.servers[index];
     let members = &responses.members;
     let key = members.response_key(index).cloned().unwrap_or_default();
@@ -368,7 +377,13 @@ fn to_zookeeper_member(zookeeper: &Zookeeper, index: usize, responses: &Response
     };
     let measured = responses.earlier.get(&authority);
     let last_run = responses.last.as_ref().and_then(|last| last.zookeeper_metrics.get(&authority));
+    let longer_windows = server.metrics.known().map_or_else(Vec::new, |now| {
+        let beginnings = zookeeper.connection.list_window_beginnings(options, responses.last.as_ref());
+        let earlier = beginnings.into_iter().map(|sample| sample?.zookeeper_metrics.get(&authority));
+        earlier.map(|then| window::build_longer_window(now, then)).collect()
+    });
     ZookeeperMember {
+        longer_windows,
         id: key,
         name,
         endpoint: authority,

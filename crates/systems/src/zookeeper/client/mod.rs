@@ -26,6 +26,8 @@ mod response;
 mod login;
 mod shared_address;
 mod snapshots;
+mod tree_usage;
+mod usage;
 mod wildcard_line;
 mod window;
 mod znodes;
@@ -41,6 +43,7 @@ use crate::backend::membership::Membership;
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
+use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts, Listener, Observed, ZookeeperQuorumPort};
 use crate::target::Target;
@@ -111,6 +114,10 @@ impl Backend for Zookeeper {
     }
 
     fn marks(&self) -> &dyn MarkStore {
+        self
+    }
+
+    fn usage(&self) -> &dyn UsageSource {
         self
     }
 

@@ -79,11 +79,14 @@ pub(super) fn parse_srvr(text: &str) -> Option<ZookeeperSrvr> {
 /// Reads `mntr` in both spellings: the default provider's `zk_NAME<TAB>VALUE`, and the Prometheus provider's
 /// `zk_NAME_count`, `zk_NAME{quantile="0.5"}`. What is no finite number is left out.
 pub(super) fn parse_mntr(text: &str) -> BTreeMap<String, f64> {
-    let pairs = text.lines().filter_map(|line| {
+    normalize_metrics(list_mntr(text))
+}
+
+pub(super) fn list_mntr(text: &str) -> impl Iterator<Item = (&str, f64)> {
+    text.lines().filter_map(|line| {
         let (name, value) = line.rsplit_once(['\t', ' '])?;
         Some((name.trim().strip_prefix("zk_")?, value.trim().parse::<f64>().ok()?))
-    });
-    normalize_metrics(pairs)
+    })
 }
 
 /// Reads a page of the Prometheus provider, whose names have no prefix.
@@ -159,7 +162,7 @@ const KEPT_METRICS: [&str; 35] = [
     "znode_count",
 ];
 
-fn normalize_metric_name(name: &str) -> Option<String> {
+pub(super) fn normalize_metric_name(name: &str) -> Option<String> {
     const SUMMARY_PARTS: [&str; 9] = ["avg", "min", "max", "cnt", "sum", "p50", "p95", "p99", "p999"];
     // Gauges whose names start like a part of a summary.
     const PLAIN_GAUGES: [&str; 6] = [

@@ -55,6 +55,10 @@ pub(super) async fn query_server(
     let response = ServerResponse {
         metrics: choose_metrics(words.mntr.map(|text| parse::parse_mntr(text)), &admin, read_at),
         conf: words.conf.map(|text| parse::parse_reported_settings(text)),
+        conf_list: words
+            .conf
+            .known()
+            .and_then(|text| parse::require_member_list(parse::parse_member_list(text), "").known().cloned()),
         any_word: words.any,
         session,
         admin,
@@ -185,7 +189,7 @@ fn refused_session(state: &Result<ServingState, Trouble>) -> SessionResponse {
     }
 }
 
-fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Observed<String> {
+pub(super) fn to_word_text(name: &str, outcome: Result<String, Trouble>) -> Observed<String> {
     match outcome.map(|text| parse::classify_word_answer(&text)) {
         Ok(WordAnswer::Answered(text)) => Observed::Known(text),
         Ok(WordAnswer::NotListed) => Observed::unknown(explain_not_listed(name)),

@@ -35,6 +35,8 @@ pub(super) struct ServerResponse {
     pub(super) local: LocalFacts,
     pub(super) metrics: Observed<ZookeeperMetrics>,
     pub(super) conf: Observed<BTreeMap<String, String>>,
+    /// The member list in `conf`, which needs no session.
+    pub(super) conf_list: Option<ZookeeperConfig>,
     pub(super) any_word: Observed<bool>,
     /// The second reading of `srvr`.
     pub(super) again: Observed<ZookeeperSrvr>,
@@ -61,6 +63,7 @@ impl ServerResponse {
             local: LocalFacts::default(),
             metrics: Observed::default(),
             conf: Observed::default(),
+            conf_list: None,
             any_word: Observed::default(),
             again: Observed::default(),
             listeners: Vec::new(),
@@ -95,10 +98,11 @@ impl ServerResponse {
     }
 }
 
-/// A server's own member list: the znode, which only a serving one returns, else the voters that its AdminServer reports.
+/// A server's own member list: the znode, which only a serving one returns, else the voters that its AdminServer reports, else
+/// the lines of `conf`.
 pub(super) fn own_member_list(response: &ServerResponse) -> Observed<&ZookeeperConfig> {
     match (&response.session.config, &response.admin.config) {
         (Observed::Known(list), _) | (Observed::Unknown(_), Observed::Known(list)) => Observed::Known(list),
-        (Observed::Unknown(why), _) => Observed::unknown(why),
+        (Observed::Unknown(why), _) => Observed::from_option(response.conf_list.as_ref(), why),
     }
 }

@@ -45,7 +45,7 @@ fn lists_mut(response: &mut ServerResponse) -> impl Iterator<Item = &mut Zookeep
             Observed::Unknown(_) => None,
         },
     );
-    reported.chain(&mut response.local.list)
+    reported.chain(&mut response.conf_list).chain(&mut response.local.list)
 }
 
 /// Lines with an address, from the lists of the same ensemble: those that have an address in common with this one, if they can.

@@ -1,6 +1,6 @@
 //! The time over which metrics are reported: since earlier metrics of the same process, else since it started.
 
-use crate::facts::{Observed, SyncLatency, Window, ZookeeperMetrics, ZookeeperWindow};
+use crate::facts::{LongerWindow, Observed, SyncLatency, Window, ZookeeperMetrics, ZookeeperWindow};
 
 /// `None` on versions and pages without it.
 fn uptime_ms(metrics: &ZookeeperMetrics) -> Option<f64> {
@@ -41,6 +41,18 @@ pub(super) fn build_window(
         window: if measured { Window::Measured { seconds } } else { Window::SinceLastRun { seconds } },
         grown: grown.collect(),
     })
+}
+
+/// Since the metrics of a run before the last one, else since the server's start.
+pub(super) fn build_longer_window(
+    now: &ZookeeperMetrics,
+    then: Option<&ZookeeperMetrics>,
+) -> LongerWindow<ZookeeperWindow> {
+    let mut counters = build_window(now, then, false);
+    if let Observed::Known(counted) = &mut counters {
+        counted.window = Window::SinceEarlierRun { seconds: counted.window.seconds().unwrap_or_default() };
+    }
+    LongerWindow { log_sync: sync_latency(now, &counters), store_commit: Observed::default(), counters }
 }
 
 /// Fewer samples than this give no 99th percentile.
