@@ -31,5 +31,6 @@ pub mod render;
 pub mod file_stamps;
 pub mod log_files;
 
+pub mod activity;
 pub mod exporter;
 pub mod cli;

@@ -1,0 +1,268 @@
+//! Measures a cluster for `diagnose`: all members at once, for one window. It only reads.
+
+pub mod archive;
+mod clients;
+mod links;
+mod logs;
+mod place;
+mod process;
+mod writes;
+
+use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
+use crate::backend::{Backend, open_backend};
+use crate::facts::activity::{Activity, MemberActivity, Reading, StoredKeys, Topic, Unread, Usage};
+use crate::facts::{Facts, Member, Role};
+use crate::failure::Failure;
+use crate::host::Hosts;
+use crate::logs::{LabelledDigest, build_recent_history};
+use crate::site::machine::add_all_members_here;
+use crate::target::Target;
+use crate::transport::Deadline;
+use futures_util::future::{FutureExt, LocalBoxFuture, Shared, join_all};
+use jiff::Timestamp;
+use place::Server;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// The window has at most so many parts: each reading costs a server some milliseconds.
+const MAX_PARTS: u32 = 5;
+/// For the keys of a small store. What takes longer needs `--deep`.
+const QUICK_SCAN: Duration = Duration::from_millis(700);
+const DEEP_SCAN: Duration = Duration::from_secs(300);
+/// For copying a log from another machine.
+const TRANSFER: Duration = Duration::from_secs(20);
+
+#[derive(Debug, Clone, Copy)]
+pub struct ActivityOptions {
+    /// How far back logs are read.
+    pub since: Duration,
+    pub window: Duration,
+    pub deep: bool,
+    /// For an archive.
+    pub keeps_logs: bool,
+}
+
+impl ActivityOptions {
+    /// With this limit for each request.
+    pub fn find_longest_time(&self, timeout: Duration) -> Duration {
+        self.window + 4 * timeout + self.limit_transfer()
+    }
+
+    fn limit_transfer(&self) -> Duration {
+        if self.deep { DEEP_SCAN } else { TRANSFER }
+    }
+}
+
+/// The recent lines of one member's log, without secrets.
+pub struct SavedLog {
+    pub member: String,
+    pub text: String,
+}
+
+/// What all parts of one measurement share.
+struct Measurement<'a> {
+    facts: &'a Facts,
+    options: ActivityOptions,
+    timeout: Duration,
+    began_at: Timestamp,
+    since: Timestamp,
+    /// Ends with the window.
+    window: Deadline,
+    unread: RefCell<Vec<Unread>>,
+}
+
+/// The search for a member's machine, which several parts wait for.
+type FoundServer<'a> = Shared<LocalBoxFuture<'a, Result<Rc<Server>, String>>>;
+
+impl<'a> Measurement<'a> {
+    fn now(&self) -> Timestamp {
+        let elapsed = Duration::from_secs_f64(self.window.elapsed_ms() / 1000.0);
+        self.began_at.checked_add(elapsed).unwrap_or(self.began_at)
+    }
+
+    /// For one request.
+    fn deadline(&self) -> Deadline {
+        Deadline::after(self.timeout)
+    }
+
+    async fn wait_until_left(&self, left: Duration) {
+        tokio::time::sleep(self.window.remaining().saturating_sub(left)).await;
+    }
+
+    /// The value, or a note of why there is none.
+    fn keep<T>(&self, member: Option<&Member>, topic: Topic, result: Result<T, String>) -> Option<T> {
+        result
+            .map_err(|why| {
+                self.unread.borrow_mut().push(Unread { member: member.map(Member::label), topic, why })
+            })
+            .ok()
+    }
+
+    fn ask(&self, member: &'a Member) -> Result<AskedMember<'a>, String> {
+        let endpoint = member.endpoint.as_deref().filter(|_| member.reachable).ok_or("it does not answer")?;
+        Ok(AskedMember { facts: self.facts, member, endpoint })
+    }
+
+    /// For what costs a server more than a reading: a follower that gets the credentials, if there is one.
+    fn choose_member(&self, backend: &dyn Backend) -> Result<AskedMember<'a>, String> {
+        let answering = self.facts.common.members.iter().filter_map(|member| self.ask(member).ok());
+        let best = answering.min_by_key(|at| {
+            (!backend.sends_credentials_to(at.endpoint), at.member.role != Role::Follower, !at.member.voter)
+        });
+        best.ok_or_else(|| "no member answers".to_owned())
+    }
+}
+
+/// `timeout` is for each request. The error is about the target's files.
+pub async fn observe_activity(
+    target: &Target,
+    facts: &Facts,
+    options: ActivityOptions,
+    timeout: Duration,
+) -> Result<(Activity, Vec<SavedLog>), Failure> {
+    let backend = open_backend(target)?;
+    let began_at = facts
+        .taken_at
+        .checked_add(Duration::from_secs_f64(facts.duration_ms / 1000.0))
+        .unwrap_or(facts.taken_at);
+    let since = began_at.checked_sub(options.since).unwrap_or(Timestamp::UNIX_EPOCH);
+    let is_silent = facts.common.answering_servers().next().is_none();
+    let options = ActivityOptions {
+        window: if is_silent { options.window.min(Duration::from_secs(1)) } else { options.window },
+        ..options
+    };
+    let window = Deadline::after(options.window);
+    let run = &Measurement { facts, options, timeout, began_at, since, window, unread: RefCell::default() };
+
+    let hosts = &Hosts::new(options.window.max(timeout));
+    let with_local = async {
+        let mut target = target.clone();
+        add_all_members_here(&mut target, &facts.common, run.deadline()).await;
+        Rc::new(target)
+    };
+    let with_local = with_local.boxed_local().shared();
+    let members: Vec<&Member> = facts.common.members.iter().chain(&facts.common.unlisted).collect();
+    let search = |member| {
+        let target = with_local.clone();
+        async move { place::find_server(&*target.await, member, hosts, run).await.map(Rc::new) }
+            .boxed_local()
+            .shared()
+    };
+    let servers: Vec<(&Member, FoundServer<'_>)> =
+        members.iter().map(|member| (*member, search(member))).collect();
+
+    let each =
+        servers.iter().map(|(member, server)| observe_member(backend.usage(), member, server.clone(), run));
+    let (observed, writes, stored) = tokio::join!(
+        join_all(each),
+        writes::observe_writes(backend.as_ref(), &servers, run),
+        measure_keys(backend.as_ref(), run),
+    );
+    let mut activity =
+        Activity { began_at, window_ms: options.window.as_millis() as u64, since, ..Activity::default() };
+    let (mut digests, mut saved) = (Vec::new(), Vec::new());
+    for (member, log) in observed {
+        if let Some(log) = log {
+            digests.extend(
+                log.digests.into_iter().map(|digest| LabelledDigest { label: member.name.clone(), digest }),
+            );
+            saved.extend(log.text.map(|text| SavedLog { member: member.name.clone(), text }));
+        }
+        activity.members.push(member);
+    }
+    if !digests.is_empty() {
+        let history = build_recent_history(digests, &facts.common.members, since);
+        activity.history = run.keep(None, Topic::Log, history.map_err(|error| error.to_string()));
+    }
+    activity.writes = run.keep(None, Topic::Writes, writes);
+    activity.stored = run.keep(None, Topic::Stored, stored);
+    activity.unread = run.unread.take();
+    activity.unread.sort_by(|a, b| (a.topic, &a.member).cmp(&(b.topic, &b.member)));
+    Ok((activity, saved))
+}
+
+async fn observe_member<'a>(
+    source: &dyn UsageSource,
+    member: &'a Member,
+    server: FoundServer<'_>,
+    run: &Measurement<'a>,
+) -> (MemberActivity, Option<logs::RecentLog>) {
+    let on_machine = async {
+        let server = server.await?;
+        let (looks, links, log) = tokio::join!(
+            process::look_twice(&server, run),
+            links::try_links(&server, member, run),
+            logs::read_recent_log(&server, run)
+        );
+        let sockets = match &looks {
+            Ok(looks) => clients::count_sockets(&server, looks, member, run).await,
+            Err(why) => Err(why.clone()),
+        };
+        Ok::<_, String>((server, looks, links, log, sockets))
+    };
+    let settings = async { source.read_settings(run.ask(member)?, run.deadline()).await };
+    let (usage, settings, listed, on_machine) = tokio::join!(
+        sample_usage(source, member, run),
+        settings,
+        clients::list_twice(source, member, run),
+        on_machine
+    );
+    let (server, looks, links, log, sockets) = match on_machine {
+        Ok((server, looks, links, log, sockets)) => (Some(server), looks, links, log, sockets),
+        Err(why) => (None, Err(why.clone()), Err(why.clone()), Err(why.clone()), Err(why)),
+    };
+    let at = Some(member);
+    let usage = run.keep(at, Topic::Requests, usage);
+    let settings: FurtherSettings = run.keep(at, Topic::Settings, settings).unwrap_or_default();
+    let process =
+        run.keep(at, Topic::Process, looks.and_then(|looks| looks.describe_use())).unwrap_or_default();
+    let log = run.keep(at, Topic::Log, log);
+    let clients = clients::join_sources(sockets, listed, &settings, member);
+    let activity = MemberActivity {
+        name: member.label(),
+        process: process::complete_use(process, server.as_deref(), usage.as_ref()),
+        usage,
+        clients: run.keep(at, Topic::Clients, clients),
+        links: run.keep(at, Topic::Links, links).unwrap_or_default(),
+        settings: settings.values,
+        log_command: log.as_ref().map(|log| log.command.clone()),
+    };
+    if let Some(why) = log.as_ref().and_then(|log| log.shortfall.clone()) {
+        run.keep::<()>(at, Topic::Log, Err(why));
+    }
+    (activity, log)
+}
+
+async fn sample_usage<'a>(
+    source: &dyn UsageSource,
+    member: &'a Member,
+    run: &Measurement<'a>,
+) -> Result<Usage, String> {
+    let at = run.ask(member)?;
+    let parts = (run.options.window.as_secs() as u32).clamp(1, MAX_PARTS);
+    let mut readings = Vec::new();
+    let mut why = "it restarted, or the window is too short".to_owned();
+    for left in (0..=parts).rev() {
+        run.wait_until_left(run.options.window * left / parts).await;
+        let is_over = run.window.remaining().is_zero();
+        match source.read_metrics(at, run.deadline()).await {
+            Ok(reading) => readings.push(Reading { at: run.now(), ..reading }),
+            Err(error) => why = error,
+        }
+        if is_over {
+            break;
+        }
+    }
+    Usage::from_readings(&readings).ok_or(why)
+}
+
+/// After the window, so that its requests are not counted as those of clients.
+async fn measure_keys(backend: &dyn Backend, run: &Measurement<'_>) -> Result<StoredKeys, String> {
+    /// For the last readings.
+    const HEAD_START: Duration = Duration::from_millis(100);
+    let at = run.choose_member(backend)?;
+    tokio::time::sleep(run.window.remaining() + HEAD_START).await;
+    let limit = if run.options.deep { DEEP_SCAN } else { QUICK_SCAN.max(run.timeout / 3) };
+    backend.usage().measure_keys(at, run.options.deep, Deadline::after(limit)).await
+}
