@@ -15,7 +15,8 @@ mod words;
 use crate::checks::{self, ClusterVerdict};
 use crate::config::Config;
 use crate::config::values::FailOn;
-use crate::facts::{BackendKind, Facts, Member, Observed, TroubleKind};
+use crate::facts::activity::Activity;
+use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, TroubleKind};
 use crate::finding::{self, Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
@@ -23,6 +24,7 @@ use jiff::Timestamp;
 use members::member_reports;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use words::Word;
 
 const CHECK_SCHEMA: &str = "quorate.check/v1";
@@ -113,6 +115,9 @@ pub struct ClusterReport {
     pub unreachable: Vec<UnreachableReport>,
     /// Every check that applies, in catalogue order.
     pub findings: Vec<FindingReport>,
+    /// Only from `diagnose`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub diagnosis: Option<Box<DiagnosisReport>>,
     /// The verdict as a value; not part of the document.
     #[serde(skip)]
     #[schemars(skip)]
@@ -137,6 +142,16 @@ pub struct RestartAnswer {
     pub member: String,
     /// `None` if that is unknown.
     pub is_safe: Option<bool>,
+}
+
+/// What `diagnose` adds to a cluster.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+pub struct DiagnosisReport {
+    /// The checks whose findings are likely causes, the likeliest first.
+    pub causes: Vec<String>,
+    /// What was measured.
+    #[serde(flatten)]
+    pub activity: Activity,
 }
 
 /// A line of a file.
@@ -365,12 +380,27 @@ impl ClusterReport {
             quorum: quorum_report(facts),
             members: member_reports(facts),
             unreachable: unreachable_reports(facts),
-            findings: findings.iter().map(|finding| finding_report(finding, common.backend)).collect(),
+            findings: findings.iter().map(|finding| finding_report(finding, common)).collect(),
+            diagnosis: common
+                .activity
+                .as_deref()
+                .cloned()
+                .map(|activity| Box::new(DiagnosisReport { causes: list_causes(findings), activity })),
             worst,
             restart: None,
             is_restarting: false,
         }
     }
+}
+
+fn list_causes(findings: &[Finding]) -> Vec<String> {
+    let failed = findings.iter().filter(|finding| finding.status == Status::Fail);
+    let ranked: BTreeSet<_> = failed
+        .filter_map(|finding| {
+            Some((checks::rank_cause(finding.check.slug, finding.severity?)?, finding.check.slug))
+        })
+        .collect();
+    ranked.into_iter().map(|(_, slug)| slug.to_owned()).collect()
 }
 
 fn quorum_report(facts: &Facts) -> QuorumReport {
@@ -434,7 +464,16 @@ fn serialize_evidence<S: serde::Serializer>(
     serializer.collect_map(evidence.iter().map(|(name, value)| (name, value)))
 }
 
-fn finding_report(finding: &Finding, backend: BackendKind) -> FindingReport {
+fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingReport {
+    let is_symptom = |remedy| {
+        facts.activity.is_none()
+            && checks::is_explained_by_diagnosis(finding.check.slug)
+            && checks::comes_after(remedy).is_none()
+    };
+    let complete = |remedy| {
+        finding::fill_template(remedy, &finding.evidence)
+            + if is_symptom(remedy) { " `quorate diagnose` looks for the cause." } else { "" }
+    };
     FindingReport {
         check: finding.check.slug,
         status: finding.status,
@@ -443,8 +482,8 @@ fn finding_report(finding: &Finding, backend: BackendKind) -> FindingReport {
         summary: finding.summary.clone(),
         member: finding.member.clone(),
         evidence: sort_evidence(finding),
-        remedy: finding.remedy.map(|remedy| finding::fill_template(remedy, &finding.evidence)),
-        runbook: runbook_name(finding, backend),
+        remedy: finding.remedy.map(complete),
+        runbook: runbook_name(finding, facts.backend),
         waiver: finding
             .waiver
             .as_ref()

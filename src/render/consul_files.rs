@@ -255,6 +255,30 @@ fn format_age(seconds: f64) -> String {
     )
 }
 
+pub fn write_consul_log_header(page: &mut Page) {
+    writeln!(page, "{:>10} {:>6} {:>8}  OPERATION", "INDEX", "TERM", "BYTES")
+}
+
+/// Columns of fixed width, because lines are written while the log is read.
+pub fn write_consul_log_line(entry: &crate::format::consul::ConsulEntry, page: &mut Page) {
+    let changes: Vec<String> =
+        entry.changes.iter().map(|change| format!(" {} {}", change.operation, change.key)).collect();
+    let name = if entry.changes.first().is_some_and(|change| change.operation == entry.r#type) {
+        ""
+    } else {
+        &entry.r#type
+    };
+    let says = format!("{name}{}", changes.join(","));
+    writeln!(
+        page,
+        "{:>10} {:>6} {:>8}  {}",
+        entry.index,
+        entry.term,
+        entry.bytes,
+        super::escape(says.trim_start())
+    );
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::{Style, text::display_width};

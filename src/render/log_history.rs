@@ -1,7 +1,7 @@
 //! What happened by the logs of a cluster, for people.
 
 use super::{Page, escape};
-use crate::logs::{Election, EventKind, History, Level, MessageGroup, TimelineEvent};
+use crate::logs::{Election, EventKind, History, Level, MessageGroup, TimelineEvent, abridge_message};
 use crate::value::{format_count, format_millis};
 use anstyle::AnsiColor;
 use jiff::Timestamp;
@@ -10,8 +10,6 @@ use std::collections::BTreeMap;
 /// Without `--verbose`.
 const GROUPS: usize = 6;
 const TIMELINE_ROWS: usize = 12;
-const EXAMPLE_CHARS: usize = 360;
-const WORD_CHARS: usize = 64;
 const ADDRESSES: usize = 3;
 
 /// The times of the first and the last line.
@@ -22,17 +20,17 @@ fn find_span(history: &History) -> Option<(Timestamp, Timestamp)> {
 
 /// Writes the date only where the logs have more than one.
 #[derive(Clone, Copy)]
-struct Clock {
+pub(super) struct Clock {
     has_days: bool,
 }
 
 impl Clock {
-    fn new(history: &History) -> Clock {
+    pub(super) fn new(history: &History) -> Clock {
         let date = |time: Timestamp| time.strftime("%F").to_string();
         Clock { has_days: find_span(history).is_some_and(|(first, last)| date(first) != date(last)) }
     }
 
-    fn format(self, time: Timestamp) -> String {
+    pub(super) fn format(self, time: Timestamp) -> String {
         time.strftime(if self.has_days { "%m-%d %T" } else { "%T" }).to_string()
     }
 
@@ -103,7 +101,8 @@ fn write_messages(history: &History, shown: &[&str], page: &mut Page) {
         page.heading("Warnings and errors");
     }
     for group in &groups[..visible] {
-        let example = if page.style.verbose { group.example.clone() } else { abridge(&group.example) };
+        let example =
+            if page.style.verbose { group.example.clone() } else { abridge_message(&group.example) };
         match group.level {
             Level::Fatal => page.hanging("FATAL", AnsiColor::Red, &escape(&example)),
             Level::Error => page.hanging("ERROR", AnsiColor::Red, &escape(&example)),
@@ -121,24 +120,6 @@ fn write_messages(history: &History, shown: &[&str], page: &mut Page) {
             &format!("{} are too rare for a group", format_count(history.other_messages, "message")),
         );
     }
-}
-
-/// Leaves out what only developers read, and shortens dumps before it shortens sentences.
-fn abridge(text: &str) -> String {
-    let is_detail =
-        |word: &&str| ["caller=", "local-member-id=", "logger="].iter().any(|key| word.starts_with(key));
-    let words: Vec<_> =
-        text.split(' ').filter(|word| !is_detail(word)).map(|word| keep_ends(word, WORD_CHARS)).collect();
-    keep_ends(words.join(" ").trim_end_matches(':'), EXAMPLE_CHARS)
-}
-
-/// A message begins with what failed, and often ends with why.
-fn keep_ends(text: &str, most: usize) -> String {
-    let chars: Vec<char> = text.chars().collect();
-    if chars.len() <= most {
-        return text.to_owned();
-    }
-    chars[..most / 2].iter().chain(&['…']).chain(&chars[chars.len() - most / 2..]).collect()
 }
 
 fn describe_group(group: &MessageGroup, history: &History, is_verbose: bool) -> String {
@@ -190,13 +171,13 @@ fn write_timeline(history: &History, page: &mut Page) {
     page.more_rows(history.events.len() + history.elections.len() - visible, "events");
 }
 
-fn describe_election(election: &Election) -> String {
+pub(super) fn describe_election(election: &Election) -> String {
     let leader = election.leader.as_deref().unwrap_or("a leader");
     let term = election.term.map(|term| format!(" (term {term})")).unwrap_or_default();
     format!("{leader} was elected{term}. Cause: {}; {}", election.cause.label(), election.evidence)
 }
 
-fn describe_event(event: &TimelineEvent, clock: Clock) -> String {
+pub(super) fn describe_event(event: &TimelineEvent, clock: Clock) -> String {
     let length =
         event.worst_ms.map_or_else(|| "an unknown time".to_owned(), |worst| format_millis(worst.round()));
     let length = if event.count > 1 { format!("up to {length}") } else { length };

@@ -1,5 +1,6 @@
 //! Reports to text. A renderer only renders: no decision, no I/O but the writer it is given.
 
+mod diagnosis;
 mod github;
 mod grid;
 mod etcd_files;
@@ -31,6 +32,7 @@ mod text;
 mod consul_files;
 mod zookeeper_files;
 
+pub use consul_files::{write_consul_log_header, write_consul_log_line};
 pub use etcd_files::{write_log_header, write_log_line};
 pub use files::{FilesDetail, write_files};
 pub use latency::{write_histogram, write_latencies};

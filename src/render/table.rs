@@ -27,6 +27,10 @@ pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
         if at > 0 {
             writeln!(page);
         }
+        if let Some(diagnosis) = &cluster.diagnosis {
+            super::diagnosis::write_diagnosis(report, cluster, diagnosis, page);
+            continue;
+        }
         let mut entries = entries::list_entries(cluster, page.style.verbose);
         let mut rows = RowCounter::new(report, cluster);
         let is_tight =
@@ -155,7 +159,7 @@ fn fit_screen(rows: &mut RowCounter<'_>, entries: &mut Vec<Entry<'_>>) -> bool {
     fits(rows, entries)
 }
 
-fn write_members(cluster: &ClusterReport, page: &mut Page) {
+pub(super) fn write_members(cluster: &ClusterReport, page: &mut Page) {
     if cluster.members.is_empty() {
         return;
     }

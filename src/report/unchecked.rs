@@ -59,6 +59,7 @@ impl ClusterReport {
             worst: ClusterVerdict::Unknown,
             restart: None,
             is_restarting: false,
+            diagnosis: None,
         }
     }
 }

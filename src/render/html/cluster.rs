@@ -48,7 +48,7 @@ pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, num
     }
 }
 
-fn draw_members(report: &ClusterReport) -> Markup {
+pub(super) fn draw_members(report: &ClusterReport) -> Markup {
     html! {
         table.members {
             thead { tr { @for name in COLUMNS { th { (name) } } } }
@@ -146,7 +146,7 @@ fn draw_finding(page: &StatusPage<'_>, group: &[&FindingReport]) -> Markup {
     }
 }
 
-fn draw_commands(text: &str) -> Markup {
+pub(super) fn draw_commands(text: &str) -> Markup {
     html! {
         @for (at, part) in escape(text).split('`').enumerate() {
             @if at % 2 == 1 { code { (part) } } @else { (part) }

@@ -1,7 +1,9 @@
 //! The status page, of `quorate serve` and of `check -o html`. It needs no other file, and shows everything without its script.
 
 mod cluster;
+mod diagnosis;
 mod fleet;
+mod lanes;
 mod plot;
 
 use super::Page;
@@ -126,6 +128,9 @@ impl StatusPage<'_> {
 
 pub(super) fn write_html(report: &CheckReport, page: &mut Page) {
     let checked_at = report.taken_at.parse().unwrap_or_default();
+    if report.clusters.iter().all(|cluster| cluster.diagnosis.is_some()) && !report.clusters.is_empty() {
+        return writeln!(page, "{}", diagnosis::draw_diagnoses(report));
+    }
     let part = report
         .shard
         .iter()

@@ -1,0 +1,183 @@
+//! Each view of a diagnosis in one line: it can show a fault that no check knows.
+
+use crate::facts::activity::{Activity, Counter, Gauge, KeyTotals, KeyUse};
+use crate::facts::history::History;
+use crate::logs::abridge_message;
+use crate::report::ClusterReport;
+use crate::value::{format_bytes, format_count, format_millis};
+
+/// Of kinds, prefixes and clients in one line.
+const NAMED: usize = 3;
+const MESSAGES: usize = 3;
+/// A prefix with less is not named.
+const LEAST_PERCENT: f64 = 10.0;
+
+/// Names and texts. Not yet escaped.
+pub(in crate::render) fn list_lines(
+    cluster: &ClusterReport,
+    activity: &Activity,
+) -> Vec<(&'static str, String)> {
+    let lines = [
+        ("requests", describe_requests(activity)),
+        ("writes", describe_writes(activity)),
+        ("data", describe_data(activity)),
+        ("clients", describe_clients(activity)),
+        ("process", describe_process(activity)),
+        (
+            "differs",
+            activity.history.as_ref().and_then(|history| Some(history.outlier.as_ref()?.evidence.clone())),
+        ),
+    ];
+    let messages =
+        activity.history.iter().flat_map(|history| list_messages(history, cluster)).map(|text| ("log", text));
+    lines.into_iter().filter_map(|(name, text)| Some((name, text?))).chain(messages).collect()
+}
+
+pub(super) fn format_rate(per_second: f64) -> String {
+    if per_second >= 10.0 || per_second == 0.0 {
+        format!("{:.0}", per_second.abs())
+    } else {
+        format!("{per_second:.1}")
+    }
+}
+
+fn describe_requests(activity: &Activity) -> Option<String> {
+    activity.list_usages().next()?;
+    let (details, kinds): (Vec<_>, Vec<_>) =
+        activity.sum_requests().into_iter().partition(|kind| kind.is_detail);
+    let total = kinds.iter().fold(0.0, |sum, kind| sum + kind.per_second);
+    let mut text = format!("{}/s", format_rate(total));
+    let used = kinds.iter().filter(|kind| kind.per_second > 0.0).take(NAMED).chain(details.first());
+    let named: Vec<String> =
+        used.map(|kind| format!("{} {}/s", kind.kind, format_rate(kind.per_second))).collect();
+    if !named.is_empty() {
+        text += &format!(": {}", named.join(", "));
+    }
+    let busiest = kinds
+        .iter()
+        .filter(|kind| kind.busy_seconds > 0.0)
+        .max_by(|a, b| a.busy_seconds.total_cmp(&b.busy_seconds));
+    if let Some((kind, mean)) = busiest.and_then(|kind| Some((&kind.kind, kind.mean_ms?))) {
+        text += &format!("; most time in {kind}, {} each", format_millis(mean));
+    }
+    Some(text)
+}
+
+/// The prefix with most of the count, and that with most of the bytes.
+fn name_prefixes(keys: &KeyUse, counted: &str) -> String {
+    let find = |amount: fn(&KeyTotals) -> u64| {
+        keys.find_top(amount).filter(|(_, percent)| *percent >= LEAST_PERCENT)
+    };
+    match (find(|totals| totals.count), find(|totals| totals.bytes)) {
+        (Some((one, count)), Some((other, bytes))) if one == other => {
+            format!("; {} has {count}% of the {counted} and {bytes}% of the bytes", one.prefix)
+        }
+        (by_count, by_bytes) => [(by_count, counted), (by_bytes, "bytes")]
+            .into_iter()
+            .filter_map(|(top, what)| {
+                top.map(|(top, percent)| format!("; {} has {percent}% of the {what}", top.prefix))
+            })
+            .collect(),
+    }
+}
+
+fn describe_writes(activity: &Activity) -> Option<String> {
+    let Some(writes) = &activity.writes else {
+        let commits = activity.find_highest(|usage| usage.rate(Counter::Commits))?;
+        let bytes = activity.find_highest(|usage| usage.rate(Counter::WrittenBytes));
+        return Some(
+            format!("{}/s", format_rate(commits))
+                + &bytes.map(|bytes| format!(", {}/s", format_bytes(bytes as u64))).unwrap_or_default(),
+        );
+    };
+    let total = writes.keys.total;
+    let (count, bytes) =
+        (format_rate(writes.per_second(total.count)), format_bytes(writes.per_second(total.bytes) as u64));
+    Some(if total.count == 0 {
+        "none".to_owned()
+    } else {
+        format!("{count}/s, {bytes}/s{}", name_prefixes(&writes.keys, "writes"))
+    })
+}
+
+fn describe_data(activity: &Activity) -> Option<String> {
+    let highest = |gauge| activity.find_highest(|usage| usage.gauge(gauge)).map(|amount| amount as u64);
+    let live =
+        activity.stored.as_ref().filter(|stored| stored.is_complete).map(|stored| stored.keys.total.bytes);
+    let mut parts = Vec::from_iter(highest(Gauge::Keys).map(|keys| format_count(keys, "key")));
+    parts.extend(highest(Gauge::Services).map(|services| format_count(services, "service instance")));
+    match highest(Gauge::FileBytes).zip(highest(Gauge::DataBytes)) {
+        Some((file, in_use)) => {
+            parts.extend(live.map(|live| format!("{} live", format_bytes(live))));
+            parts.push(format!("{} with history, in a file of {}", format_bytes(in_use), format_bytes(file)));
+        }
+        None => parts.extend(highest(Gauge::DataBytes).or(live).map(format_bytes)),
+    }
+    let prefixes =
+        activity.stored.as_ref().map(|stored| name_prefixes(&stored.keys, "keys")).unwrap_or_default();
+    (!parts.is_empty()).then(|| parts.join(", ") + &prefixes)
+}
+
+fn describe_clients(activity: &Activity) -> Option<String> {
+    let known: Vec<_> =
+        activity.members.iter().filter_map(|member| Some((&member.name, member.clients.as_ref()?))).collect();
+    let sum = |gauge| activity.list_usages().filter_map(|(_, usage)| usage.gauge(gauge)).sum::<f64>() as u64;
+    let connections = known.iter().fold(0_u64, |sum, (_, clients)| sum.saturating_add(clients.connections));
+    let mut parts = Vec::from_iter((!known.is_empty()).then(|| format_count(connections, "connection")));
+    parts.extend(
+        Some(sum(Gauge::Watches))
+            .filter(|watches| *watches > 0)
+            .map(|watches| format_count(watches, "watch")),
+    );
+    let mut text = Some(parts.join(", ")).filter(|text| !text.is_empty())?;
+    let all = || {
+        known
+            .iter()
+            .flat_map(|(member, clients)| clients.addresses.iter().map(move |client| (member, client)))
+    };
+    if let Some((member, most)) =
+        all().max_by_key(|(_, client)| client.connections).filter(|(_, client)| client.connections > 0)
+    {
+        text +=
+            &format!("; {} has {} to {member}", most.label(), format_count(most.connections, "connection"));
+    }
+    let rates = all()
+        .filter_map(|(_, client)| Some((client, client.requests_per_second.filter(|rate| *rate >= 1.0)?)));
+    if let Some((client, rate)) = rates.max_by(|a, b| a.1.total_cmp(&b.1)) {
+        text += &format!("; {} sends {} requests/s", client.label(), format_rate(rate));
+    }
+    Some(text)
+}
+
+fn describe_process(activity: &Activity) -> Option<String> {
+    let member = activity.members.iter().max_by_key(|member| member.process.memory_bytes)?;
+    let limit = member
+        .process
+        .memory_limit_bytes
+        .map(|limit| format!(" of {}", format_bytes(limit)))
+        .unwrap_or_default();
+    let mut text = format!("{} uses {}{limit}", member.name, format_bytes(member.process.memory_bytes?));
+    let cores = activity.members.iter().filter_map(|member| Some((&member.name, member.process.cpu_cores?)));
+    if let Some((name, cores)) = cores.max_by(|a, b| a.1.total_cmp(&b.1)) {
+        text += &if *name == member.name {
+            format!(" and {cores:.2} cores")
+        } else {
+            format!(", {name} {cores:.2} cores")
+        };
+    }
+    Some(text)
+}
+
+/// Without those that a finding quotes.
+fn list_messages(history: &History, cluster: &ClusterReport) -> Vec<String> {
+    let unusual = history.messages.iter().filter(|group| !group.routine).take(MESSAGES);
+    let described = unusual.filter_map(|group| {
+        let message = abridge_message(&group.example);
+        let members = Vec::from_iter(group.members.keys().map(String::as_str)).join(", ");
+        let last = group.last.map(|last| format!(", last at {}", last.strftime("%T"))).unwrap_or_default();
+        let count = if group.count == 1 { "once".to_owned() } else { format!("{} times", group.count) };
+        let is_quoted = cluster.findings.iter().any(|finding| finding.summary.ends_with(&message));
+        (!is_quoted).then(|| format!("{count} on {members}{last}: {message}"))
+    });
+    described.collect()
+}
