@@ -1,5 +1,6 @@
 //! `quorate inspect`: what is on a disk, server or no server.
 
+pub(super) mod consul;
 mod server_log;
 mod zookeeper;
 
@@ -39,7 +40,7 @@ use std::path::{Path, PathBuf};
     journalctl -u etcd | quorate inspect -\n  \
     quorate inspect n1/etcd.log* n2/etcd.log* n3/etcd.log*\n  \
     quorate inspect consul.snap -o json | jq '.snapshot.records'\n  \
-    quorate inspect /opt/consul/data\n  \
+    quorate inspect /opt/consul/data --log --type register\n  \
     quorate inspect /var/lib/etcd --log --from 1200 --key /registry/secrets/\n  \
     quorate inspect /var/lib/etcd --log --type conf-change -o json\n  \
     quorate inspect --survivors n1/etcd n2/etcd\n  \
@@ -109,7 +110,7 @@ pub(super) struct InspectArgs {
 }
 
 /// Names of operations, as in the output.
-const OPERATION_NAMES: [&str; 29] = [
+const OPERATION_NAMES: [&str; 34] = [
     "put",
     "delete",
     "txn",
@@ -140,6 +141,12 @@ const OPERATION_NAMES: [&str; 29] = [
     "reconfig",
     "multi",
     "error",
+    // Consul's
+    "kvs",
+    "register",
+    "deregister",
+    "session",
+    "configuration",
 ];
 
 /// An index in decimal, or a zxid in hex as ZooKeeper prints it.
@@ -169,8 +176,11 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
     if !args.log {
         return inspect_files(args, path, &backup, context);
     }
+    if args.to.is_some_and(|to| to < args.from) {
+        return Err(Failure::usage("--to is below --from"));
+    }
     let played = match offline::detect_backend(backup.path()) {
-        Some(BackendKind::Consul) => Err(reject_for_consul("--log")),
+        Some(BackendKind::Consul) => consul::play_back_log(args, backup.path(), context),
         Some(BackendKind::Zookeeper) => zookeeper::play_back_log(args, backup.path(), context),
         Some(BackendKind::Etcd) | None => play_back_log(args, backup.path(), context),
     };
@@ -255,9 +265,6 @@ fn reject_for_consul(flag: &str) -> Failure {
 const OUTPUT_CHUNK_BYTES: usize = 64 << 10;
 
 fn play_back_log(args: &InspectArgs, path: &Path, context: &Context) -> Result<u8, Failure> {
-    if args.to.is_some_and(|to| to < args.from) {
-        return Err(Failure::usage("--to is below --from"));
-    }
     let playback = Playback::open(path, args.wal_dir.as_deref())?;
     if let Some(why) = &playback.applied_unknown {
         context.notify(&format!("note: no entry is marked applied: {}", escape(why)));

@@ -13,9 +13,6 @@ pub(super) fn play_back_log(args: &InspectArgs, path: &Path, context: &Context) 
         return Err(Failure::usage("--values works only with files of etcd; these are from ZooKeeper")
             .hint("leave it out"));
     }
-    if args.to.is_some_and(|to| to < args.from) {
-        return Err(Failure::usage("--to is below --from"));
-    }
     let mut page = Page::new(context.style());
     if args.output == OutputFormat::Table {
         render::write_zookeeper_log_header(&mut page);

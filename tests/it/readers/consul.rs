@@ -198,7 +198,7 @@ fn what_is_no_snapshot_of_consul_is_named() {
     inspect(&home, &written("saved.snap", SAVED)).exits(0);
     home.run(&["inspect", "--log", home.path("saved.snap").to_str().expect("text")])
         .exits(64)
-        .says(&["--log", "etcd"]);
+        .says(&["no log for --log", "data directory"]);
 }
 
 /// Somebody else than the owner.
