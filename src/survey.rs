@@ -266,7 +266,7 @@ fn keep_new_lines(earlier: &[u8], later: &[u8]) -> Vec<u8> {
 }
 
 fn is_confirmed(doubt: &Doubt, machine: &MemberMachine, backend: BackendKind) -> bool {
-    let Some((cause, logged)) = machine.log.known().and_then(|log| causes::find_own_cause(backend, log))
+    let Some((cause, logged)) = machine.log.known().and_then(|log| causes::find_first_cause(backend, log))
     else {
         return false;
     };
@@ -276,6 +276,7 @@ fn is_confirmed(doubt: &Doubt, machine: &MemberMachine, backend: BackendKind) ->
             cause.effect == Effect::Exits
                 && machine.service.as_ref().is_none_or(|service| service.obstacle.is_none())
         }
+        Doubt::Outside => matches!(cause.effect, Effect::Isolated | Effect::Waits),
         Doubt::UnknownCallers => cause.id == "cluster-id-mismatch",
         Doubt::UnresolvedPeers(hosts) => {
             cause.id == "peer-name-unresolved"

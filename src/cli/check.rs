@@ -1,5 +1,6 @@
 //! `quorate check`: every check of the catalogue; the CI gate and the first thing on call.
 
+pub(super) mod diagnose;
 mod facts_file;
 mod gate;
 mod outputs;
@@ -9,12 +10,14 @@ pub(super) use outputs::{OutputArgs, Outputs, is_plugin_run};
 
 use super::backup_source::{BackupReader, IdentityArgs};
 use super::files::write_failure;
+use super::fleet::FurtherLooks;
 use super::inspect::read_all_files;
 use super::settings::{load_config, load_fleet, load_settings, open_all_clusters};
 use super::{Context, TargetArgs, observe_each_cluster};
+use crate::activity::{ActivityOptions, SavedLog};
 use crate::backend::ObserveOptions;
 use crate::checks::{self, ClusterVerdict, Selection};
-use crate::config::values::{DEFAULT_TIMEOUT, FailOn, duration};
+use crate::config::values::{DEFAULT_TIMEOUT, duration};
 use crate::config::{Config, Shard};
 use crate::facts::{BackendKind, Facts, FileFacts, FilesVerdict, Member};
 use crate::failure::{Failure, FailureKind};
@@ -28,7 +31,7 @@ use crate::survey::{self, Survey};
 use crate::target::Target;
 use clap::Args;
 use facts_file::{read_facts, save_facts};
-use gate::Gate;
+use gate::{Gate, GateArgs};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -60,31 +63,8 @@ pub(super) struct CheckArgs {
     target: TargetArgs,
     #[command(flatten)]
     outputs: OutputArgs,
-    /// Severity that fails [default: critical]
-    ///
-    /// The exit code is not 0 if there is a finding of this severity or worse: warning, critical, or never. The config file can
-    /// set this, --only, --skip and --timeout for each cluster.
-    #[arg(long, value_enum, value_name = "SEVERITY", hide_possible_values = true)]
-    fail_on: Option<FailOn>,
-    /// Run only these checks or families
-    ///
-    /// Also the groups availability and security. `quorate explain --list` shows all. Neither `only` nor `skip` of the config file
-    /// applies then.
-    #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
-    only: Vec<String>,
-    /// Do not run these checks or families
-    ///
-    /// Also the groups availability and security. A check that is in both, such as certificate-expiry, runs unless both are
-    /// skipped.
-    #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
-    skip: Vec<String>,
-    /// Time limit [default: 2s; forwarded: 5s]
-    ///
-    /// Connections are forwarded to pods, to containers and through tunnels.
-    ///
-    /// A look at the machines of members that do not serve can take as long again, and so can the search for pods.
-    #[arg(long, value_parser = duration, value_name = "DURATION")]
-    timeout: Option<Duration>,
+    #[command(flatten)]
+    gate: GateArgs,
     /// Query twice, with this interval, to measure rates [default: compare with the previous run]
     #[arg(long, value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     window: Option<Duration>,
@@ -128,12 +108,16 @@ pub(super) struct CheckArgs {
     facts: Option<PathBuf>,
 }
 
-/// Exit code 2 means "critical" to scripts, so any other failure is reported as undecided.
 pub(super) fn run(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
-    run_checks(args, context).map_err(|failure| match failure.kind {
+    run_checks(args, context).map_err(mark_undecided)
+}
+
+/// Exit code 2 means "critical" to scripts, so any other failure is reported as undecided.
+fn mark_undecided(failure: Failure) -> Failure {
+    match failure.kind {
         FailureKind::Failed => Failure { kind: FailureKind::Undecided, ..failure },
         _ => failure,
-    })
+    }
 }
 
 fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
@@ -152,21 +136,20 @@ fn run_checks(args: &CheckArgs, context: &Context) -> Result<u8, Failure> {
         super::inspect::warn_about_owner(path, context);
         run.reports.insert(0, ClusterReport::new(&judged, gate.fail_on));
     } else if let Some(path) = &args.facts {
-        let config = load_config(context)?;
-        let clusters = read_facts(path)?;
-        run.began = clusters.iter().map(|facts| facts.taken_at).min().unwrap_or(run.began);
-        for (index, facts) in clusters.into_iter().enumerate() {
-            run.judge(index, facts, &config, None)?;
-        }
+        run.replay(read_facts(path)?)?;
     } else {
-        check_clusters(&mut run)?;
+        run.shows_only_findings =
+            outputs.show_only_findings() && !context.options.verbose && args.save_facts.is_none();
+        check_clusters(&mut run, None)?;
     }
-    run.finish(&outputs)
+    let clusters: Vec<Facts> = std::mem::take(&mut run.to_save).into_values().collect();
+    let saved = args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, context));
+    run.finish(&outputs, saved)
 }
 
-fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
+fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> Result<(), Failure> {
     let (args, context) = (run.args, run.context);
-    let named = TargetArgs { search_timeout: args.timeout, ..args.target.clone() };
+    let named = TargetArgs { search_timeout: args.gate.timeout, ..args.target.clone() };
     let (config, opened) = if named.all {
         let mut config = load_fleet(context)?;
         if let Some(shard) = args.shard {
@@ -183,16 +166,25 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
     let mut places = Vec::new();
     let mut targets = Vec::new();
     let mut backends = Vec::new();
-    let mut machines_of = Vec::new();
+    let mut looks = Vec::new();
     let is_alone = opened.len() == 1 && args.shard.is_none();
     let mut declared = config.clusters.iter();
     for (place, cluster) in opened.into_iter().enumerate() {
         match (cluster, declared.next()) {
-            (Ok((target, backend)), _) => {
+            (Ok((target, mut backend)), _) => {
                 let gate = Gate::new(args, &config, Some(&target.name))?;
+                if run.shows_only_findings
+                    && args.before_restart.is_none()
+                    && checks::needs_only_quorum(&gate.selection)
+                {
+                    backend.limit_to_quorum();
+                }
                 let asks_why = args.before_restart.is_none() && checks::needs_machines(&gate.selection);
                 let has_machines = is_alone || survey::has_known_machines(&target);
-                machines_of.push((asks_why && has_machines).then(|| target.clone()));
+                looks.push(FurtherLooks {
+                    machines: (asks_why && has_machines).then(|| target.clone()),
+                    activity: activity.map(|options| (target.clone(), options)),
+                });
                 backends.push((backend, gate.timeout.unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT))));
                 targets.push(target);
                 places.push(place);
@@ -214,7 +206,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         state_dir: context.state_dir(),
         now: context.now(),
     };
-    observe_each_cluster(backends, &options, machines_of, |index, mut facts| {
+    observe_each_cluster(backends, &options, looks, |index, mut facts, logs| {
         let target = &targets[index];
         warn_about_newer_last_run(target, context);
         survey.complete(target, &mut facts);
@@ -243,6 +235,7 @@ fn check_clusters(run: &mut CheckRun<'_>) -> Result<(), Failure> {
         {
             crate::discovery::data_dir::observe_disk_writers(&mut facts);
         }
+        run.logs.extend((!logs.is_empty()).then_some((places[index], logs)));
         run.judge(places[index], facts, &config, Some(target))
     })
 }
@@ -320,7 +313,12 @@ struct CheckRun<'a> {
     /// By index of the target.
     reports: BTreeMap<usize, ClusterReport>,
     shard: Option<ShardReport>,
+    keeps_facts: bool,
+    /// Whether no output has details of the members, so that only what the checks need has to be read.
+    shows_only_findings: bool,
     to_save: BTreeMap<usize, Facts>,
+    logs: BTreeMap<usize, Vec<SavedLog>>,
+    is_replay: bool,
     began: jiff::Timestamp,
     /// When the first facts were taken.
     taken_at: Option<jiff::Timestamp>,
@@ -336,11 +334,25 @@ impl<'a> CheckRun<'a> {
             context,
             reports,
             shard: None,
+            keeps_facts: args.save_facts.is_some(),
+            shows_only_findings: false,
             to_save,
+            logs: BTreeMap::new(),
+            is_replay: false,
             began: context.now(),
             taken_at: None,
             duration_ms: 0.0,
         }
+    }
+
+    fn replay(&mut self, clusters: Vec<Facts>) -> Result<(), Failure> {
+        let config = load_config(self.context)?;
+        self.is_replay = true;
+        self.began = clusters.iter().map(|facts| facts.taken_at).min().unwrap_or(self.began);
+        clusters
+            .into_iter()
+            .enumerate()
+            .try_for_each(|(index, facts)| self.judge(index, facts, &config, None))
     }
 
     /// `target` is the cluster as it was named; recorded facts have none.
@@ -358,7 +370,8 @@ impl<'a> CheckRun<'a> {
             None => checks::evaluate_checks(&facts, policy, &config.waivers, &gate.selection),
         };
         note_expired_waivers(&mut findings, &facts, &config.waivers);
-        self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began));
+        let window_ms = facts.common.activity.as_ref().map_or(0.0, |activity| activity.window_ms as f64);
+        self.duration_ms = self.duration_ms.max(facts.milliseconds_since(self.began) + window_ms);
         self.taken_at = Some(self.taken_at.map_or(facts.taken_at, |first| first.min(facts.taken_at)));
         let declared_at = ConfigLocation::find(config, &facts.cluster);
         let judged = JudgedCluster { facts, findings, declared_at };
@@ -372,21 +385,19 @@ impl<'a> CheckRun<'a> {
                 .then(|| !gate.fail_on.is_reached_by(report.worst)),
         });
         self.reports.insert(index, report);
-        if self.args.save_facts.is_some() {
+        if self.keeps_facts {
             self.to_save.insert(index, judged.facts);
         }
         Ok(())
     }
 
-    /// Writes the facts and the report; returns the exit code.
-    fn finish(self, outputs: &Outputs) -> Result<u8, Failure> {
+    /// Writes the report; returns the exit code. `saved` is the result of saving the facts.
+    fn finish(self, outputs: &Outputs, saved: Result<(), Failure>) -> Result<u8, Failure> {
         let CheckRun { args, context, .. } = self;
-        let clusters: Vec<Facts> = self.to_save.into_values().collect();
-        let saved = args.save_facts.as_ref().map_or(Ok(()), |path| save_facts(path, &clusters, context));
         let reports = self.reports.into_values().collect();
         let mut report =
             CheckReport::new(self.taken_at.unwrap_or(self.began), self.duration_ms as u64, reports);
-        report.replayed = args.facts.is_some();
+        report.replayed = self.is_replay;
         report.shard = self.shard;
         if let Some(shard) = report.shard.as_ref().filter(|_| report.clusters.is_empty()) {
             context.notify(&format!("shard {}/{} has no cluster", shard.index, shard.count));

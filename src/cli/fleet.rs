@@ -1,6 +1,7 @@
 //! Queries many clusters, and ends whatever they answer.
 
 use super::block_on;
+use crate::activity::{ActivityOptions, SavedLog, observe_activity};
 use crate::backend::fleet::{max_observations, observe_fleet};
 use crate::backend::{Backend, ObserveOptions};
 use crate::facts::Facts;
@@ -21,14 +22,21 @@ const MAX_LOOKS: usize = 16;
 /// How much longer than its deadline a query may take.
 const OBSERVE_GRACE: Duration = Duration::from_secs(5);
 
+/// What follows the queries to the members of one cluster.
+pub(super) struct FurtherLooks {
+    /// Set to look at the machines of members that do not serve. They get as much time as the queries.
+    pub(super) machines: Option<Target>,
+    pub(super) activity: Option<(Target, ActivityOptions)>,
+}
+
 /// Queries clusters, each with its own timeout, and calls `on_facts` with the index of each one as soon as it is complete. A thread does the queries,
 /// and is abandoned if it does not end. The deadline inside bounds the wait for servers; this limit also bounds the time
-/// to parse their answers. For the clusters in `machines_of`, the machines of members that do not serve get as much time again.
+/// to parse their answers. `looks` is by index too, and can be empty.
 pub(super) fn observe_each_cluster(
     backends: Vec<(Box<dyn Backend>, Duration)>,
     options: &ObserveOptions,
-    machines_of: Vec<Option<Target>>,
-    on_facts: impl FnMut(usize, Facts) -> Result<(), Failure>,
+    looks: Vec<FurtherLooks>,
+    mut on_facts: impl FnMut(usize, Facts, Vec<SavedLog>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let clusters = backends.len();
     let mut by_timeout = BTreeMap::<Duration, (Vec<usize>, Vec<Box<dyn Backend>>)>::new();
@@ -38,7 +46,9 @@ pub(super) fn observe_each_cluster(
         backends.push(backend);
     }
     let look = by_timeout.keys().max().copied().unwrap_or_default() + options.window.unwrap_or_default();
-    let limit = look * (max_observations(clusters) + 1) + OBSERVE_GRACE;
+    let measuring =
+        looks.iter().filter_map(|looks| Some(looks.activity.as_ref()?.1.find_longest_time(look))).max();
+    let limit = look * (max_observations(clusters) + 1) + measuring.unwrap_or_default() + OBSERVE_GRACE;
     let (sender, observed) = mpsc::channel();
     let options = options.clone();
     std::thread::Builder::new().stack_size(MAIN_STACK_BYTES).spawn(move || {
@@ -51,17 +61,30 @@ pub(super) fn observe_each_cluster(
             };
             let complete = async |(index, mut facts): (usize, Facts)| {
                 mark_vouched_members(&mut facts);
-                if let Some(Some(target)) = machines_of.get(index) {
-                    if assess_quorum(&facts.common).state != QuorumState::Healthy {
+                let looks = looks.get(index);
+                let measured = looks.and_then(|looks| Some((looks.activity.as_ref()?, facts.clone())));
+                let measure = async {
+                    let ((target, activity), facts) = measured.as_ref()?;
+                    Some(observe_activity(target, facts, *activity, *timeout).await)
+                };
+                let look = async {
+                    let Some(target) = looks.and_then(|looks| looks.machines.as_ref()) else { return };
+                    if assess_quorum(&facts.common).state != QuorumState::Healthy && measured.is_none() {
                         let mut early = facts.clone();
                         let why = "it was not read in time: pass a longer --timeout";
                         survey::mark_machines_unread(target, &mut early, why);
-                        let _ = sender.send(Ok((index, Observation::Servers(early))));
+                        let _ = sender.send(Ok((index, Observation::Servers((early, Vec::new())))));
                     }
                     survey::add_machines(target, &mut facts, options).await;
-                }
+                };
+                let (measured, ()) = tokio::join!(Box::pin(measure), look);
+                let completed = measured.transpose().map(|measured| {
+                    let (activity, logs) = measured.unzip();
+                    facts.common.activity = activity.map(Box::new);
+                    (index, Observation::Complete((facts, logs.unwrap_or_default())))
+                });
                 // After the limit, nothing receives.
-                let _ = sender.send(Ok((index, Observation::Complete(facts))));
+                let _ = sender.send(completed);
             };
             let observed = stream::poll_fn(|context| unsent.poll_recv(context));
             tokio::join!(observe, observed.for_each_concurrent(MAX_LOOKS, &complete));
@@ -70,7 +93,7 @@ pub(super) fn observe_each_cluster(
             let _ = sender.send(Err(failure));
         }
     })?;
-    receive_all(&observed, clusters, limit, on_facts)
+    receive_all(&observed, clusters, limit, |index, (facts, logs)| on_facts(index, facts, logs))
 }
 
 enum Observation<T> {

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 const OTHERS: &str = "merge, doctor, completions, man, schema";
 
 pub(super) const JOBS: [(&str, &[&str]); 6] = [
-    ("Diagnose", &["check", "status", "inspect", "probe", "explain"]),
+    ("Diagnose", &["check", "diagnose", "status", "inspect", "probe", "explain"]),
     ("Repair", &["recover", "member", "defrag", "restart", "runbook"]),
     ("Watch", &["serve", "baseline"]),
     ("Prepare", &["snapshot", "drill", "lab", "size"]),

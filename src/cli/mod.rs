@@ -106,6 +106,7 @@ pub enum ColorChoice {
 #[derive(Debug, Subcommand)]
 enum Command {
     Check(check::CheckArgs),
+    Diagnose(check::diagnose::DiagnoseArgs),
     Status(status::StatusArgs),
     Inspect(inspect::InspectArgs),
     Lab(lab::LabArgs),
@@ -271,6 +272,7 @@ pub(crate) fn list_formats(formats: impl Iterator<Item = (&'static str, &'static
 fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
     match command {
         Command::Check(args) => check::run(args, context),
+        Command::Diagnose(args) => check::diagnose::run(args, context),
         Command::Lab(args) => lab::run(args, context),
         Command::Status(args) => status::run(args, context),
         Command::Inspect(args) => inspect::run(args, context),

@@ -42,7 +42,11 @@ struct KnownSchema {
 }
 
 const SCHEMAS: &[KnownSchema] = &[
-    KnownSchema { name: "check", about: "quorate check -o json", make: || schema_for!(CheckReport) },
+    KnownSchema {
+        name: "check",
+        about: "quorate check, diagnose -o json",
+        make: || schema_for!(CheckReport),
+    },
     KnownSchema { name: "status", about: "quorate status -o json", make: || schema_for!(StatusReport) },
     KnownSchema {
         name: "member-list",
@@ -75,6 +79,11 @@ const SCHEMAS: &[KnownSchema] = &[
         name: "inspect-consul",
         about: "quorate inspect -o json, for Consul files",
         make: || schema_for!(ConsulFilesReport<'_>),
+    },
+    KnownSchema {
+        name: "inspect-consul-log",
+        about: "one line of quorate inspect --log -o json, for Consul",
+        make: || schema_for!(super::inspect::consul::ConsulLogLine),
     },
     KnownSchema {
         name: "inspect-log",

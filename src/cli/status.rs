@@ -69,7 +69,7 @@ pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
         let options = observe_options(args, context);
         let mut fleet = Fleet::default();
         let backends = backends.into_iter().map(|backend| (backend, options.timeout)).collect();
-        observe_each_cluster(backends, &options, Vec::new(), |index, facts| {
+        observe_each_cluster(backends, &options, Vec::new(), |index, facts, _| {
             fleet.add(index, &facts, options.now);
             Ok(())
         })?;

@@ -2,6 +2,7 @@
 //! neither how the user names the cluster nor the config file: both are added here, by what the command line takes.
 
 use super::check::CheckArgs;
+use super::check::diagnose::DiagnoseArgs;
 use super::command_tree;
 use super::member::MemberCommand;
 use crate::quote;
@@ -97,6 +98,8 @@ fn split_verb(line: &str) -> Option<(&str, &str, Operands<'static>)> {
 fn choose_tree(verb: &str) -> Option<&'static Command> {
     static CHECK: LazyLock<Command> =
         LazyLock::new(|| Command::default().subcommand(CheckArgs::augment_args(Command::new("check"))));
+    static DIAGNOSE: LazyLock<Command> =
+        LazyLock::new(|| Command::default().subcommand(DiagnoseArgs::augment_args(Command::new("diagnose"))));
     static MEMBER: LazyLock<Command> = LazyLock::new(|| {
         Command::default().subcommand(MemberCommand::augment_subcommands(Command::new("member")))
     });
@@ -104,6 +107,7 @@ fn choose_tree(verb: &str) -> Option<&'static Command> {
     match verb {
         "runbook" | "explain" => None,
         "check" => Some(&CHECK),
+        "diagnose" => Some(&DIAGNOSE),
         "member" => Some(&MEMBER),
         _ => Some(&ALL),
     }
@@ -116,6 +120,7 @@ fn count_operands(command: &Command, rest: &str) -> usize {
         match word.strip_prefix("--") {
             Some(option) if takes_value(command, option) => drop(words.next()),
             Some(_) => {}
+            None if word == "-v" => {}
             None => count += 1,
         }
     }

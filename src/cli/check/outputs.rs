@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 const NAGIOS: &str = "nagios";
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(in crate::cli) struct OutputArgs {
     /// Output: table, json, …
     #[arg(
@@ -80,6 +80,10 @@ impl Outputs {
         self.stdout.name == NAGIOS
     }
 
+    pub(super) fn show_only_findings(&self) -> bool {
+        self.reports.is_empty() && matches!(self.stdout.name, "table" | NAGIOS)
+    }
+
     /// `saved` is the result of saving the facts.
     pub(in crate::cli) fn write(
         &self,
@@ -114,6 +118,7 @@ pub(in crate::cli) fn is_plugin_run(args: &[OsString]) -> bool {
     let words: Vec<&str> = args.iter().filter_map(|arg| arg.to_str()).collect();
     let asked = |pair: &[&str]| matches!(pair, ["-o" | "--output", NAGIOS]);
     let joined = |word: &&str| matches!(*word, "-onagios" | "-o=nagios" | "--output=nagios");
-    (words.contains(&"check") || words.first_chunk().is_some_and(|[_, verb]| *verb == "merge"))
+    (words.contains(&"check")
+        || words.first_chunk().is_some_and(|[_, verb]| matches!(*verb, "merge" | "diagnose")))
         && (words.windows(2).any(asked) || words.iter().any(joined))
 }

@@ -48,6 +48,10 @@ impl Backend for ScriptedCluster {
         unreachable!("a change of members sets no mark")
     }
 
+    fn usage(&self) -> &dyn crate::backend::usage::UsageSource {
+        unreachable!("a change of members measures nothing")
+    }
+
     fn sends_credentials_to(&self, _: &str) -> bool {
         true
     }
