@@ -23,6 +23,7 @@ mod consul_files;
 mod consul_local;
 mod consul_wal;
 mod destinations;
+mod diagnose;
 mod diagnosis;
 mod diagnostic_log;
 mod dialer;
