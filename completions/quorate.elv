@@ -27,6 +27,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand -V 'Print version'
             cand --version 'Print version'
             cand check 'Check clusters; report problems and how to fix them'
+            cand diagnose 'Find why a cluster is slow, grows, or keeps electing'
             cand status 'Show members: role, version, lag, fsync, certificates'
             cand inspect 'Read data directories, logs and snapshots offline'
             cand lab 'Start, break and remove test clusters of real servers'
@@ -88,6 +89,42 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --all 'All clusters in the config file'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --deep 'Also run expensive checks'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+        }
+        &'quorate;diagnose'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand -o 'Output: table, json, …'
+            cand --output 'Output: table, json, …'
+            cand --report 'Also write the result to a file in another format'
+            cand --since 'How far back to read the logs'
+            cand --window 'How long to measure'
+            cand --save 'Also write an archive to keep or send'
+            cand --from 'Judge an archive instead of a cluster'
+            cand --fail-on 'Severity that fails [default: critical]'
+            cand --only 'Run only these checks or families'
+            cand --skip 'Do not run these checks or families'
+            cand --timeout 'Time limit [default: 2s; forwarded: 5s]'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --all 'All clusters in the config file'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --deep 'Also read what is expensive'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'
@@ -1781,6 +1818,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;help'= {
             cand check 'Check clusters; report problems and how to fix them'
+            cand diagnose 'Find why a cluster is slow, grows, or keeps electing'
             cand status 'Show members: role, version, lag, fsync, certificates'
             cand inspect 'Read data directories, logs and snapshots offline'
             cand lab 'Start, break and remove test clusters of real servers'
@@ -1808,6 +1846,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand help 'Print this message or the help of the given subcommand(s)'
         }
         &'quorate;help;check'= {
+        }
+        &'quorate;help;diagnose'= {
         }
         &'quorate;help;status'= {
         }

@@ -64,7 +64,8 @@ fn is_connected(facts: &Facts, member: &Member, peer: &Member) -> bool {
 
 /// `None` for a failure that says nothing about the link.
 fn parse_state(result: &str) -> Option<LinkState> {
-    const UNREACHABLE: [&str; 5] = ["No route", "unreachable", "not known", "name resolution", "No address"];
+    const UNREACHABLE: [&str; 7] =
+        ["denied", "not permitted", "No route", "unreachable", "not known", "name resolution", "No address"];
     match result.split_once(' ')? {
         ("0", _) => Some(LinkState::Open),
         // GNU's `timeout`, and that of BusyBox.

@@ -18,6 +18,7 @@ const DEEP_FACTOR: u64 = 32;
 /// A compressed file counts as so many times its size, and no more of it is unpacked than twice that.
 const PACKING: u64 = 10;
 const MAX_FILES: usize = 32;
+const UNCUT_CONTAINER_BYTES: u64 = 256 << 10;
 /// Logs are read so long before the window ends.
 const READING_TIME: Duration = Duration::from_secs(2);
 /// An election is explained by the term before it, so the journal is read from earlier on.
@@ -44,6 +45,8 @@ struct OpenedLog {
     utc_offset: SignedDuration,
     /// Whether older lines were left out for their size.
     is_cut: bool,
+    /// Whether no line is missing if the first one is late: the server was quiet.
+    reaches_back: bool,
 }
 
 pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> Result<RecentLog, String> {
@@ -64,13 +67,15 @@ pub(super) async fn read_recent_log(server: &Server, run: &Measurement<'_>) -> R
                 .run(COPY_JOURNAL, &[unit, &span.as_secs().to_string(), &budget.to_string()], deadline)
                 .await?;
             let is_cut = copy.metadata().is_ok_and(|about| about.len() >= budget);
-            OpenedLog { files: vec![copy], is_cut, ..OpenedLog::default() }
+            OpenedLog { files: vec![copy], is_cut, reaches_back: true, ..OpenedLog::default() }
         }
         (LogSource::Container, Place::Container(platform, name)) => {
             let mut copy = create_copy()?;
             platform.copy_log(name, span, &copy, deadline).await?;
             copy.rewind().map_err(|error| error.to_string())?;
-            OpenedLog { files: vec![copy], ..OpenedLog::default() }
+            // A runtime rotates a log at 10 MiB, and the API gives a limited number of lines.
+            let reaches_back = copy.metadata().is_ok_and(|about| about.len() < UNCUT_CONTAINER_BYTES);
+            OpenedLog { files: vec![copy], reaches_back, ..OpenedLog::default() }
         }
         (LogSource::Container, Place::Machine(_)) => return Err("its container is not known".to_owned()),
     };
@@ -101,11 +106,8 @@ fn choose_files<'a>(listing: &'a str, current: Option<&Path>, since: Timestamp) 
     let is_current = |file: &ListedFile<'_>| current.is_some_and(|path| path.ends_with(file.name));
     files.sort_by_key(|file| std::cmp::Reverse((is_current(file), file.modified)));
     let owner = files.first().map(|first| first.owner);
-    let stem = current.map(strip_rotation);
     let is_part = |file: &ListedFile<'_>| {
-        let is_text = [".log", ".out", ".txt"].iter().any(|ending| file.name.contains(ending));
-        let is_rotated =
-            stem.as_ref().is_none_or(|stem| is_text && *stem == strip_rotation(Path::new(file.name)));
+        let is_rotated = current.is_none_or(|current| is_rotation_of(current, file.name));
         is_rotated && file.modified >= since.as_second() && [owner, Some("0")].contains(&Some(file.owner))
     };
     files
@@ -114,6 +116,15 @@ fn choose_files<'a>(listing: &'a str, current: Option<&Path>, since: Timestamp) 
         .filter(|(at, file)| *at == 0 || is_part(file))
         .map(|(_, file)| file)
         .collect()
+}
+
+/// Also of a file whose compression cannot be read, so that its lines are missed.
+fn is_rotation_of(current: &Path, name: &str) -> bool {
+    let name = [".xz", ".bz2", ".lz4"].iter().fold(name, |name, ending| name.trim_end_matches(ending));
+    let own = current.file_name().unwrap_or_default().to_string_lossy();
+    let has_ending =
+        [".log", ".out", ".txt"].iter().any(|ending| name.contains(ending) && own.contains(ending));
+    has_ending && strip_rotation(current) == strip_rotation(Path::new(name))
 }
 
 /// `+0530`.
@@ -133,6 +144,10 @@ async fn open_files(
     let (zone, listing) = listing.split_once('\n').unwrap_or_default();
     let mut opened = OpenedLog {
         utc_offset: parse_zone(zone).ok_or("the time zone of its machine is not known")?,
+        reaches_back: listing.lines().filter_map(parse_file).any(|file| {
+            file.modified < since.as_second()
+                && current.is_none_or(|current| is_rotation_of(current, file.name))
+        }),
         ..OpenedLog::default()
     };
     for file in choose_files(listing, current, since) {
@@ -165,7 +180,12 @@ fn digest_files(
     reader.kept = keeps_lines.then(KeptLines::default);
     let (mut digests, mut shortfall, mut chunk) = (Vec::new(), None, Vec::new());
     for file in opened.files {
-        let Some(mut text) = LogText::open(file)? else { continue };
+        let is_empty = file.metadata()?.len() == 0;
+        let Some(mut text) = LogText::open(file)? else {
+            let why = "a file of it is neither text nor compressed with gzip or zstd";
+            shortfall = shortfall.or_else(|| (!is_empty).then(|| why.to_owned()));
+            continue;
+        };
         let mut read = 0;
         loop {
             if let Err(error) = text.read_chunk(&mut chunk) {
@@ -180,15 +200,19 @@ fn digest_files(
                 break;
             }
         }
-        digests.extend(reader.finish()?);
+        digests.extend(reader.finish()?.into_iter().filter(LogDigest::is_log));
     }
-    let first = digests.iter().filter_map(LogDigest::span).map(|(first, _)| first).min();
-    if let Some(first) = first.filter(|first| opened.is_cut && *first > recent.since) {
-        shortfall = Some(format!(
-            "it is so large that it was read only from {} on: pass --deep",
-            first.strftime("%T UTC")
-        ));
-    }
+    let oldest = digests.iter().filter_map(|digest| Some((digest.span()?.0, digest.begins_with_start))).min();
+    let gap = match oldest.map(|(first, is_start)| (first > recent.since, is_start, first.strftime("%T UTC")))
+    {
+        Some((true, _, first)) if opened.is_cut => {
+            Some(format!("it is so large that it was read only from {first} on: pass --deep"))
+        }
+        Some((true, false, first)) if !opened.reaches_back => Some(format!("it begins only at {first}")),
+        None if !opened.reaches_back => Some("it has no line with a time".to_owned()),
+        Some(_) | None => None,
+    };
+    let shortfall = shortfall.or(gap);
     if digests.is_empty() {
         digests.push(LogDigest::default());
     }
@@ -206,7 +230,7 @@ mod tests {
 
     #[test]
     fn recent_rotated_files_of_the_same_owner_belong_to_a_log() {
-        let listing = "50 1 7 m1.log\n200 1 7 m1.log.1\n150 1 0 m1.log.2.gz\n90 1 7 m1.log.3.gz\n300 1 8 m1.log.4\n300 1 7 m10.log\n300 1 7 m1\n";
+        let listing = "50 1 7 m1.log\n200 1 7 m1.log.1\n150 1 0 m1.log.2.gz\n90 1 7 m1.log.3.gz\n300 1 8 m1.log.4\n300 1 7 m10.log\n300 1 7 m1\n300 1 7 m1.txt\n120 1 7 m1.log.5.xz\n";
         let chosen = choose_files(
             listing,
             Some(Path::new("/var/log/m1.log")),
@@ -214,8 +238,41 @@ mod tests {
         );
         assert_eq!(
             chosen.iter().map(|file| file.name).collect::<Vec<_>>(),
-            ["m1.log", "m1.log.1", "m1.log.2.gz"]
+            ["m1.log", "m1.log.1", "m1.log.2.gz", "m1.log.5.xz"]
         );
+    }
+
+    fn digest(texts: &[&[u8]], reaches_back: bool) -> RecentLog {
+        let write = |text: &&[u8]| {
+            let mut file = create_copy().expect("a file");
+            std::io::Write::write_all(&mut file, text).and_then(|()| file.rewind()).expect("written");
+            file
+        };
+        let opened =
+            OpenedLog { files: texts.iter().map(write).collect(), reaches_back, ..OpenedLog::default() };
+        let now: Timestamp = "2026-01-01T12:00:00Z".parse().expect("a time");
+        let recent =
+            RecentPast { since: now - SignedDuration::from_hours(1), utc_offset: SignedDuration::ZERO };
+        digest_files(opened, recent, now, true, MAX_BYTES).expect("read")
+    }
+
+    const LATE: &[u8] = br#"{"level":"warn","ts":"2026-01-01T11:30:00.000Z","msg":"slow","request":"Method:\"PUT\" Val:\"hidden\""}"#;
+
+    #[test]
+    fn lines_that_may_be_missing_are_reported() {
+        let start = br#"{"level":"info","ts":"2026-01-01T11:20:00.000Z","msg":"Running: ","args":["etcd"]}"#;
+        assert_eq!(digest(&[LATE], false).shortfall.as_deref(), Some("it begins only at 11:30:00 UTC"));
+        assert_eq!(digest(&[b""], false).shortfall.as_deref(), Some("it has no line with a time"));
+        assert!(digest(&[b"\xfd7zXZ\0\0", LATE], true).shortfall.is_some());
+        for log in [digest(&[LATE], true), digest(&[b""], true), digest(&[start, LATE], false)] {
+            assert_eq!(log.shortfall, None);
+        }
+    }
+
+    #[test]
+    fn neither_values_nor_other_text_is_kept() {
+        let text = digest(&[b"/db/key\nhidden\n", LATE], true).text.expect("it is kept");
+        assert!(text.contains("slow") && !text.contains("hidden"), "{text}");
     }
 
     #[test]

@@ -254,6 +254,9 @@ async fn sample_usage<'a>(
             break;
         }
     }
+    if let Some((topic, why)) = readings.last().and_then(|reading| reading.lacks) {
+        run.keep::<()>(Some(member), topic, Err(why.to_owned()));
+    }
     Usage::from_readings(&readings).ok_or(why)
 }
 

@@ -51,7 +51,7 @@ pub(super) async fn observe_writes(
         LogFormat::RaftStore => count_raft_entries(server, after, run).await?,
         LogFormat::TransactionLog | LogFormat::Wal => count_transactions(server, after, run).await?,
     };
-    Ok(Writes { seconds, keys: tally.finish() })
+    Ok(Writes { seconds, is_watched: false, keys: tally.finish() })
 }
 
 /// Names and sizes.

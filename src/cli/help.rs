@@ -3,14 +3,14 @@
 use clap::Command;
 use std::fmt::Write as _;
 
-/// Commands that are hidden, and share the last row.
-const OTHERS: &str = "merge, doctor, completions, man, schema";
+/// Commands that share the last row.
+pub(super) const OTHERS: &str = "size, merge, doctor, completions, man, schema";
 
 pub(super) const JOBS: [(&str, &[&str]); 6] = [
     ("Diagnose", &["check", "diagnose", "status", "inspect", "probe", "explain"]),
     ("Repair", &["recover", "member", "defrag", "restart", "runbook"]),
     ("Watch", &["serve", "baseline"]),
-    ("Prepare", &["snapshot", "drill", "lab", "size"]),
+    ("Prepare", &["snapshot", "drill", "lab"]),
     ("Run jobs", &["lock", "elect", "fence"]),
     ("Set up", &["config"]),
 ];

@@ -42,7 +42,8 @@ fn the_main_help_has_every_command_once() {
     for command in tree.get_subcommands().filter(|command| command.get_name() != "help") {
         let name = command.get_name();
         let jobs = super::help::JOBS.iter().filter(|(_, names)| names.contains(&name)).count();
-        assert!(help.contains(name) && jobs == usize::from(!command.is_hide_set()), "{name}:\n{help}");
+        let others = super::help::OTHERS.split(", ").filter(|other| *other == name).count();
+        assert!(help.contains(name) && jobs + others == 1, "{name}:\n{help}");
     }
 }
 

@@ -26,7 +26,7 @@ OPTIONS = {"zookeeper": [f"--server-arg=-Dlogback.configurationFile={LOGBACK}"]}
 
 class Lab:
     def __init__(self, program, system, version, home):
-        self.program, self.system, self.home = program, system, Path(home)
+        self.program, self.system, self.version, self.home = program, system, version, Path(home)
         self.environment = os.environ | {"XDG_STATE_HOME": home, "XDG_CONFIG_HOME": home}
         self.config = Path(self.read("lab", "up", system, "--version", version, "--timeout=3m", *OPTIONS.get(system, []))["config"])
 
@@ -87,7 +87,7 @@ def see_ordinary_load(lab):
     with lab.write_meanwhile("/shop/carts/", 100):
         activity = lab.diagnose("--deep")["diagnosis"]
     assert not CAUSES_OF_LOAD & set(activity["causes"]), activity["causes"]
-    assert activity["unread"] == [], activity["unread"]
+    assert {unread["topic"] for unread in activity["unread"]} == ({"timing"} if lab.version.startswith("3.4.") else set()), activity["unread"]
     for view in "writes", "stored":
         assert any("shop/carts/" in row["prefix"] for row in activity[view]["prefixes"]), activity[view]
     for member in activity["members"]:

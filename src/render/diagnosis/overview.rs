@@ -1,6 +1,6 @@
 //! Each view of a diagnosis in one line: it can show a fault that no check knows.
 
-use crate::facts::activity::{Activity, Counter, Gauge, KeyTotals, KeyUse};
+use crate::facts::activity::{Activity, Gauge, KeyTotals, KeyUse};
 use crate::facts::history::History;
 use crate::logs::abridge_message;
 use crate::report::ClusterReport;
@@ -82,22 +82,15 @@ fn name_prefixes(keys: &KeyUse, counted: &str) -> String {
 }
 
 fn describe_writes(activity: &Activity) -> Option<String> {
-    let Some(writes) = &activity.writes else {
-        let commits = activity.find_highest(|usage| usage.rate(Counter::Commits))?;
-        let bytes = activity.find_highest(|usage| usage.rate(Counter::WrittenBytes));
-        return Some(
-            format!("{}/s", format_rate(commits))
-                + &bytes.map(|bytes| format!(", {}/s", format_bytes(bytes as u64))).unwrap_or_default(),
-        );
+    let (count, bytes) = activity.find_write_rates();
+    let bytes = bytes.map(|bytes| format!(", {}/s", format_bytes(bytes as u64))).unwrap_or_default();
+    let prefixes = match &activity.writes {
+        _ if count? == 0.0 => return Some("none".to_owned()),
+        Some(writes) if writes.keys.total.count == 0 => "; they change no key".to_owned(),
+        Some(writes) => name_prefixes(&writes.keys, "writes"),
+        None => String::new(),
     };
-    let total = writes.keys.total;
-    let (count, bytes) =
-        (format_rate(writes.per_second(total.count)), format_bytes(writes.per_second(total.bytes) as u64));
-    Some(if total.count == 0 {
-        "none".to_owned()
-    } else {
-        format!("{count}/s, {bytes}/s{}", name_prefixes(&writes.keys, "writes"))
-    })
+    Some(format!("{}/s{bytes}{prefixes}", format_rate(count?)))
 }
 
 fn describe_data(activity: &Activity) -> Option<String> {

@@ -1,9 +1,9 @@
-//! A finding that rests on counters lasts as long as their samples are kept, however often quorate runs meanwhile.
+//! Judges counters also since each kept sample, so that a run does not erase the findings of the one before.
 
 use crate::facts::Facts;
-use crate::finding::{Check, Family, Outcome, Severity};
+use crate::finding::{Check, Family, Outcome, Problem, Severity};
 
-/// Replaces each outcome by the worst one over the longer windows, if that has a worse problem.
+/// Adds the problems over the longer windows, of each member that has none as bad yet.
 pub(super) fn judge_longer_windows(
     outcomes: &mut [(&'static Check, Outcome)],
     facts: &Facts,
@@ -19,17 +19,31 @@ pub(super) fn judge_longer_windows(
     for index in 0..windows {
         longer.use_longer_window(index);
         for (check, outcome) in outcomes.iter_mut().filter(|(check, _)| has_counters(check)) {
-            let other = judge(check, &longer);
-            if find_worst(&other) > find_worst(outcome).max(Some(Severity::Info)) {
-                *outcome = other;
+            let Outcome::Judged { mut problems, .. } = judge(check, &longer) else { continue };
+            problems.retain(|problem| problem.severity > find_worst(outcome, problem));
+            if let Outcome::Judged { problems: known, .. } = outcome {
+                known.retain(|known| {
+                    problems
+                        .iter()
+                        .all(|worse| (&worse.member, worse.message) != (&known.member, known.message))
+                });
             }
+            *outcome = problems
+                .into_iter()
+                .fold(std::mem::replace(outcome, Outcome::clear()), Outcome::with_problem);
         }
     }
 }
 
-fn find_worst(outcome: &Outcome) -> Option<Severity> {
-    let Outcome::Judged { problems, .. } = outcome else { return None };
-    problems.iter().map(|problem| problem.severity).max()
+/// Of the member that has this problem.
+fn find_worst(outcome: &Outcome, like: &Problem) -> Severity {
+    let Outcome::Judged { problems, .. } = outcome else { return Severity::Info };
+    problems
+        .iter()
+        .filter(|problem| problem.member == like.member)
+        .map(|problem| problem.severity)
+        .max()
+        .unwrap_or(Severity::Info)
 }
 
 #[cfg(test)]
@@ -57,6 +71,24 @@ mod tests {
         let selection = Selection { only: vec!["leader-churn".into()], skip: vec![] };
         let finding = evaluate_checks(&sample.0, &Policy::default(), &[], &selection).remove(0);
         (finding.status, finding.summary)
+    }
+
+    #[test]
+    fn a_new_problem_of_one_member_hides_no_older_one_of_another() {
+        let mut sample = etcd_cluster(3);
+        let mut late = sample.etcd_member_mut("n1").window.known().expect("a window").clone();
+        late.grown.heartbeat_failures = Some(1000.0);
+        let counters = Observed::Known(late);
+        sample.etcd_member_mut("n3").window = counters.clone();
+        let longer =
+            LongerWindow { counters, log_sync: Observed::default(), store_commit: Observed::default() };
+        ["n2", "n3"].iter().for_each(|name| sample.etcd_member_mut(name).longer_windows.push(longer.clone()));
+        let selection = Selection { only: vec!["heartbeats".into()], skip: vec![] };
+        let findings = evaluate_checks(&sample.0, &Policy::default(), &[], &selection);
+        assert_eq!(
+            findings.iter().filter_map(|finding| finding.member.as_deref()).collect::<Vec<_>>(),
+            ["n3", "n2"]
+        );
     }
 
     #[test]

@@ -49,6 +49,8 @@ pub struct LogDigest {
     pub(super) waits: BTreeMap<i64, (Timestamp, f64)>,
     recent: Option<RecentPast>,
     has_levels: bool,
+    /// Whether its first lines are those of a start: then no line is missing before them.
+    pub begins_with_start: bool,
     naming_since: u64,
     /// The lines before and after the last silence.
     silence: Option<(Timestamp, Timestamp)>,
@@ -194,6 +196,8 @@ impl LogDigest {
             };
             match event.kind {
                 EventKind::Start => {
+                    self.begins_with_start |=
+                        self.first.is_some_and(|first| time.duration_since(first) < BURST);
                     self.naming_since = self.lines;
                     self.identity.note_start();
                 }
@@ -318,7 +322,10 @@ impl LogReader {
         match self.digests.get_mut(&line.source) {
             Some(digest) => {
                 digest.read_line(&line, self.now, self.rules);
-                self.kept.iter_mut().filter(|_| digest.is_recent()).for_each(|kept| kept.add(raw));
+                self.kept
+                    .iter_mut()
+                    .filter(|_| digest.is_recent() && digest.is_log())
+                    .for_each(|kept| kept.add(raw));
             }
             None => self.has_left_out = true,
         }

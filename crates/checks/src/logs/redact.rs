@@ -14,7 +14,7 @@ static SECRETS: LazyLock<Result<Vec<Regex>, BuiltInError>> = LazyLock::new(|| {
         r#"(?i)((?:token|passw(?:or)?d|secret(?:_?id|_?key|_access_key)?|encrypt|superDigest|management|agent_recovery|discovery)\\?"?(?: ?= ?|":\s?))(?:\\?"[^"]*"|'[^']*'|[^\s,&"]+)"#,
         r#"(?i)(--?[\w-]*(?:token|password|secret|encrypt)(?: |\\?",\\?")|X-Consul-Token: |Bearer |Basic |/acl/token/)[^\s,&"-][^\s,&"]{5,}"#,
         // Protocol buffers as text, Go's maps, a label, the paths of Consul's old ACL API, and a login.
-        r#"(?i)((?:token|passw(?:or)?d|secret|\bvalue):)(?:\\?"(?:[^"\\]|\\.)*"?|\[[^\]]*\])"#,
+        r#"(?i)((?:token|passw(?:or)?d|secret|\b(?:val|value|prevValue)):)(?:\\?"(?:[^"\\]|\\.)*"?|\[[^\]]*\])"#,
         r#"(?i)(password: |auth token: |/acl/(?:info|clone|destroy)/|--user[ =][^\s:]+:|digest [^\s:]+:)[^\s,&"]+"#,
         // ZooKeeper prints a request that failed, with its value.
         r"(Dumping request buffer[^:]*: ).+",

@@ -68,6 +68,11 @@ fn list_events<'a>(
     events.filter(move |event| event.kind == kind && event.member == member)
 }
 
+/// The counts of an archive can be any number.
+fn count_events<'a>(events: impl IntoIterator<Item = &'a TimelineEvent>) -> u64 {
+    events.into_iter().fold(0, |sum, event| sum.saturating_add(event.count))
+}
+
 fn format_clock(time: Timestamp) -> Value {
     time.strftime("%T UTC").to_string().into()
 }

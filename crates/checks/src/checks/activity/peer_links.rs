@@ -1,4 +1,4 @@
-use super::{format_clock, judge_activity, list_events};
+use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, LinkState, MemberActivity, Topic};
 use crate::facts::history::{EventKind, TimelineEvent};
@@ -51,7 +51,7 @@ fn describe_attempts(member: &MemberActivity, peer: &str) -> Option<Problem> {
     let has_open = links().any(|link| link.state == LinkState::Open);
     let failed = links().find_map(|link| match link.state {
         LinkState::Silent => Some((link, "gets no answer")),
-        LinkState::Unreachable => Some((link, "finds no address or no route")),
+        LinkState::Unreachable => Some((link, "finds no address, or has no route that it may use")),
         LinkState::Refused if !has_open => Some((link, "is refused")),
         LinkState::Refused | LinkState::Open => None,
     });
@@ -78,7 +78,7 @@ fn describe_losses(activity: &Activity, member: &str, peer: &str) -> Option<Prob
     let (explained, mut losses): (Vec<_>, Vec<_>) = losses.partition(|loss| is_explained(loss));
     // A series that goes on into the window is not over, whatever it began with.
     losses.extend(explained.into_iter().filter(|loss| loss.until >= activity.began_at));
-    let count: u64 = losses.iter().map(|loss| loss.count).sum();
+    let count = count_events(losses.iter().copied());
     let last = losses.iter().map(|loss| loss.until).max().filter(|_| count >= FLAPPING_LOSSES)?;
     let problem =
         Problem::new(Severity::Warning, "it lost contact with {peer} {count} times; last at {last}");

@@ -1,4 +1,4 @@
-use super::{format_clock, judge_activity, list_events};
+use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, MemberActivity, Topic};
 use crate::facts::history::EventKind;
@@ -52,11 +52,11 @@ fn describe_ends(activity: &Activity, member: &MemberActivity) -> Option<Problem
     }
     let silent = starts().filter(|start| start.after_silent_end);
     let ends: Vec<_> = list_events(activity, &member.name, EventKind::Exit).chain(silent).collect();
-    let count: u64 = starts().map(|start| start.count).sum();
+    let count = count_events(starts());
     match ends.iter().map(|end| end.until).max() {
         Some(last) => Some(
             Problem::new(Severity::Warning, "it crashed or was killed {count} times; last at about {last}")
-                .with_value("count", ends.iter().map(|end| end.count).sum::<u64>())
+                .with_value("count", count_events(ends.iter().copied()))
                 .with_value("last", format_clock(last)),
         ),
         None if count >= FREQUENT_STARTS => Some(

@@ -1,7 +1,7 @@
 use super::judge_activity;
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Topic};
-use crate::facts::{EtcdVars, NativeFacts, Observed, ZookeeperSettings};
+use crate::facts::{EtcdVars, Member, NativeFacts, Observed, ZookeeperSettings};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +34,25 @@ pub(super) const CHECK: Check = Check {
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Settings], |activity, tally| {
         let members = list_settings(facts, activity);
+        let is_compared =
+            |name: &String| members.iter().any(|(own, settings)| own == name && !settings.is_empty());
+        let is_unread = |name: &String| {
+            activity
+                .unread
+                .iter()
+                .any(|unread| (unread.topic, unread.member.as_ref()) == (Topic::Settings, Some(name)))
+        };
+        for name in
+            facts.common.reachable_members().map(Member::label).filter(|_| facts.common.members.len() > 1)
+        {
+            if !is_compared(&name) && !is_unread(&name) {
+                tally.add_gap_on(
+                    name,
+                    "its settings: they are in a file or an environment that was not read",
+                    Severity::Info,
+                );
+            }
+        }
         let names: BTreeSet<&String> = members.iter().flat_map(|(_, settings)| settings.keys()).collect();
         for name in names.into_iter().filter(|name| !is_individual(name)) {
             let mut by_value = BTreeMap::<&str, Vec<&str>>::new();

@@ -46,7 +46,7 @@ pub(super) const CHECK: Check = Check {
 };
 
 fn judge(facts: &Facts, policy: &Policy) -> Outcome {
-    judge_activity(facts, &[Topic::Requests], |activity, tally| {
+    judge_activity(facts, &[Topic::Requests, Topic::Timing], |activity, tally| {
         let sync_ms = activity.find_highest(Usage::sync_ms).unwrap_or_default();
         for (member, usage) in activity.list_usages() {
             let problems = [describe_slowest(usage, sync_ms, policy), describe_traffic(usage, policy)];
@@ -57,8 +57,9 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
 
 /// `sync_ms` is that of the slowest disk.
 fn describe_slowest(usage: &Usage, sync_ms: f64, policy: &Policy) -> Option<Problem> {
-    let kind = usage.requests.iter().max_by(|a, b| a.busy_seconds.total_cmp(&b.busy_seconds))?;
-    let mean = kind.mean_ms.filter(|mean| *mean >= policy.value(&MEAN_WARN))?;
+    let slow = usage.requests.iter().filter(|kind| kind.mean_ms >= Some(policy.value(&MEAN_WARN)));
+    let kind = slow.max_by(|a, b| a.busy_seconds.total_cmp(&b.busy_seconds))?;
+    let mean = kind.mean_ms?;
     let count = (kind.busy_seconds * usage.seconds * 1000.0 / mean).round();
     let severity = if count >= LEAST_REQUESTS { Severity::Warning } else { Severity::Info };
     let problem = match sync_ms * SYNCS_PER_WRITE >= mean {
@@ -68,10 +69,7 @@ fn describe_slowest(usage: &Usage, sync_ms: f64, policy: &Policy) -> Option<Prob
         )
         .with_value("sync", Value::Millis(sync_ms))
         .with_remedy(super::stalls::FIND_STALL),
-        false => Problem::new(
-            severity,
-            "{kind} took {mean} on average ({count} requests), the most time of all kinds",
-        ),
+        false => Problem::new(severity, "{kind} took {mean} on average ({count} requests)"),
     };
     Some(
         problem

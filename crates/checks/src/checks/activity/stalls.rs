@@ -1,4 +1,4 @@
-use super::{format_clock, judge_activity, list_events};
+use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::Topic;
 use crate::facts::history::EventKind;
@@ -27,7 +27,7 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
         tally.judge_each(activity.members.iter().map(|member| &member.name), |name, tally| {
             let describe = |kind, message| {
                 let events: Vec<_> = list_events(activity, name, kind).collect();
-                let count: u64 = events.iter().map(|event| event.count).sum();
+                let count = count_events(events.iter().copied());
                 let worst = events.iter().filter_map(|event| event.worst_ms).reduce(f64::max)?;
                 let problem = Problem::new(Severity::Warning, message).with_value("count", count);
                 let problem = problem.with_value("worst", Value::Millis(worst.round()));

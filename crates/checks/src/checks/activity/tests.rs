@@ -122,7 +122,7 @@ fn a_client_is_named_at_its_limit() {
 fn requests_are_judged_by_their_kind() {
     let range = |mut kind: Value| {
         kind["kind"] = "Range".into();
-        json!({"usage": {"seconds": 10, "requests": [kind, {"kind": "Put", "per_second": 500, "mean_ms": 0.01, "busy_seconds": 0.005}]}})
+        json!({"usage": {"seconds": 10, "requests": [kind, {"kind": "Put", "per_second": 500, "mean_ms": 2, "busy_seconds": 1}]}})
     };
     assert_member_rows(&[
         (range(json!({"per_second": 1, "mean_ms": 99, "busy_seconds": 0.099})), ""),
@@ -160,6 +160,15 @@ fn heavy_writes_name_their_prefix() {
     assert_cause(&list_causes(writes(9000, 9 * MIB), json!({})), "");
     assert_cause(&list_causes(writes(10_000, MIB), json!({})), "/many/ has 100% of the writes");
     assert_cause(&list_causes(writes(10, 10 * MIB), json!({})), "/large/ has 100% of the bytes");
+}
+
+#[test]
+fn the_log_counts_writes_where_a_watch_sees_keys() {
+    let watched =
+        |count: u64| json!({"writes": {"seconds": 10, "is_watched": true, "total": {"count": count}}});
+    let logged = |commits: u64| json!({"usage": {"rates": {"commits": commits}}});
+    assert_cause(&list_causes(watched(12_000), logged(1)), "");
+    assert_cause(&list_causes(watched(0), logged(1000)), "write-load");
 }
 
 #[test]

@@ -1,7 +1,6 @@
 use super::{judge_activity, name_top_prefix, round_rate};
 use crate::facts::Facts;
-use crate::facts::activity::KeyTotals;
-use crate::facts::activity::{Counter, Topic};
+use crate::facts::activity::Topic;
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -40,12 +39,8 @@ pub(super) const CHECK: Check = Check {
 fn judge(facts: &Facts, policy: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Writes], |activity, tally| {
         let writes = activity.writes.as_ref();
-        let seen = |amount: fn(&KeyTotals) -> u64| {
-            writes.map(|writes| writes.per_second(amount(&writes.keys.total)))
-        };
-        let highest = |counter| activity.find_highest(|usage| usage.rate(counter));
-        let count = seen(|total| total.count).or_else(|| highest(Counter::Commits)).unwrap_or_default();
-        let bytes = seen(|total| total.bytes).or_else(|| highest(Counter::WrittenBytes)).unwrap_or_default();
+        let (count, bytes) = activity.find_write_rates();
+        let (count, bytes) = (count.unwrap_or_default(), bytes.unwrap_or_default());
         let keys = writes.map(|writes| &writes.keys);
         let top = if bytes >= policy.value(&BYTES_WARN) {
             name_top_prefix(keys, |totals| totals.bytes, "the bytes")

@@ -185,6 +185,8 @@ mod tests {
         let mut lab = etcd_cluster(1);
         lab.member_mut("n1").client_urls = vec!["http://127.0.0.1:2379".into()];
         lab.member_mut("n1").endpoint = Some("http://127.0.0.1:2379".into());
+        assert_problems(&CHECK, &lab, &[Severity::Warning]);
+        lab.member_mut("n1").peer_urls = vec!["http://127.0.0.1:2380".into()];
         assert_problems(&CHECK, &lab, &[]);
     }
 }

@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn wrong_usages_keys_and_signatures_are_reported() {
-        assert_problems(&CHECK, &with_leaf(0, |l| l.client_auth = false), &[]);
+        assert_problems(&CHECK, &with_leaf(0, |l| l.client_auth = false), &[Severity::Info]);
         assert_problems(&CHECK, &with_leaf(1, |l| l.client_auth = false), &[Severity::Warning]);
         assert_problems(&CHECK, &with_leaf(0, |l| l.server_auth = false), &[Severity::Critical]);
         let short = |l: &mut Certificate| (l.key, l.key_bits) = ("RSA 1024".into(), 1024);

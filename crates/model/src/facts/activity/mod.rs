@@ -228,6 +228,8 @@ impl KeyUse {
 pub struct Writes {
     /// The time that they cover. A watch ends early when it has received 64 MiB.
     pub seconds: f64,
+    /// A watch counts each key of a request, and no request that changes nothing.
+    pub is_watched: bool,
     /// By prefix.
     #[serde(flatten)]
     pub keys: KeyUse,
@@ -267,6 +269,8 @@ pub struct Unread {
 pub enum Topic {
     /// The counters of a member.
     Requests,
+    /// How long its requests take.
+    Timing,
     /// Its text log.
     Log,
     /// Its process and its machine.
@@ -287,6 +291,7 @@ impl Topic {
     pub fn label(self) -> &'static str {
         match self {
             Topic::Requests => "requests",
+            Topic::Timing => "times of requests",
             Topic::Log => "log",
             Topic::Process => "process",
             Topic::Clients => "clients",
@@ -307,6 +312,19 @@ impl Activity {
     /// The highest value among the members.
     pub fn find_highest(&self, value: impl Fn(&Usage) -> Option<f64>) -> Option<f64> {
         self.list_usages().filter_map(|(_, usage)| value(usage)).reduce(f64::max)
+    }
+
+    /// Entries of the log and their bytes, in a second.
+    pub fn find_write_rates(&self) -> (Option<f64>, Option<f64>) {
+        let seen = |amount: fn(&KeyTotals) -> u64| {
+            Some(self.writes.as_ref()?).map(|writes| writes.per_second(amount(&writes.keys.total)))
+        };
+        let counted = |counter| self.find_highest(|usage| usage.rate(counter));
+        let choose = |amount, counter| match self.writes.as_ref().is_some_and(|writes| writes.is_watched) {
+            true => counted(counter).or(seen(amount)),
+            false => seen(amount).or(counted(counter)),
+        };
+        (choose(|total| total.count, Counter::Commits), choose(|total| total.bytes, Counter::WrittenBytes))
     }
 
     /// The requests of all members together, the most frequent first.

@@ -88,6 +88,8 @@ pub struct Reading {
     pub requests: BTreeMap<String, RequestTotals>,
     pub gauges: BTreeMap<Gauge, f64>,
     pub counters: BTreeMap<Counter, f64>,
+    /// What this server does not publish, and why.
+    pub lacks: Option<(super::Topic, &'static str)>,
 }
 
 /// What one member did during the window.
@@ -290,6 +292,7 @@ mod tests {
     fn read(second: i64, count: f64, seconds: f64) -> Reading {
         let totals = RequestTotals { count, timed: count, seconds, ..RequestTotals::default() };
         Reading {
+            lacks: None,
             at: Timestamp::from_second(second).expect("valid"),
             requests: [("Range".to_owned(), totals)].into(),
             gauges: [(Gauge::Keys, count)].into(),

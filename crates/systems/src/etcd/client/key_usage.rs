@@ -57,7 +57,7 @@ impl Etcd {
                 tally.add_key(pair.key(), (pair.key().len() + pair.value().len()) as u64, change);
             }
         }
-        Ok(Writes { seconds: (end.elapsed_ms() - began_ms) / 1000.0, keys: tally.finish() })
+        Ok(Writes { seconds: (end.elapsed_ms() - began_ms) / 1000.0, is_watched: true, keys: tally.finish() })
     }
 
     /// Each page is of the latest revision: a compaction would end a scan at a fixed one.

@@ -4,7 +4,7 @@ use super::http_pages::require_page;
 use super::{Etcd, parse_address};
 use crate::backend::usage::{AskedMember, UsageSource};
 use crate::facts::Quota;
-use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Writes};
+use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic, Writes};
 use crate::format::prometheus::PrometheusPage;
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -123,6 +123,7 @@ fn add_requests(page: &PrometheusPage<'_>, reading: &mut Reading) {
         );
         by_kind
     });
+    reading.lacks = counts.is_empty().then_some((Topic::Timing, "etcd publishes them since 3.5"));
     for (kind, timed) in counts {
         let seconds = sums.get(&kind).copied().unwrap_or_default();
         let totals = reading

@@ -4,7 +4,7 @@ use super::admin_server::{JsonMap, fetch_command};
 use super::query::to_word_text;
 use super::{Zookeeper, client_port, parse};
 use crate::backend::usage::{AskedMember, FurtherSettings, ListedConnection, UsageSource};
-use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys};
+use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic};
 use crate::facts::{Observed, ZookeeperMember};
 use crate::transport::Deadline;
 use async_trait::async_trait;
@@ -109,6 +109,8 @@ impl UsageSource for Zookeeper {
         let mut reading =
             to_reading(numbers.into_iter().filter_map(|(name, number)| Some((name, number? as f64))));
         reading.counters.insert(Counter::Commits, (srvr.zxid & 0xffff_ffff) as f64);
+        let why = "srvr has no times, errors and sizes: add mntr to 4lw.commands.whitelist, or enable the AdminServer";
+        reading.lacks = Some((Topic::Requests, why));
         Ok(reading)
     }
 
@@ -183,6 +185,7 @@ fn to_reading<'a>(pairs: impl Iterator<Item = (&'a str, f64)>) -> Reading {
     }
     // Before 3.6, and by `srvr` alone.
     if let Some(count) = number("packets_received").filter(|_| reading.requests.is_empty()) {
+        reading.lacks = Some((Topic::Timing, "ZooKeeper publishes them since 3.6"));
         reading.requests.insert("request".to_owned(), RequestTotals { count, ..RequestTotals::default() });
     }
     reading
