@@ -400,7 +400,8 @@ fn list_causes(findings: &[Finding]) -> Vec<String> {
             Some((checks::rank_cause(finding.check.slug, finding.severity?)?, finding.check.slug))
         })
         .collect();
-    ranked.into_iter().map(|(_, slug)| slug.to_owned()).collect()
+    let slugs: Vec<&str> = ranked.into_iter().map(|(_, slug)| slug).collect();
+    slugs.iter().filter(|slug| checks::has_effect(slug, &slugs)).map(|slug| (*slug).to_owned()).collect()
 }
 
 fn quorum_report(facts: &Facts) -> QuorumReport {

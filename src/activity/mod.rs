@@ -9,12 +9,13 @@ mod process;
 mod writes;
 
 use crate::backend::usage::{AskedMember, FurtherSettings, UsageSource};
-use crate::backend::{Backend, open_backend};
+use crate::backend::{Backend, ObserveOptions, open_backend};
 use crate::facts::activity::{Activity, MemberActivity, Reading, StoredKeys, Topic, Unread, Usage};
 use crate::facts::{Facts, Member, Role};
 use crate::failure::Failure;
 use crate::host::Hosts;
 use crate::logs::{LabelledDigest, build_recent_history};
+use crate::quorum::lacks_address;
 use crate::site::machine::add_all_members_here;
 use crate::target::Target;
 use crate::transport::Deadline;
@@ -100,7 +101,12 @@ impl<'a> Measurement<'a> {
     }
 
     fn ask(&self, member: &'a Member) -> Result<AskedMember<'a>, String> {
-        let endpoint = member.endpoint.as_deref().filter(|_| member.reachable).ok_or("it does not answer")?;
+        let endpoint = member.endpoint.as_deref().filter(|_| member.reachable);
+        let endpoint = endpoint.ok_or(if lacks_address(member) {
+            "its client address is not known"
+        } else {
+            "it does not answer"
+        })?;
         Ok(AskedMember { facts: self.facts, member, endpoint })
     }
 
@@ -112,6 +118,24 @@ impl<'a> Measurement<'a> {
         });
         best.ok_or_else(|| "no member answers".to_owned())
     }
+}
+
+/// Declares the members that run on this machine, so that the checks read their files too. Returns whether it has found any.
+pub async fn declare_members_here(
+    target: &mut Target,
+    backend: &dyn Backend,
+    options: &ObserveOptions,
+) -> bool {
+    let has_hosts = |target: &Target| target.members.values().any(|member| member.host.is_some());
+    if target.containers.is_some() || has_hosts(target) {
+        return false;
+    }
+    let facts = backend.observe(options).await;
+    let found_here = target.found_here;
+    add_all_members_here(target, &facts.common, Deadline::after(2 * options.timeout)).await;
+    // The user has named the cluster, and advice names it in the same way.
+    target.found_here = found_here;
+    has_hosts(target)
 }
 
 /// `timeout` is for each request. The error is about the target's files.

@@ -171,8 +171,11 @@ fn check_clusters(run: &mut CheckRun<'_>, activity: Option<ActivityOptions>) -> 
     let mut declared = config.clusters.iter();
     for (place, cluster) in opened.into_iter().enumerate() {
         match (cluster, declared.next()) {
-            (Ok((target, mut backend)), _) => {
+            (Ok((mut target, mut backend)), _) => {
                 let gate = Gate::new(args, &config, Some(&target.name))?;
+                if activity.is_some() && is_alone {
+                    backend = diagnose::look_for_members_here(&mut target, backend, gate.timeout, context)?;
+                }
                 if run.shows_only_findings
                     && args.before_restart.is_none()
                     && checks::needs_only_quorum(&gate.selection)

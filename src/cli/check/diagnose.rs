@@ -1,14 +1,16 @@
 //! `quorate diagnose`: a check that also measures a window, reads the logs, and looks at the machines.
 
 use super::{CheckArgs, CheckRun, GateArgs, OutputArgs, Outputs, check_clusters, gate, mark_undecided};
-use crate::activity::ActivityOptions;
 use crate::activity::archive::{read_archive, write_archive};
+use crate::activity::{ActivityOptions, declare_members_here};
+use crate::backend::{Backend, ObserveOptions, open_backend};
 use crate::cli::backup_source::IdentityArgs;
 use crate::cli::files::{check_destination, replace_private_file, write_failure};
 use crate::cli::{Context, TargetArgs};
-use crate::config::values::duration;
+use crate::config::values::{DEFAULT_TIMEOUT, duration};
 use crate::facts::Facts;
 use crate::failure::Failure;
+use crate::target::Target;
 use crate::trust;
 use clap::Args;
 use std::io::{self, IsTerminal};
@@ -105,6 +107,29 @@ fn diagnose(args: &DiagnoseArgs, context: &Context) -> Result<u8, Failure> {
     check_clusters(&mut run, Some(options))?;
     let saved = args.save.as_ref().map_or(Ok(()), |path| save_archive(path, &run));
     run.finish(&outputs, saved)
+}
+
+/// Returns the backend for the target as it is afterwards.
+pub(super) fn look_for_members_here(
+    target: &mut Target,
+    mut backend: Box<dyn Backend>,
+    timeout: Option<Duration>,
+    context: &Context,
+) -> Result<Box<dyn Backend>, Failure> {
+    // A member on this machine answers quickly, and one that hangs is waited for afterwards.
+    let timeout = timeout.unwrap_or(DEFAULT_TIMEOUT) / 5;
+    let options = ObserveOptions {
+        timeout,
+        deep: false,
+        for_checks: false,
+        window: None,
+        state_dir: None,
+        now: context.now(),
+    };
+    if crate::cli::block_on(declare_members_here(target, backend.as_ref(), &options))? {
+        backend = open_backend(target)?;
+    }
+    Ok(backend)
 }
 
 fn open_archive(path: &Path) -> Result<Vec<Facts>, Failure> {

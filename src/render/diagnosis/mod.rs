@@ -178,7 +178,10 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &
     others.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     let mut names: Vec<&str> = others.iter().map(|finding| finding.check).collect();
     names.dedup();
-    let mut text = format_count(diagnosis.causes.len(), "likely cause");
+    let mut text = match diagnosis.causes.len() {
+        0 => "no likely cause".to_owned(),
+        causes => format_count(causes, "likely cause"),
+    };
     if !names.is_empty() {
         let visible = page.visible_rows(names.len(), 2);
         let more = if visible < names.len() {

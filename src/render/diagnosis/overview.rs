@@ -1,7 +1,7 @@
 //! Each view of a diagnosis in one line: it can show a fault that no check knows.
 
-use crate::facts::activity::{Activity, Gauge, KeyTotals, KeyUse};
-use crate::facts::history::History;
+use crate::facts::activity::{Activity, Counter, Gauge, KeyTotals, KeyUse, StoredKeys};
+use crate::facts::history::{History, MessageGroup};
 use crate::logs::abridge_message;
 use crate::report::ClusterReport;
 use crate::value::{format_bytes, format_count, format_millis};
@@ -9,8 +9,13 @@ use crate::value::{format_bytes, format_count, format_millis};
 /// Of kinds, prefixes and clients in one line.
 const NAMED: usize = 3;
 const MESSAGES: usize = 3;
+const NOTICES: usize = 2;
 /// A prefix with less is not named.
 const LEAST_PERCENT: f64 = 10.0;
+
+/// In a second.
+const NOTED_SENT_BYTES: f64 = 100_000.0;
+const NOTED_BUSY_SECONDS: f64 = 0.01;
 
 /// Names and texts. Not yet escaped.
 pub(in crate::render) fn list_lines(
@@ -28,8 +33,7 @@ pub(in crate::render) fn list_lines(
             activity.history.as_ref().and_then(|history| Some(history.outlier.as_ref()?.evidence.clone())),
         ),
     ];
-    let messages =
-        activity.history.iter().flat_map(|history| list_messages(history, cluster)).map(|text| ("log", text));
+    let messages = activity.history.iter().flat_map(|history| list_messages(history, activity, cluster));
     lines.into_iter().filter_map(|(name, text)| Some((name, text?))).chain(messages).collect()
 }
 
@@ -47,18 +51,26 @@ fn describe_requests(activity: &Activity) -> Option<String> {
         activity.sum_requests().into_iter().partition(|kind| kind.is_detail);
     let total = kinds.iter().fold(0.0, |sum, kind| sum + kind.per_second);
     let mut text = format!("{}/s", format_rate(total));
-    let used = kinds.iter().filter(|kind| kind.per_second > 0.0).take(NAMED).chain(details.first());
+    let used = kinds.iter().filter(|kind| kind.per_second > 0.0).take(NAMED);
     let named: Vec<String> =
         used.map(|kind| format!("{} {}/s", kind.kind, format_rate(kind.per_second))).collect();
     if !named.is_empty() {
         text += &format!(": {}", named.join(", "));
     }
+    if let Some(detail) = details.first() {
+        text += &format!("; busiest path: {} {}/s", detail.kind, format_rate(detail.per_second));
+    }
+    let sent: f64 = activity.list_usages().filter_map(|(_, usage)| usage.rate(Counter::SentBytes)).sum();
+    if sent >= NOTED_SENT_BYTES {
+        text += &format!("; answers of {}/s", format_bytes(sent as u64));
+    }
+    // etcd times only how long a member applies a write, and before 3.6 no read.
     let busiest = kinds
         .iter()
-        .filter(|kind| kind.busy_seconds > 0.0)
+        .filter(|kind| kind.busy_seconds >= NOTED_BUSY_SECONDS)
         .max_by(|a, b| a.busy_seconds.total_cmp(&b.busy_seconds));
     if let Some((kind, mean)) = busiest.and_then(|kind| Some((&kind.kind, kind.mean_ms?))) {
-        text += &format!("; most time in {kind}, {} each", format_millis(mean));
+        text += &format!("; of the timed kinds, {kind} takes most time, {} each", format_millis(mean));
     }
     Some(text)
 }
@@ -107,8 +119,21 @@ fn describe_data(activity: &Activity) -> Option<String> {
         None => parts.extend(highest(Gauge::DataBytes).or(live).map(format_bytes)),
     }
     let prefixes =
-        activity.stored.as_ref().map(|stored| name_prefixes(&stored.keys, "keys")).unwrap_or_default();
+        activity.stored.as_ref().map(|stored| name_stored(stored, highest(Gauge::Keys))).unwrap_or_default();
     (!parts.is_empty()).then(|| parts.join(", ") + &prefixes)
+}
+
+/// Shares of a part of the data would be false.
+fn name_stored(stored: &StoredKeys, keys: Option<u64>) -> String {
+    match (stored.is_complete, stored.keys.find_top(|totals| totals.count)) {
+        (true, _) => name_prefixes(&stored.keys, "keys"),
+        (false, Some((top, _)))
+            if top.totals.count as f64 * 100.0 >= keys.unwrap_or_default() as f64 * LEAST_PERCENT =>
+        {
+            format!("; {} has at least {}", top.prefix, format_count(top.totals.count, "key"))
+        }
+        (false, _) => String::new(),
+    }
 }
 
 fn describe_clients(activity: &Activity) -> Option<String> {
@@ -150,6 +175,9 @@ fn describe_process(activity: &Activity) -> Option<String> {
         .map(|limit| format!(" of {}", format_bytes(limit)))
         .unwrap_or_default();
     let mut text = format!("{} uses {}{limit}", member.name, format_bytes(member.process.memory_bytes?));
+    if let Some(heap) = member.process.heap_limit_bytes {
+        text += &format!(" (heap up to {})", format_bytes(heap));
+    }
     let cores = activity.members.iter().filter_map(|member| Some((&member.name, member.process.cpu_cores?)));
     if let Some((name, cores)) = cores.max_by(|a, b| a.1.total_cmp(&b.1)) {
         text += &if *name == member.name {
@@ -161,16 +189,23 @@ fn describe_process(activity: &Activity) -> Option<String> {
     Some(text)
 }
 
-/// Without those that a finding quotes.
-fn list_messages(history: &History, cluster: &ClusterReport) -> Vec<String> {
-    let unusual = history.messages.iter().filter(|group| !group.routine).take(MESSAGES);
-    let described = unusual.filter_map(|group| {
+/// Warnings, then the most frequent notices. Without those of a start, and those that a finding quotes.
+fn list_messages(
+    history: &History,
+    activity: &Activity,
+    cluster: &ClusterReport,
+) -> Vec<(&'static str, String)> {
+    let is_unusual =
+        |group: &&MessageGroup| !group.routine && !history.is_part_of_start(group, activity.began_at);
+    let warnings = history.messages.iter().filter(is_unusual).take(MESSAGES).map(|group| ("log", group));
+    let notices = history.notices.iter().filter(is_unusual).take(NOTICES).map(|group| ("often", group));
+    let described = warnings.chain(notices).filter_map(|(name, group)| {
         let message = abridge_message(&group.example);
         let members = Vec::from_iter(group.members.keys().map(String::as_str)).join(", ");
         let last = group.last.map(|last| format!(", last at {}", last.strftime("%T"))).unwrap_or_default();
         let count = if group.count == 1 { "once".to_owned() } else { format!("{} times", group.count) };
         let is_quoted = cluster.findings.iter().any(|finding| finding.summary.ends_with(&message));
-        (!is_quoted).then(|| format!("{count} on {members}{last}: {message}"))
+        (!is_quoted).then(|| (name, format!("{count} on {members}{last}: {message}")))
     });
     described.collect()
 }

@@ -74,8 +74,16 @@ impl<'a> Vacancy<'a> {
             Some(event.time) > self.since && !has_followed
         };
         let near = |member: &'a Member| member.list_around(self.filled, -RECENT_SECONDS, TIMEOUT_SECONDS);
-        let led =
-            self.members.iter().find(|member| near(member).iter().rev().take_while(is_current).any(has_led));
+        // The winner may soon lose the term that it has just won.
+        let is_of_earlier_term =
+            |member: &Member, event: &Event| self.winner != Some(&member.name) || event.time < self.filled;
+        let led = self.members.iter().find(|member| {
+            near(member)
+                .iter()
+                .rev()
+                .take_while(is_current)
+                .any(|event| has_led(event) && is_of_earlier_term(member, event))
+        });
         let mut down = self.members.iter().filter(|member| {
             let next = member.list_around(self.filled, 0.0, f64::MAX).first();
             next.is_some_and(|next| next.kind == EventKind::Start && was_silent_at(next, self.filled))

@@ -16,6 +16,8 @@ use std::collections::BTreeMap;
 /// Containers that are told apart in one log. The lines of further ones are left out.
 pub(crate) const MAX_SOURCES: usize = 32;
 
+const STANDALONE: &str = "running in standalone mode";
+
 /// After the beginning of a log and after each start, so many lines are searched for the server's own names.
 const NAMING_LINES: u64 = 2000;
 
@@ -49,6 +51,10 @@ pub struct LogDigest {
     pub(super) waits: BTreeMap<i64, (Timestamp, f64)>,
     recent: Option<RecentPast>,
     has_levels: bool,
+    /// Whether it has said so since its last start.
+    is_standalone: bool,
+    /// Lines below the level of a warning; only of the recent past.
+    pub(super) notices: Groups,
     /// Whether its first lines are those of a start: then no line is missing before them.
     pub begins_with_start: bool,
     naming_since: u64,
@@ -98,10 +104,14 @@ impl LogDigest {
         if self.is_in_probe {
             return;
         }
+        self.is_standalone |= self.lines - self.naming_since <= NAMING_LINES && message.ends_with(STANDALONE);
         self.read_events(message, previous, rules);
         if let Some(level) = rate_line(line, rules).filter(|_| self.is_recent()) {
             self.note_wait(message, now, rules);
             self.pending = Some(Message { level, time: self.clock, text: message.to_owned() });
+        } else if self.recent.is_some() && !is_bare && self.is_recent() {
+            self.notices
+                .add(&Message { level: Level::Info, time: self.clock, text: message.to_owned() }, rules);
         }
     }
 
@@ -195,6 +205,10 @@ impl LogDigest {
                 silent_since,
             };
             match event.kind {
+                EventKind::Start if self.is_same_start(time) => {
+                    self.is_standalone = false;
+                    continue;
+                }
                 EventKind::Start => {
                     self.begins_with_start |=
                         self.first.is_some_and(|first| time.duration_since(first) < BURST);
@@ -212,6 +226,17 @@ impl LogDigest {
             }
             self.events.add(event);
         }
+    }
+
+    /// A standalone ZooKeeper reads its configuration twice.
+    fn is_same_start(&self, time: Timestamp) -> bool {
+        const MOST_LINES: u64 = 30;
+        let last = |kind| self.events.find_last(kind).map(|event| event.time);
+        let start = last(EventKind::Start);
+        start.is_some_and(|start| time.duration_since(start) < AFTERMATH)
+            && self.lines - self.naming_since <= MOST_LINES
+            && self.is_standalone
+            && last(EventKind::Exit) < start
     }
 
     fn has_just_won(&self, time: Timestamp) -> bool {

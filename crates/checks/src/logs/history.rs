@@ -23,6 +23,8 @@ const SLOW_MS: f64 = 1000.0;
 
 /// Three or more events of one kind, member and peer are one row while they follow each other within this time.
 const SERIES_SECONDS: f64 = 60.0;
+const FREQUENT_NOTICES: u64 = 10;
+const MAX_NOTICES: usize = 10;
 
 pub fn build_history(logs: Vec<LabelledDigest>) -> Result<History, BuiltInError> {
     describe_members(join_members(logs), None)
@@ -41,7 +43,11 @@ pub(super) fn describe_members(
     let waits = members.iter().flat_map(|member| {
         member.waits.iter().map(|(time, ms)| LoggedWait { time: *time, member: member.name.clone(), ms: *ms })
     });
-    let (messages, other_messages) = rank_messages(&members)?;
+    let (messages, other_messages) = rank_messages(&members, |member| &member.groups)?;
+    let (mut notices, _) = rank_messages(&members, |member| &member.notices)?;
+    notices.retain(|group| group.count >= FREQUENT_NOTICES);
+    notices.sort_by_key(|group| Reverse(group.count));
+    notices.truncate(MAX_NOTICES);
     let describe = |member: &Member| MemberLog {
         name: member.name.clone(),
         lines: member.lines,
@@ -57,6 +63,7 @@ pub(super) fn describe_members(
         events,
         messages,
         other_messages,
+        notices,
         waits: waits.collect(),
     })
 }
@@ -115,10 +122,13 @@ fn has_run(member: &Member, start: Timestamp) -> bool {
         || member.list_events(EventKind::Start).any(|earlier| earlier.time < start)
 }
 
-fn rank_messages(members: &[Member]) -> Result<(Vec<MessageGroup>, u64), BuiltInError> {
+fn rank_messages(
+    members: &[Member],
+    groups_of: fn(&Member) -> &BTreeMap<Vec<u8>, Group>,
+) -> Result<(Vec<MessageGroup>, u64), BuiltInError> {
     let rules = Rules::get()?;
     let mut joined = BTreeMap::new();
-    for (key, group) in members.iter().flat_map(|member| &member.groups) {
+    for (key, group) in members.iter().flat_map(groups_of) {
         add_group(&mut joined, key.clone(), group.clone());
     }
     let rate =
@@ -141,7 +151,7 @@ fn rank_messages(members: &[Member]) -> Result<(Vec<MessageGroup>, u64), BuiltIn
         left_out.iter().map(|(_, _, group)| group.count).chain(members.iter().map(|member| member.ungrouped));
     let describe = |(routine, key, mut group): (bool, Vec<u8>, Group)| {
         group.addresses.sort_by_key(|(_, count)| Reverse(*count));
-        let count_of = |member: &Member| Some((member.name.clone(), member.groups.get(&key)?.count));
+        let count_of = |member: &Member| Some((member.name.clone(), groups_of(member).get(&key)?.count));
         Ok(MessageGroup {
             level: group.level,
             routine,

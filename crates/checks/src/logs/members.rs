@@ -33,6 +33,7 @@ pub(super) struct Member {
     pub(super) incomplete_until: Option<Timestamp>,
     pub(super) groups: BTreeMap<Vec<u8>, Group>,
     pub(super) ungrouped: u64,
+    pub(super) notices: BTreeMap<Vec<u8>, Group>,
     /// In milliseconds.
     pub(super) waits: Vec<(Timestamp, f64)>,
     /// It is the log of several members, and so has no events.
@@ -77,6 +78,9 @@ impl Member {
         self.ungrouped += digest.messages.ungrouped;
         for (key, group) in digest.messages.groups {
             add_group(&mut self.groups, key, group);
+        }
+        for (key, group) in digest.notices.groups {
+            add_group(&mut self.notices, key, group);
         }
     }
 

@@ -92,7 +92,9 @@ fn name_member(history: &mut History, member: &Member) {
     }
     if member.id.len() >= LEAST_ID_BYTES {
         let evidence = history.elections.iter_mut().map(|election| &mut election.evidence);
-        for text in evidence.chain(history.messages.iter_mut().map(|group| &mut group.example)) {
+        for text in evidence
+            .chain(history.messages.iter_mut().chain(&mut history.notices).map(|group| &mut group.example))
+        {
             *text = text.replace(&member.id, &name);
         }
     }

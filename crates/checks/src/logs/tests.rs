@@ -176,6 +176,34 @@ fn a_stack_trace_belongs_to_its_message_and_a_probe_is_left_out() {
 }
 
 #[test]
+fn a_standalone_zookeeper_starts_once() {
+    let reading = "INFO Reading configuration from: /conf/zoo.cfg";
+    let alone = "WARN Either no config or no quorum defined in config, running in standalone mode";
+    let log = write_log(&[
+        (0.0, reading),
+        (0.1, alone),
+        (0.2, reading),
+        (2.0, reading),
+        (2.1, alone),
+        (2.2, reading),
+    ]);
+    let starts: Vec<bool> =
+        read_history(&[("a", log)]).events.iter().map(|event| event.after_silent_end).collect();
+    assert_eq!(starts, [false, true]);
+}
+
+#[test]
+fn a_first_leader_that_is_deposed_at_once_has_not_crashed() {
+    let log = write_log(&[
+        (0.0, "INFO a line before the start"),
+        (0.1, "INFO Running: args=etcd"),
+        (3.0, "INFO <A> became leader at term 3"),
+        (3.1, "INFO <A> [term: 3] received a MsgAppResp message with higher term from <B> [term: 4]"),
+    ]);
+    assert_eq!(read_history(&[("a", log)]).elections[0].cause.label(), "start");
+}
+
+#[test]
 fn lines_that_all_differ_do_not_hide_an_error_or_a_repeated_warning() {
     let spell = |number: usize| {
         number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect::<String>()

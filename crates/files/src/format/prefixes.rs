@@ -14,6 +14,8 @@ const MAX_PREFIXES: usize = 20;
 /// A longer prefix gets a row of its own if it has this share of the shorter one, and `LEAST_SHARE` of everything.
 const OWN_ROW_SHARE: f64 = 1.0 / 3.0;
 const LEAST_SHARE: f64 = 0.02;
+/// Of so many directories, each gets a row.
+const FEW_CHILDREN: usize = 6;
 /// A run of so many hex digits and dashes is an id.
 const ID_BYTES: usize = 8;
 
@@ -86,8 +88,12 @@ impl Node {
     fn list_rows(&self, prefix: &[u8], total: &KeyTotals, rows: &mut Vec<PrefixUse>) {
         let mut rest = self.totals;
         let mut largest_of_rest = 0;
+        // Names in parentheses are kinds, such as that of Consul's services.
+        let is_one_of_few = |child: &Node| {
+            self.children.len() <= FEW_CHILDREN && (!child.children.is_empty() || prefix.ends_with(b")/"))
+        };
         for (pattern, child) in &self.children {
-            let is_heavy = find_share(&child.totals, &self.totals) >= OWN_ROW_SHARE
+            let is_heavy = (find_share(&child.totals, &self.totals) >= OWN_ROW_SHARE || is_one_of_few(child))
                 && find_share(&child.totals, total) >= LEAST_SHARE;
             if is_heavy || prefix.is_empty() {
                 child.list_rows(&[prefix, child.literal.as_ref().unwrap_or(pattern)].concat(), total, rows);

@@ -105,6 +105,11 @@ impl EtcdFacts {
 }
 
 impl EtcdMember {
+    /// The default, if no other is known.
+    pub fn election_timeout_ms(&self) -> f64 {
+        self.vars.known().and_then(|vars| vars.flag_value("election-timeout")?.parse().ok()).unwrap_or(1000.0)
+    }
+
     /// What to call it: its name, else its id, else its address.
     pub fn label(&self) -> String {
         [&self.name, &self.id, &self.endpoint]

@@ -20,9 +20,25 @@ pub struct History {
     pub messages: Vec<MessageGroup>,
     /// How many warnings and errors are in no group of `messages`.
     pub other_messages: u64,
+    /// The most frequent messages that are no warnings; at most 10 groups, and only from `diagnose`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<MessageGroup>,
     /// The longest waits that the members logged, over time; only from `diagnose`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waits: Vec<LoggedWait>,
+}
+
+impl History {
+    /// Whether it was last logged while a member started, and before `moment`.
+    pub fn is_part_of_start(&self, group: &MessageGroup, moment: Timestamp) -> bool {
+        /// Consul takes up to 10 s for its first election. Some lines come before the one that counts as the start.
+        const SECONDS: std::ops::RangeInclusive<i64> = -10..=20;
+        let mut starts = self.events.iter().filter(|event| event.kind == EventKind::Start);
+        let last = group.last.filter(|last| *last < moment && group.level < Level::Fatal);
+        last.is_some_and(|last| {
+            starts.any(|start| SECONDS.contains(&last.duration_since(start.until).as_secs()))
+        })
+    }
 }
 
 /// The longest wait that a member logged in a short time.

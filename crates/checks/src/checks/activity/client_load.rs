@@ -1,4 +1,4 @@
-use super::{judge_activity, round_rate};
+use super::{is_doubling, judge_activity, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Client, Counter, Gauge, MemberActivity, Topic};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
@@ -22,7 +22,11 @@ const WATCHES_WARN: Threshold = Threshold {
 const NEAR_LIMIT: f64 = 0.8;
 /// A connection also waits for a moment when all is well.
 const LEAST_WAITING: u64 = 5;
-const LEAKED_WATCHES_PER_SECOND: f64 = 10.0;
+/// Applications that start set up fewer.
+const LEAKED_WATCHES: f64 = 2000.0;
+
+const CANCEL_WATCHES: &str = "Each watch takes memory, and time at every write. Make the application cancel the watches that it no longer \
+    needs, and watch a prefix instead of each key. Restarting it frees them for now.";
 
 pub(super) const CHECK: Check = Check {
     slug: "client-load",
@@ -108,15 +112,21 @@ fn describe_churn(member: &MemberActivity, seconds: f64, policy: &Policy) -> Opt
 fn describe_watches(member: &MemberActivity, policy: &Policy) -> Option<Problem> {
     let usage = member.usage.as_ref()?;
     let (watches, growth) = usage.gauge(Gauge::Watches).zip(usage.trend(Gauge::Watches))?;
-    let is_leaking = growth >= LEAKED_WATCHES_PER_SECOND && watches >= policy.value(&WATCHES_WARN) / 10.0;
-    let most = list_clients(member).filter_map(|client| Some((client.watches?, client.label()))).max();
-    let problem =
-        Problem::new(Severity::Warning, "it has {watches} watches, and {growth} more each second{most}")
-            .with_value("watches", watches as u64)
-            .with_value("growth", round_rate(growth.max(0.0)))
-            .with_value(
-                "most",
-                most.map(|(watches, client)| format!("; {client} has {watches}")).unwrap_or_default(),
-            );
+    let is_leaking = is_doubling(watches, growth, LEAKED_WATCHES);
+    let by_watches = list_clients(member).filter_map(|client| Some((client.watches?, client.label()))).max();
+    let by_connections =
+        list_clients(member).max_by_key(|client| client.connections).filter(|client| client.connections > 0);
+    let most = by_watches.map(|(watches, client)| format!("; {client} has {watches}"));
+    let most = most.or(by_connections.map(|client| format!("; {} has the most connections", client.label())));
+    let message = if is_leaking {
+        "it has {watches} watches, and {growth} more each second{most}"
+    } else {
+        "it has {watches} watches{most}"
+    };
+    let problem = Problem::new(Severity::Warning, message)
+        .with_value("watches", watches as u64)
+        .with_value("growth", round_rate(growth.max(0.0)))
+        .with_value("most", most.unwrap_or_default())
+        .with_remedy(CANCEL_WATCHES);
     (is_leaking || watches >= policy.value(&WATCHES_WARN)).then_some(problem)
 }

@@ -1,4 +1,4 @@
-use super::{judge_activity, name_top_prefix, round_rate};
+use super::{is_doubling, judge_activity, name_top_prefix, round_rate};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, Gauge, MemberActivity, Topic, Usage};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
@@ -137,7 +137,11 @@ fn describe_new_keys(activity: &Activity) -> Option<Problem> {
         true => name_top_prefix(written, |totals| totals.created, "the new keys"),
         false => name_top_prefix(written, |totals| totals.count, "the writes"),
     };
-    let severity = if keys >= MANY_KEYS { Severity::Warning } else { Severity::Info };
+    let severity = if keys >= MANY_KEYS || is_doubling(keys, rate, MANY_KEYS / 10.0) {
+        Severity::Warning
+    } else {
+        Severity::Info
+    };
     let problem = Problem::new(severity, "it has {keys} keys, and {rate} more each second{top}");
     Some(problem.with_value("keys", keys as u64).with_value("rate", round_rate(rate)).with_value("top", top))
 }

@@ -58,11 +58,18 @@ fn describe_group(elections: &[&Election]) -> Option<Problem> {
     };
     let members: BTreeSet<&str> =
         elections.iter().filter_map(|election| election.member.as_deref()).collect();
-    let problem = Problem::new(severity, "{count} elections, cause: {cause}. Last at {last}: {evidence}")
-        .with_value("count", elections.len())
-        .with_value("cause", last.cause.label())
-        .with_value("last", format_clock(last.time))
-        .with_value("evidence", last.evidence.as_str());
+    let problem = Problem::new(
+        severity,
+        if elections.len() == 1 {
+            "an election at {last}, cause: {cause}; {evidence}"
+        } else {
+            "{count} elections, cause: {cause}. Last at {last}: {evidence}"
+        },
+    )
+    .with_value("count", elections.len())
+    .with_value("cause", last.cause.label())
+    .with_value("last", format_clock(last.time))
+    .with_value("evidence", last.evidence.as_str());
     let member = (!members.is_empty()).then(|| Vec::from_iter(members).join(", "));
     Some(Problem { member, remedy, ..problem })
 }

@@ -1,6 +1,6 @@
-use super::judge_activity;
+use super::{judge_activity, name_top_prefix};
 use crate::facts::Facts;
-use crate::facts::activity::{Counter, Topic};
+use crate::facts::activity::{Counter, Gauge, Topic};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -11,6 +11,34 @@ const FAILED_WARN: Threshold = Threshold {
 };
 /// Fewer can be the mistakes of a person.
 const LEAST_FAILURES: u64 = 5;
+
+/// By gRPC's status.
+const REMEDIES: [(&str, &str); 5] = [
+    (
+        "Unauthenticated",
+        "The client has to log in again when its token is refused: restart it, or update its library. A simple token ends \
+        after 5 idle minutes and with a restart of the member; one of --auth-token=jwt survives that.",
+    ),
+    ("PermissionDenied", "Give the client's role these keys: `etcdctl role grant-permission`."),
+    (
+        "OutOfRange",
+        "The client asks for a revision that is compacted. It has to read the present one and go on from there; or keep more \
+        history (--auto-compaction-retention).",
+    ),
+    (
+        "NotFound",
+        "The client uses a lease that has run out. It has to grant a new one, and renew it in time.",
+    ),
+    (
+        "ResourceExhausted",
+        "The quota is used up, or more is written than the member can apply: `quorate check --only alarms,db-quota,proposals`.",
+    ),
+];
+
+/// The default of jute.maxbuffer. A client of ZooKeeper drops its connection at a longer answer.
+const CLIENT_BUFFER_BYTES: f64 = 1_048_575.0;
+const SPLIT_NODE: &str = "Spread the children of that znode over several parents, or delete old ones. Until then, raise -Djute.maxbuffer of the \
+    clients that list it.";
 
 pub(super) const CHECK: Check = Check {
     slug: "failed-requests",
@@ -28,8 +56,7 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy::same(
-            "Find the client and the reason: `quorate diagnose -v` lists the clients, and the warnings in the log with \
-          their addresses.",
+            "Find the client and the reason: `quorate diagnose -v` lists the clients, and the warnings in the log.",
         ),
     }],
 };
@@ -58,7 +85,11 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
                     .with_value("kind", kind.kind.as_str())
                     .with_value("percent", Value::Percent(percent))
                     .with_value("error", kind.error.clone().unwrap_or_default());
-                    report(problem, count);
+                    let remedy = REMEDIES
+                        .iter()
+                        .find(|(error, _)| kind.error.as_deref() == Some(error))
+                        .map(|(_, remedy)| *remedy);
+                    report(Problem { remedy, ..problem }, count);
                 }
             }
             if let Some(count) = usage.rate(Counter::Refusals).and_then(count) {
@@ -73,6 +104,15 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
             // Some applications let their leases run out on purpose.
             if let Some(count) = usage.rate(Counter::Expiries).and_then(count) {
                 report(Problem::new(Severity::Info, "{count} sessions or leases ran out in {window}"), count);
+            }
+            if let Some(bytes) =
+                usage.gauge(Gauge::LargestAnswerBytes).filter(|bytes| *bytes > CLIENT_BUFFER_BYTES)
+            {
+                let stored = activity.stored.as_ref().map(|stored| &stored.keys);
+                let problem = Problem::new(Severity::Warning, "it has sent an answer of {bytes}, more than clients take by default (jute.maxbuffer){top}")
+                    .with_value("bytes", Value::Bytes(bytes as u64))
+                    .with_value("top", name_top_prefix(stored, |totals| totals.count, "the znodes"));
+                tally.add_problem(problem.with_remedy(SPLIT_NODE).on_member(&member.name));
             }
         }
     })

@@ -73,6 +73,12 @@ fn count_events<'a>(events: impl IntoIterator<Item = &'a TimelineEvent>) -> u64 
     events.into_iter().fold(0, |sum, event| sum.saturating_add(event.count))
 }
 
+/// Whether a level rises as in a leak: it is not small, and doubles within the hour.
+fn is_doubling(level: f64, per_second: f64, least_level: f64) -> bool {
+    const LEAST_PER_SECOND: f64 = 10.0;
+    level >= least_level && per_second >= LEAST_PER_SECOND && level / per_second <= 3600.0
+}
+
 fn format_clock(time: Timestamp) -> Value {
     time.strftime("%T UTC").to_string().into()
 }

@@ -2,7 +2,7 @@ use super::{count_events, format_clock, judge_activity, list_events};
 use crate::facts::Facts;
 use crate::facts::activity::{Activity, LinkState, MemberActivity, Topic};
 use crate::facts::history::{EventKind, TimelineEvent};
-use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
+use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use jiff::SignedDuration;
 
@@ -11,6 +11,11 @@ const FLAPPING_LOSSES: u64 = 3;
 const NEAR: SignedDuration = SignedDuration::from_secs(30);
 pub(super) const FIND_LINK: &str = "Check the way between the peer ports of these members in both directions: firewall rules, network \
     policies, name resolution, packet loss, the MTU, and proxies that end idle connections.";
+
+/// A vote takes a round trip, and so does each heartbeat that keeps a leader. etcd's tuning guide asks for ten.
+const ROUND_TRIPS_PER_ELECTION: f64 = 5.0;
+const RAISE_TIMEOUTS: &str = "Move the members closer together. Or set --heartbeat-interval to the round trip and --election-timeout to ten \
+    times that, on every member, and restart them one at a time.";
 
 pub(super) const CHECK: Check = Check {
     slug: "peer-links",
@@ -34,6 +39,7 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
             for peer in activity.members.iter().filter(|peer| peer.name != member.name && answers(&peer.name))
             {
                 let problem = describe_attempts(member, &peer.name)
+                    .or_else(|| describe_round_trip(facts, &member.name, &peer.name))
                     .or_else(|| describe_losses(activity, &member.name, &peer.name));
                 tally.add_problems(
                     problem.map(|problem| {
@@ -59,6 +65,22 @@ fn describe_attempts(member: &MemberActivity, peer: &str) -> Option<Problem> {
     let problem =
         Problem::new(Severity::Warning, "from its machine, a connection to {peer} at {address} {result}");
     Some(problem.with_value("address", link.address.as_str()).with_value("result", result))
+}
+
+/// Only etcd measures it for each pair. The median counts, because the first one is taken during a start.
+fn describe_round_trip(facts: &Facts, member: &str, peer: &str) -> Option<Problem> {
+    let find = |name: &str| facts.native.etcd()?.members.iter().find(|native| native.label() == name);
+    let native = find(member)?;
+    let trips = native.metrics.known()?.peer_rtt.get(&find(peer)?.id).filter(|trips| trips.count >= 2.0)?;
+    let timeout_ms = native.election_timeout_ms();
+    let problem = Problem::new(
+        Severity::Warning,
+        "a round trip to {peer} takes {mean}, and the election timeout is only {election_timeout}",
+    )
+    .with_value("mean", Value::Millis((trips.sum / trips.count * 1000.0).round()))
+    .with_value("election_timeout", Value::Millis(timeout_ms))
+    .with_remedy(RAISE_TIMEOUTS);
+    (trips.quantile_bounds(0.5)?.0 * 1000.0 * ROUND_TRIPS_PER_ELECTION >= timeout_ms).then_some(problem)
 }
 
 /// Without the losses that a start or an end of either member explains.

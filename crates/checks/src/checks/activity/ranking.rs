@@ -9,6 +9,7 @@ pub(super) const ORDER: &[&str] = &[
     "split-brain",
     "duplicate-identity",
     "quorum-lost",
+    "autopurge",
     "disk-space",
     "process-limits",
     "restarts",
@@ -17,9 +18,9 @@ pub(super) const ORDER: &[&str] = &[
     "alarms",
     "compaction",
     "db-quota",
+    "peer-links",
     "election-causes",
     "stalls",
-    "peer-links",
     "advertised-urls",
     "peer-urls",
     "membership-drift",
@@ -87,6 +88,11 @@ pub fn rank_cause(slug: &str, severity: Severity) -> Option<usize> {
         severity == Severity::Critical && find_check(slug).map(find_concern) == Some(Concern::Availability)
     };
     listed.or_else(|| is_urgent().then_some(ORDER.len()))
+}
+
+/// Whether a failing check explains something, given the other causes. Healthy clusters have these faults too.
+pub fn has_effect(slug: &str, causes: &[&str]) -> bool {
+    slug != "autopurge" || causes.iter().any(|cause| matches!(*cause, "disk-space" | "data-growth"))
 }
 
 /// Whether a check should send its user to `diagnose`.

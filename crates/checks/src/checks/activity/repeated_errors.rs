@@ -5,8 +5,14 @@ use crate::facts::history::MessageGroup;
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::logs::abridge_message;
 use crate::policy::Policy;
+use jiff::{SignedDuration, Timestamp};
 
-const LEAST_MESSAGES: u64 = 10;
+/// Of one member.
+const LEAST_MESSAGES: u64 = 4;
+/// Clients and agents try again within this time.
+const RETRY: SignedDuration = SignedDuration::from_secs(40);
+/// A shorter series is one incident.
+const LEAST_SPAN: SignedDuration = SignedDuration::from_secs(15);
 /// The groups are in the order of their importance.
 const MOST_GROUPS: usize = 3;
 
@@ -14,7 +20,7 @@ pub(super) const CHECK: Check = Check {
     slug: "repeated-errors",
     family: Family::Activity,
     question: "Are the logs free of warnings and errors that go on?",
-    why: "A message that a member has logged many times, and logs again during the window, is about a fault that \
+    why: "A message that a member has logged several times, up to now, is about a fault that \
           lasts, also if no other check knows it.",
     runbook: None,
     thresholds: &[],
@@ -22,7 +28,8 @@ pub(super) const CHECK: Check = Check {
     rules: &[Rule::Whole {
         judge,
         remedy: Remedy::same(
-            "Read the lines around it in the member's log. The addresses in it name the client or the peer.",
+            "Something is tried again and again, and fails. Correct the client, agent or peer that the message is about; `quorate \
+             diagnose -v` has its addresses, if the server logs them.",
         ),
     }],
 };
@@ -30,20 +37,24 @@ pub(super) const CHECK: Check = Check {
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Log], |activity, tally| {
         let goes_on = |group: &&MessageGroup| {
-            let has_lasted = group.first < Some(activity.began_at) && group.last >= Some(activity.began_at);
-            !group.routine && group.count >= LEAST_MESSAGES && has_lasted
+            let lasts = |(first, last): (Timestamp, Timestamp)| {
+                last.duration_since(first) >= LEAST_SPAN && activity.began_at.duration_since(last) <= RETRY
+            };
+            !group.routine
+                && group.members.values().any(|count| *count >= LEAST_MESSAGES)
+                && group.first.zip(group.last).is_some_and(lasts)
+                && !activity.history.iter().any(|history| history.is_part_of_start(group, activity.began_at))
         };
         for group in
             activity.history.iter().flat_map(|history| &history.messages).filter(goes_on).take(MOST_GROUPS)
         {
-            let problem = Problem::new(
-                Severity::Warning,
-                "logged {count} times since {first}, and again now: {message}",
-            )
-            .with_value("count", group.count)
-            .with_value("first", format_clock(group.first.unwrap_or(activity.since)))
-            .with_value("message", abridge_message(&group.example))
-            .with_value("addresses", group.addresses.clone());
+            let problem =
+                Problem::new(Severity::Warning, "logged {count} times from {first} to {last}: {message}")
+                    .with_value("count", group.count)
+                    .with_value("first", format_clock(group.first.unwrap_or(activity.since)))
+                    .with_value("last", format_clock(group.last.unwrap_or(activity.since)))
+                    .with_value("message", abridge_message(&group.example))
+                    .with_value("addresses", group.addresses.clone());
             tally.add_problem(problem.on_member(Vec::from_iter(group.members.keys().cloned()).join(", ")));
         }
     })

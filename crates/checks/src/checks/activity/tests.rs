@@ -141,6 +141,19 @@ fn requests_are_judged_by_their_kind() {
 }
 
 #[test]
+fn a_leak_is_known_by_its_pace() {
+    let rising = |gauge: &str, level: u64, trend: u64| json!({"usage": {"gauges": {gauge: level}, "trends": {gauge: trend}}});
+    assert_member_rows(&[
+        (rising("watches", 7000, 130), "7000 watches, and 130 more"),
+        (rising("watches", 1900, 130), ""),
+        (rising("watches", 90_000, 10), ""),
+        (rising("keys", 46_000, 78), "46000 keys, and 78 more"),
+        (rising("keys", 9000, 78), ""),
+        (rising("largest-answer-bytes", 1_280_020, 0), "jute.maxbuffer"),
+    ]);
+}
+
+#[test]
 fn growth_is_judged_by_the_time_that_is_left() {
     let growing = |per_second: u64| json!({"usage": {"gauges": {"data-bytes": 48 * MIB, "quota-bytes": 2048 * MIB}, "trends": {"data-bytes": per_second}}});
     assert_member_rows(&[(growing(MIB / 2), ""), (growing(10 * MIB), "data-growth: it grows by 10")]);
@@ -229,7 +242,7 @@ fn events_of_the_logs_are_judged_with_what_explains_them() {
 #[test]
 fn a_message_is_a_cause_only_while_it_goes_on() {
     for (routine, count, last, expected) in
-        [(false, 10, 2, "logged 10 times"), (false, 9, 2, ""), (false, 99, -5, ""), (true, 99, 2, "")]
+        [(false, 4, -40, "logged 4 times"), (false, 3, 2, ""), (false, 99, -41, ""), (true, 99, 2, "")]
     {
         let group = json!({"level": "warning", "routine": routine, "example": "it fails", "count": count, "members": {"n1": count},
             "first": at(-600), "last": at(last), "addresses": []});

@@ -62,13 +62,10 @@ fn judge(etcd: &EtcdFacts, common: &CommonFacts, policy: &Policy) -> Outcome {
     stalls.fold(percentile::judge_percentile(&FSYNC_LATENCY, etcd, common, policy), Outcome::with_problem)
 }
 
-const DEFAULT_ELECTION_TIMEOUT_MS: f64 = 1000.0;
-
 /// One such fsync stops the member for long enough to cause an election, and is too rare for a percentile.
 fn find_stall(member: &EtcdMember) -> Option<Problem> {
     let counted = member.window.known()?;
-    let given = member.vars.known().and_then(|vars| vars.flag_value("election-timeout")?.parse().ok());
-    let timeout_ms = given.unwrap_or(DEFAULT_ELECTION_TIMEOUT_MS);
+    let timeout_ms = member.election_timeout_ms();
     if counted.slowest_fsync_ms < timeout_ms {
         return None;
     }

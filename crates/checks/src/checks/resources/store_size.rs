@@ -50,7 +50,9 @@ fn judge(zookeeper: &ZookeeperFacts, _: &CommonFacts, policy: &Policy) -> Outcom
         let watches = member.metric("watch_count").unwrap_or_default();
         if watches > policy.value(&WATCHES_WARN) {
             let problem = Problem::new(Severity::Warning, "it has {watches} watches");
-            tally.add_problem(problem.with_value("watches", watches as u64));
+            let remedy = "Each watch takes heap. Have the applications watch fewer znodes, such as one parent with a persistent \
+                          recursive watch. Until then, raise -Xmx.";
+            tally.add_problem(problem.with_value("watches", watches as u64).with_remedy(remedy));
         }
         tally.keep_nearest(nodes as f64, vec![("znodes", nodes.into())]);
     });

@@ -26,6 +26,8 @@ pub enum Gauge {
     Watches,
     /// etcd's leases, or ZooKeeper's sessions.
     Sessions,
+    /// Of ZooKeeper, since its start.
+    LargestAnswerBytes,
     /// Requests that wait.
     Queued,
     /// What the runtime holds of the machine's memory.

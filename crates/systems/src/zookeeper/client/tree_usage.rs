@@ -2,16 +2,19 @@
 
 use super::Zookeeper;
 use super::connect::{SESSION_TIMEOUT, Session};
-use super::usage::find_server;
 use crate::backend::usage::{AskedMember, TOO_MUCH_DATA};
-use crate::facts::activity::StoredKeys;
+use crate::facts::activity::{KeyTotals, StoredKeys};
 use crate::format::prefixes::{KeyChange, PrefixTally};
 use crate::transport::Deadline;
 use futures_util::future::join_all;
+use std::collections::VecDeque;
 use zookeeper_client::{Client, Error};
 
-/// Without `--deep`.
-const SMALL_TREE_NODES: u64 = 2000;
+/// So many znodes are read without `--deep`. Children beyond them are only counted.
+const QUICK_READS: usize = 2000;
+
+/// So many names of 40 bytes fill half of the longest answer that quorate takes.
+const LISTED_CHILDREN: usize = 12_000;
 /// A tenth of a server's default for globalOutstandingLimit, so that its clients are not throttled.
 const READS_AT_A_TIME: usize = 100;
 
@@ -22,15 +25,16 @@ impl Zookeeper {
         deep: bool,
         deadline: Deadline,
     ) -> Result<StoredKeys, String> {
-        let nodes = find_server(at).and_then(|server| server.srvr.known()?.nodes);
-        if !deep && nodes.is_none_or(|nodes| nodes > SMALL_TREE_NODES) {
-            return Err(TOO_MUCH_DATA.to_owned());
-        }
         let address = self.member_address(at.endpoint)?;
         let session = Session::open_logged_in(self, &address, SESSION_TIMEOUT, deadline).await;
         let session = session.map_err(|trouble| trouble.to_string())?;
         let mut tally = PrefixTally::default();
-        let walked = session.await_response(deadline, walk_tree(&session.client, &mut tally)).await;
+        let walked = session
+            .await_response(
+                deadline,
+                walk_tree(&session.client, if deep { usize::MAX } else { QUICK_READS }, &mut tally),
+            )
+            .await;
         session.close(deadline).await;
         match walked {
             Err(_) if !deep && deadline.remaining().is_zero() => Err(TOO_MUCH_DATA.to_owned()),
@@ -40,23 +44,49 @@ impl Zookeeper {
     }
 }
 
-/// Returns whether every znode could be read.
-async fn walk_tree(client: &Client, tally: &mut PrefixTally) -> Result<bool, Error> {
+/// Breadth first, because the upper levels say most. Returns whether every znode was read.
+async fn walk_tree(client: &Client, mut reads_left: usize, tally: &mut PrefixTally) -> Result<bool, Error> {
     let mut is_complete = true;
-    let mut waiting: Vec<String> =
-        client.list_children("/").await?.iter().map(|name| format!("/{name}")).collect();
+    let mut waiting = VecDeque::from(["/".to_owned()]);
     while !waiting.is_empty() {
-        let batch = waiting.split_off(waiting.len().saturating_sub(READS_AT_A_TIME));
-        for (path, read) in
-            batch.iter().zip(join_all(batch.iter().map(|path| client.get_children(path))).await)
+        let batch: Vec<String> = waiting.drain(..waiting.len().min(READS_AT_A_TIME)).collect();
+        let mut parents = Vec::new();
+        for (path, stat) in batch.iter().zip(join_all(batch.iter().map(|path| client.check_stat(path))).await)
         {
-            match read {
-                Ok((children, stat)) => {
-                    let name = if children.is_empty() { path.clone() } else { format!("{path}/") };
-                    let bytes = path.len() as u64 + u64::try_from(stat.data_length).unwrap_or_default();
-                    tally.add_key(name.as_bytes(), bytes, KeyChange::Other);
-                    waiting.extend(children.iter().map(|child| format!("{path}/{child}")));
+            let stat = match stat {
+                Ok(Some(stat)) => stat,
+                Ok(None) => continue,
+                Err(Error::NoAuth) => {
+                    is_complete = false;
+                    continue;
                 }
+                Err(error) => return Err(error),
+            };
+            let children = usize::try_from(stat.num_children).unwrap_or_default();
+            let name = if children == 0 { path.clone() } else { format!("{}/", path.trim_end_matches('/')) };
+            if path != "/" {
+                tally.add_key(
+                    name.as_bytes(),
+                    path.len() as u64 + u64::try_from(stat.data_length).unwrap_or_default(),
+                    KeyChange::Other,
+                );
+            }
+            if children > reads_left.min(LISTED_CHILDREN) {
+                tally.add_totals(
+                    name.as_bytes(),
+                    KeyTotals { count: children as u64, ..KeyTotals::default() },
+                );
+                is_complete = false;
+            } else if children > 0 {
+                reads_left -= children;
+                parents.push((path, name));
+            }
+        }
+        for ((_, name), listed) in
+            parents.iter().zip(join_all(parents.iter().map(|(path, _)| client.list_children(path))).await)
+        {
+            match listed {
+                Ok(children) => waiting.extend(children.iter().map(|child| format!("{name}{child}"))),
                 Err(Error::NoNode) => {}
                 Err(Error::NoAuth) => is_complete = false,
                 Err(error) => return Err(error),

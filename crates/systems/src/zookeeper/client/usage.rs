@@ -5,13 +5,14 @@ use super::query::to_word_text;
 use super::{Zookeeper, client_port, parse};
 use crate::backend::usage::{AskedMember, FurtherSettings, ListedConnection, UsageSource};
 use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic};
-use crate::facts::{Observed, ZookeeperMember};
+use crate::facts::{Observed, Role, ZookeeperMember};
 use crate::transport::Deadline;
 use async_trait::async_trait;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-const GAUGES: [(Gauge, &str); 7] = [
+const GAUGES: [(Gauge, &str); 8] = [
+    (Gauge::LargestAnswerBytes, "client_response_size_max"),
     (Gauge::DataBytes, "approximate_data_size"),
     (Gauge::Keys, "znode_count"),
     (Gauge::Watches, "watch_count"),
@@ -34,6 +35,8 @@ const COUNTERS: [(Counter, &str, f64); 11] = [
     (Counter::Syncs, "fsynctime_cnt", 1.0),
     (Counter::SyncSeconds, "fsynctime_sum", 0.001),
 ];
+const WRITE_BELOW: &str = "write below";
+
 /// The server holds a lock while it lists its watches.
 const FEW_WATCHES: f64 = 20_000.0;
 
@@ -73,21 +76,7 @@ impl Zookeeper {
         }
     }
 
-    /// By session.
-    async fn count_watches(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<BTreeMap<u64, u64>> {
-        let Some(answer) = self.ask_admin(at, "watches", deadline).await else {
-            return Some(parse_watches(&self.ask_member(at, "wchc", deadline).await.ok()?));
-        };
-        let count = |(session, paths): (&String, &Value)| {
-            Some((session.parse::<i64>().ok()?.cast_unsigned(), paths.as_array()?.len() as u64))
-        };
-        Some(answer.ok()?.get("session_id_to_watched_paths")?.as_object()?.iter().filter_map(count).collect())
-    }
-}
-
-#[async_trait(?Send)]
-impl UsageSource for Zookeeper {
-    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+    async fn read_numbers(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
         if let Some(answer) = self.ask_admin(at, "monitor", deadline).await {
             return Ok(to_reading(
                 answer?.iter().filter_map(|(name, value)| Some((name.as_str(), value.as_f64()?))),
@@ -111,6 +100,27 @@ impl UsageSource for Zookeeper {
         reading.counters.insert(Counter::Commits, (srvr.zxid & 0xffff_ffff) as f64);
         let why = "srvr has no times, errors and sizes: add mntr to 4lw.commands.whitelist, or enable the AdminServer";
         reading.lacks = Some((Topic::Requests, why));
+        Ok(reading)
+    }
+
+    /// By session.
+    async fn count_watches(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<BTreeMap<u64, u64>> {
+        let Some(answer) = self.ask_admin(at, "watches", deadline).await else {
+            return Some(parse_watches(&self.ask_member(at, "wchc", deadline).await.ok()?));
+        };
+        let count = |(session, paths): (&String, &Value)| {
+            Some((session.parse::<i64>().ok()?.cast_unsigned(), paths.as_array()?.len() as u64))
+        };
+        Some(answer.ok()?.get("session_id_to_watched_paths")?.as_object()?.iter().filter_map(count).collect())
+    }
+}
+
+#[async_trait(?Send)]
+impl UsageSource for Zookeeper {
+    async fn read_metrics(&self, at: AskedMember<'_>, deadline: Deadline) -> Result<Reading, String> {
+        let mut reading = self.read_numbers(at, deadline).await?;
+        // Every server counts every write below its path.
+        reading.requests.retain(|kind, _| at.member.role != Role::Follower || !kind.starts_with(WRITE_BELOW));
         Ok(reading)
     }
 
