@@ -200,6 +200,9 @@ pub async fn observe_activity(
         activity.history = run.keep(None, Topic::Log, history.map_err(|error| error.to_string()));
     }
     activity.writes = run.keep(None, Topic::Writes, writes);
+    if let Ok(at) = run.choose_member(backend.as_ref()) {
+        writes::subtract_own_watch(&mut activity, &at.member.label());
+    }
     activity.stored = run.keep(None, Topic::Stored, stored);
     activity.unread = run.unread.take();
     activity.unread.sort_by(|a, b| (a.topic, &a.member).cmp(&(b.topic, &b.member)));

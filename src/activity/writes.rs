@@ -3,7 +3,7 @@
 use super::place::Server;
 use super::{FoundServer, Measurement};
 use crate::backend::Backend;
-use crate::facts::activity::Writes;
+use crate::facts::activity::{Activity, Counter, Writes};
 use crate::facts::{ConsulLogStore, Member};
 use crate::files::{ConsulLogFiles, FileSource};
 use crate::format::consul::{is_segment_name, scan_recent_entries};
@@ -52,6 +52,25 @@ pub(super) async fn observe_writes(
         LogFormat::TransactionLog | LogFormat::Wal => count_transactions(server, after, run).await?,
     };
     Ok(Writes { seconds, is_watched: false, keys: tally.finish() })
+}
+
+/// What the member has sent to quorate is no load of a client.
+pub(super) fn subtract_own_watch(activity: &mut Activity, member: &str) {
+    let Some(total) =
+        activity.writes.as_ref().filter(|writes| writes.is_watched).map(|writes| writes.keys.total)
+    else {
+        return;
+    };
+    for usage in
+        activity.members.iter_mut().filter(|own| own.name == member).filter_map(|own| own.usage.as_mut())
+    {
+        for (counter, own) in [(Counter::SentBytes, total.bytes), (Counter::WatchEvents, total.count)] {
+            usage
+                .rates
+                .entry(counter)
+                .and_modify(|rate| *rate = (*rate - own as f64 / usage.seconds).max(0.0));
+        }
+    }
 }
 
 /// Names and sizes.

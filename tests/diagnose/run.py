@@ -89,7 +89,7 @@ def see_ordinary_load(lab):
     assert not CAUSES_OF_LOAD & set(activity["causes"]), activity["causes"]
     assert {unread["topic"] for unread in activity["unread"]} == ({"timing"} if lab.version.startswith("3.4.") else set()), activity["unread"]
     for view in "writes", "stored":
-        assert any("shop/carts/" in row["prefix"] for row in activity[view]["prefixes"]), activity[view]
+        assert any("shop/carts" in row["prefix"] for row in activity[view]["prefixes"]), activity[view]
     for member in activity["members"]:
         assert member["usage"]["seconds"] > 0 and member["process"]["memory_bytes"] < member["process"]["memory_limit_bytes"], member
         assert all(link["state"] in ("open", "refused") for link in member["links"]), member["links"]

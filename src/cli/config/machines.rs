@@ -144,6 +144,7 @@ mod tests {
     #[test]
     fn a_stopped_member_does_not_get_the_server_of_another() {
         let server = InstalledServer {
+            pid: None,
             backend: BackendKind::Etcd,
             name: "n1".into(),
             endpoint: String::new(),

@@ -1,7 +1,7 @@
 //! Each view of a diagnosis in one line: it can show a fault that no check knows.
 
 use crate::facts::activity::{Activity, Counter, Gauge, KeyTotals, KeyUse, StoredKeys};
-use crate::facts::history::{History, MessageGroup};
+use crate::facts::history::{History, Level, MessageGroup};
 use crate::logs::abridge_message;
 use crate::report::ClusterReport;
 use crate::value::{format_bytes, format_count, format_millis};
@@ -16,6 +16,9 @@ const LEAST_PERCENT: f64 = 10.0;
 /// In a second.
 const NOTED_SENT_BYTES: f64 = 100_000.0;
 const NOTED_BUSY_SECONDS: f64 = 0.01;
+const NOTED_DISK_BYTES: f64 = 1e6;
+
+const NOTED_SESSIONS: f64 = 100.0;
 
 /// Names and texts. Not yet escaped.
 pub(in crate::render) fn list_lines(
@@ -147,6 +150,10 @@ fn describe_clients(activity: &Activity) -> Option<String> {
             .filter(|watches| *watches > 0)
             .map(|watches| format_count(watches, "watch")),
     );
+    let sessions = activity
+        .find_highest(|usage| usage.gauge(Gauge::Sessions))
+        .filter(|sessions| *sessions >= NOTED_SESSIONS);
+    parts.extend(sessions.map(|sessions| format!("{sessions:.0} leases or sessions")));
     let mut text = Some(parts.join(", ")).filter(|text| !text.is_empty())?;
     let all = || {
         known
@@ -186,6 +193,9 @@ fn describe_process(activity: &Activity) -> Option<String> {
             format!(", {name} {cores:.2} cores")
         };
     }
+    if let Some(bytes) = member.process.disk_bytes_per_second.filter(|bytes| *bytes >= NOTED_DISK_BYTES) {
+        text += &format!("; {} writes {}/s to its disks", member.name, format_bytes(bytes as u64));
+    }
     Some(text)
 }
 
@@ -202,7 +212,11 @@ fn list_messages(
     let described = warnings.chain(notices).filter_map(|(name, group)| {
         let message = abridge_message(&group.example);
         let members = Vec::from_iter(group.members.keys().map(String::as_str)).join(", ");
-        let last = group.last.map(|last| format!(", last at {}", last.strftime("%T"))).unwrap_or_default();
+        let last = group
+            .last
+            .filter(|_| group.level > Level::Info)
+            .map(|last| format!(", last at {}", last.strftime("%T")))
+            .unwrap_or_default();
         let count = if group.count == 1 { "once".to_owned() } else { format!("{} times", group.count) };
         let is_quoted = cluster.findings.iter().any(|finding| finding.summary.ends_with(&message));
         (!is_quoted).then(|| (name, format!("{count} on {members}{last}: {message}")))

@@ -45,7 +45,7 @@ pub(super) fn describe_members(
     });
     let (messages, other_messages) = rank_messages(&members, |member| &member.groups)?;
     let (mut notices, _) = rank_messages(&members, |member| &member.notices)?;
-    notices.retain(|group| group.count >= FREQUENT_NOTICES);
+    notices.retain(|group| !group.routine && group.count >= FREQUENT_NOTICES);
     notices.sort_by_key(|group| Reverse(group.count));
     notices.truncate(MAX_NOTICES);
     let describe = |member: &Member| MemberLog {

@@ -90,7 +90,8 @@ impl Node {
         let mut largest_of_rest = 0;
         // Names in parentheses are kinds, such as that of Consul's services.
         let is_one_of_few = |child: &Node| {
-            self.children.len() <= FEW_CHILDREN && (!child.children.is_empty() || prefix.ends_with(b")/"))
+            self.children.len() <= FEW_CHILDREN
+                && (!child.children.is_empty() && child.totals.count > 1 || prefix.ends_with(b")/"))
         };
         for (pattern, child) in &self.children {
             let is_heavy = (find_share(&child.totals, &self.totals) >= OWN_ROW_SHARE || is_one_of_few(child))

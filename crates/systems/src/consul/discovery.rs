@@ -136,6 +136,7 @@ pub(super) async fn describe_server(
         consul: Some(read_setup(server, &settings)),
         paths: server.paths.clone(),
         found_as: server.found_as(),
+        pid: server.pid,
     })
 }
 

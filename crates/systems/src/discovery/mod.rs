@@ -56,6 +56,8 @@ pub struct InstalledServer {
     pub consul: Option<ConsulSetup>,
     /// How it was found, such as `the unit etcd`.
     pub found_as: String,
+    /// If it runs.
+    pub pid: Option<u32>,
 }
 
 /// How the servers of one system are recognised and read. Errors are phrases.

@@ -122,6 +122,7 @@ pub(super) async fn describe_server(
         consul: None,
         paths: server.paths.clone(),
         found_as: server.found_as(),
+        pid: server.pid,
     })
 }
 

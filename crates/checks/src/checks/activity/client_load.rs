@@ -1,6 +1,6 @@
 use super::{is_doubling, judge_activity, round_rate};
 use crate::facts::Facts;
-use crate::facts::activity::{Client, Counter, Gauge, MemberActivity, Topic};
+use crate::facts::activity::{Activity, Client, Counter, Gauge, MemberActivity, Topic};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -25,6 +25,11 @@ const LEAST_WAITING: u64 = 5;
 /// Applications that start set up fewer.
 const LEAKED_WATCHES: f64 = 2000.0;
 
+/// etcd takes 20 s to revoke so many leases.
+const MANY_SESSIONS: f64 = 20_000.0;
+
+pub(super) const SHARE_SESSIONS: &str = "Make the application share one lease or session among its keys and locks, and end those that it no \
+    longer needs. Each takes memory, and a write at its end.";
 const CANCEL_WATCHES: &str = "Each watch takes memory, and time at every write. Make the application cancel the watches that it no longer \
     needs, and watch a prefix instead of each key. Restarting it frees them for now.";
 
@@ -61,6 +66,7 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
             ];
             tally.add_problems(problems.into_iter().flatten().map(|problem| problem.on_member(&member.name)));
         }
+        tally.add_problems(describe_sessions(activity));
     })
 }
 
@@ -107,6 +113,19 @@ fn describe_churn(member: &MemberActivity, seconds: f64, policy: &Policy) -> Opt
             most.map(|client| format!(", most of them {}", client.label())).unwrap_or_default(),
         );
     (rate >= policy.value(&CONNECTS_WARN)).then_some(problem)
+}
+
+/// They belong to the cluster, and not to a member.
+fn describe_sessions(activity: &Activity) -> Option<Problem> {
+    let sessions = activity.find_highest(|usage| usage.gauge(Gauge::Sessions))?;
+    let growth = activity.find_highest(|usage| usage.trend(Gauge::Sessions))?;
+    let problem = Problem::new(
+        Severity::Warning,
+        "clients hold {sessions} leases or sessions, and {growth} more each second",
+    )
+    .with_value("sessions", sessions as u64)
+    .with_value("growth", round_rate(growth));
+    (sessions >= MANY_SESSIONS && growth >= 1.0).then(|| problem.with_remedy(SHARE_SESSIONS))
 }
 
 fn describe_watches(member: &MemberActivity, policy: &Policy) -> Option<Problem> {

@@ -17,7 +17,7 @@ const REMEDIES: [(&str, &str); 5] = [
     (
         "Unauthenticated",
         "The client has to log in again when its token is refused: restart it, or update its library. A simple token ends \
-        after 5 idle minutes and with a restart of the member; one of --auth-token=jwt survives that.",
+        after --auth-token-ttl without use, and with a restart of the member; one of --auth-token=jwt survives that.",
     ),
     ("PermissionDenied", "Give the client's role these keys: `etcdctl role grant-permission`."),
     (

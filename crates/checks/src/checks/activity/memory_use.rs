@@ -12,10 +12,13 @@ const LEAST_MEMORY: Threshold = Threshold {
 };
 /// With its indexes, and with garbage that is not collected yet, data takes up to so many times its size.
 const DATA_FACTOR: f64 = 8.0;
+/// A log that is large beside the data is noted from so small a part of the limit on.
+const NOTED_FACTOR: f64 = 4.0;
+
 /// What etcd keeps for a follower that is behind.
 const CATCH_UP_ENTRIES: f64 = 5000.0;
-const IN_RAFT_LOG: &str = "it uses {memory} of memory for {data} of data: its raft log keeps up to {entries} entries in memory, \
-    about {log}";
+const IN_RAFT_LOG: &str = "it uses {memory} of memory for {data} of data: its raft log keeps up to {entries} entries in memory \
+    (--snapshot-count), about {log}";
 const SHORTEN_LOG: &str = "Write smaller values, or lower --snapshot-count; since 3.6, lower --snapshot-catchup-entries. Compaction \
     and defragmentation do not free this memory.";
 
@@ -52,16 +55,20 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
                 .process
                 .memory_bytes
                 .map(|bytes| bytes as f64)
-                .filter(|bytes| *bytes >= policy.value(&LEAST_MEMORY));
+                .filter(|bytes| *bytes * NOTED_FACTOR >= policy.value(&LEAST_MEMORY));
             let Some((memory, data)) = memory.zip(usage.gauge(Gauge::DataBytes).or(stored)) else { continue };
-            let problem = match estimate_raft_log(facts, &member.name, usage)
-                .filter(|(bytes, _)| *bytes >= memory / 4.0)
-            {
+            let in_log =
+                estimate_raft_log(facts, &member.name, usage).filter(|(bytes, _)| *bytes >= memory / 4.0);
+            let is_small = memory < policy.value(&LEAST_MEMORY);
+            let problem = match in_log {
+                _ if is_small && (in_log.is_none() || memory < DATA_FACTOR * data) => continue,
                 _ if memory < DATA_FACTOR * data => describe_data(activity),
-                Some((bytes, entries)) => Problem::new(Severity::Warning, IN_RAFT_LOG)
-                    .with_value("log", Value::Bytes(bytes.min(memory) as u64))
-                    .with_value("entries", entries as u64)
-                    .with_remedy(SHORTEN_LOG),
+                Some((bytes, entries)) => {
+                    Problem::new(if is_small { Severity::Info } else { Severity::Warning }, IN_RAFT_LOG)
+                        .with_value("log", Value::Bytes(bytes.min(memory) as u64))
+                        .with_value("entries", entries as u64)
+                        .with_remedy(SHORTEN_LOG)
+                }
                 None => describe_rest(member, usage),
             };
             let problem = problem

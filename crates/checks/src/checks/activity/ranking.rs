@@ -3,7 +3,7 @@
 use crate::checks::{Concern, find_check, find_concern};
 use crate::finding::Severity;
 
-/// A cause comes before what follows from it.
+/// A cause comes before what follows from it. commit-latency is left out: slow-requests has the same for the window.
 pub(super) const ORDER: &[&str] = &[
     "start-failure",
     "split-brain",
@@ -61,7 +61,6 @@ pub(super) const ORDER: &[&str] = &[
     "heartbeats",
     "leader-churn",
     "election-time",
-    "commit-latency",
     "linearizable-read",
     "proposals",
 ];

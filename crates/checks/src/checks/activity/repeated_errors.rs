@@ -1,4 +1,5 @@
 use super::{format_clock, judge_activity};
+use crate::causes;
 use crate::facts::Facts;
 use crate::facts::activity::Topic;
 use crate::facts::history::MessageGroup;
@@ -48,14 +49,26 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
         for group in
             activity.history.iter().flat_map(|history| &history.messages).filter(goes_on).take(MOST_GROUPS)
         {
-            let problem =
-                Problem::new(Severity::Warning, "logged {count} times from {first} to {last}: {message}")
-                    .with_value("count", group.count)
-                    .with_value("first", format_clock(group.first.unwrap_or(activity.since)))
-                    .with_value("last", format_clock(group.last.unwrap_or(activity.since)))
-                    .with_value("message", abridge_message(&group.example))
-                    .with_value("addresses", group.addresses.clone());
+            let problem = Problem::new(
+                Severity::Warning,
+                "logged {count} times from {first} to {last}{meaning}: {message}",
+            )
+            .with_value("count", group.count)
+            .with_value("first", format_clock(group.first.unwrap_or(activity.since)))
+            .with_value("last", format_clock(group.last.unwrap_or(activity.since)))
+            .with_value("message", abridge_message(&group.example))
+            .with_value("meaning", explain_message(facts, &group.example))
+            .with_value("addresses", group.addresses.clone());
             tally.add_problem(problem.on_member(Vec::from_iter(group.members.keys().cloned()).join(", ")));
         }
     })
+}
+
+/// What the causes of a failed start know of it. Their fixes are for a member that does not serve.
+fn explain_message(facts: &Facts, message: &str) -> String {
+    let reading = causes::read_log(message.as_bytes(), facts.common.backend).ok();
+    let found = reading.as_ref().and_then(|reading| causes::find_first_cause(facts.common.backend, reading));
+    let summary =
+        found.map(|(cause, logged)| causes::advise(cause, logged, &causes::Placeholders::default()).summary);
+    summary.map(|summary| format!(" ({})", summary.trim_end_matches('.'))).unwrap_or_default()
 }

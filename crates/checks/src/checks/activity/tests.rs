@@ -149,6 +149,9 @@ fn a_leak_is_known_by_its_pace() {
         (rising("watches", 90_000, 10), ""),
         (rising("keys", 46_000, 78), "46000 keys, and 78 more"),
         (rising("keys", 9000, 78), ""),
+        (rising("sessions", 25_000, 10), "25000 leases or sessions"),
+        (rising("sessions", 25_000, 0), ""),
+        (json!({"usage": {"rates": {"commits": 1400, "expiries": 1000}}}), "1000 leases or sessions run out"),
         (rising("largest-answer-bytes", 1_280_020, 0), "jute.maxbuffer"),
     ]);
 }

@@ -1,6 +1,6 @@
 use super::{judge_activity, name_top_prefix, round_rate};
 use crate::facts::Facts;
-use crate::facts::activity::Topic;
+use crate::facts::activity::{Counter, Gauge, Topic};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::{Limit, Policy, Threshold};
 
@@ -42,6 +42,18 @@ fn judge(facts: &Facts, policy: &Policy) -> Outcome {
         let (count, bytes) = activity.find_write_rates();
         let (count, bytes) = (count.unwrap_or_default(), bytes.unwrap_or_default());
         let keys = writes.map(|writes| &writes.keys);
+        let expiries = activity.find_highest(|usage| usage.rate(Counter::Expiries)).unwrap_or_default();
+        if count >= policy.value(&WRITES_WARN) && 2.0 * expiries >= count {
+            let left = activity.find_highest(|usage| usage.gauge(Gauge::Sessions)).unwrap_or_default();
+            let problem = Problem::new(
+                Severity::Warning,
+                "{rate} leases or sessions run out each second, and each is a write; {left} are left{top}",
+            )
+            .with_value("rate", round_rate(expiries))
+            .with_value("left", left as u64)
+            .with_value("top", name_top_prefix(keys, |totals| totals.count, "the writes"));
+            return tally.add_problem(problem.with_remedy(super::client_load::SHARE_SESSIONS));
+        }
         let top = if bytes >= policy.value(&BYTES_WARN) {
             name_top_prefix(keys, |totals| totals.bytes, "the bytes")
         } else if count >= policy.value(&WRITES_WARN) {

@@ -36,7 +36,11 @@ pub(super) const CHECK: Check = Check {
         "etcd.io/docs/v3.6/op-guide/maintenance: defragmentation writes a second database",
     ],
     rules: &[
-        Rule::Zookeeper { judge: judge_zookeeper, remedy: REMEDY },
+        Rule::Zookeeper {
+            judge: judge_zookeeper,
+            remedy: "Remove old snapshots and logs with `zkCleanup.sh -n 5`, and never by hand. Delete files outside the \
+                     data directory: old log files, packages, core dumps. Or move the data to a larger disk, one server at a time.",
+        },
         Rule::Common { judge, remedy: Remedy::same(REMEDY) },
     ],
 };

@@ -1,8 +1,8 @@
 //! `/proc/PID/net/tcp` and `tcp6`: all sockets of the network in which a process lives.
 
 use super::ProcessFiles;
+use core::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 /// States, as in the kernel's `tcp_states.h`.
 const ESTABLISHED: u8 = 0x01;

@@ -320,11 +320,14 @@ impl Activity {
             Some(self.writes.as_ref()?).map(|writes| writes.per_second(amount(&writes.keys.total)))
         };
         let counted = |counter| self.find_highest(|usage| usage.rate(counter));
-        let choose = |amount, counter| match self.writes.as_ref().is_some_and(|writes| writes.is_watched) {
-            true => counted(counter).or(seen(amount)),
-            false => seen(amount).or(counted(counter)),
-        };
-        (choose(|total| total.count, Counter::Commits), choose(|total| total.bytes, Counter::WrittenBytes))
+        let (keys, key_bytes) = (seen(|total| total.count), seen(|total| total.bytes));
+        if !self.writes.as_ref().is_some_and(|writes| writes.is_watched) {
+            return (keys.or(counted(Counter::Commits)), key_bytes.or(counted(Counter::WrittenBytes)));
+        }
+        let entries = counted(Counter::Commits).or(keys);
+        // etcd's own count of bytes is up to twice too high, so it is taken only if the watch has missed most entries.
+        let has_missed = keys.map(|keys| 2.0 * keys) < entries;
+        (entries, counted(Counter::WrittenBytes).filter(|_| has_missed).or(key_bytes))
     }
 
     /// The requests of all members together, the most frequent first.

@@ -24,7 +24,7 @@ pub enum Gauge {
     Services,
     /// Watches, or Consul's blocking queries.
     Watches,
-    /// etcd's leases, or ZooKeeper's sessions.
+    /// etcd's leases, ZooKeeper's sessions, or those of Consul that have a TTL.
     Sessions,
     /// Of ZooKeeper, since its start.
     LargestAnswerBytes,

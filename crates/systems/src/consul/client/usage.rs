@@ -18,7 +18,8 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::time::Duration;
 
-const GAUGES: [(Gauge, &str); 5] = [
+const GAUGES: [(Gauge, &str); 6] = [
+    (Gauge::Sessions, "session_ttl.active"),
     (Gauge::Keys, "state.kv_entries"),
     (Gauge::Services, "state.service_instances"),
     (Gauge::Watches, "rpc.queries_blocking"),
