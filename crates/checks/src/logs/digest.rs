@@ -16,6 +16,9 @@ use std::collections::BTreeMap;
 /// Containers that are told apart in one log. The lines of further ones are left out.
 pub(crate) const MAX_SOURCES: usize = 32;
 
+/// A server writes some lines before the one that counts as its start.
+pub(super) const PREAMBLE: SignedDuration = SignedDuration::from_secs(10);
+
 const STANDALONE: &str = "running in standalone mode";
 
 /// After the beginning of a log and after each start, so many lines are searched for the server's own names.
@@ -211,7 +214,7 @@ impl LogDigest {
                 }
                 EventKind::Start => {
                     self.begins_with_start |=
-                        self.first.is_some_and(|first| time.duration_since(first) < BURST);
+                        self.first.is_some_and(|first| time.duration_since(first) <= PREAMBLE);
                     self.naming_since = self.lines;
                     self.identity.note_start();
                 }

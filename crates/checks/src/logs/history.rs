@@ -1,6 +1,7 @@
 //! What happened in a cluster, by the logs of its members.
 
 use super::BuiltInError;
+use super::digest::PREAMBLE;
 use super::elections::list_elections;
 use super::events::Event;
 use super::members::{LabelledDigest, Member, add_group, join_members, name_peer, replace_ids};
@@ -115,10 +116,8 @@ fn fold_series(mut rows: Vec<TimelineEvent>) -> Vec<TimelineEvent> {
     rows.chunk_by(continues).flat_map(fold).collect()
 }
 
-/// A server writes some lines before the one that counts as its start.
 fn has_run(member: &Member, start: Timestamp) -> bool {
-    const PREAMBLE_SECONDS: f64 = 10.0;
-    member.first.is_some_and(|first| start.duration_since(first).as_secs_f64() > PREAMBLE_SECONDS)
+    member.first.is_some_and(|first| start.duration_since(first) > PREAMBLE)
         || member.list_events(EventKind::Start).any(|earlier| earlier.time < start)
 }
 
