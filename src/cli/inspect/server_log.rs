@@ -4,7 +4,7 @@ use crate::causes::{LoggedServer, read_any_log};
 use crate::cli::{Context, OutputFormat};
 use crate::failure::{Failure, FailureKind};
 use crate::log_files::{LogText, strip_rotation};
-use crate::logs::{BuiltInError, LabelledDigest, LogDigest, LogReader, build_history, can_follow};
+use crate::logs::{BuiltInError, LabelledDigest, LineSplitter, LogDigest, LogReader, build_history};
 use crate::offline::{self, Unrecognised};
 use crate::render::{self, escape};
 use crate::report::server_log::{LogFiles, ServerLogReport};
@@ -12,6 +12,7 @@ use crate::trust;
 use std::collections::VecDeque;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
+use std::sync::mpsc;
 
 /// The cause of a failure is in the last run, and is searched for in so much of the end.
 const TAIL_BYTES: usize = 16 << 20;
@@ -86,7 +87,7 @@ pub(super) fn inspect_server_logs(
         files.is_incomplete = true;
     }
     let mut logs = digests.iter();
-    servers.retain(|_| logs.next().is_some_and(|log| !digests.iter().any(|other| continues(other, log))));
+    servers.retain(|_| logs.next().is_some_and(|log| !digests.iter().any(|other| other.continues(log))));
     let report = ServerLogReport::new(files, &servers, build_history(digests).map_err(fail)?);
     context.answer(output, &report, |page| render::write_server_log(&report, page))?;
     Ok(Some(match report.verdict {
@@ -94,13 +95,6 @@ pub(super) fn inspect_server_logs(
         "cause" => FailureKind::Failed.exit_code(),
         _ => FailureKind::Undecided.exit_code(),
     }))
-}
-
-/// Whether `log` is a rotated file, and `later` has a later run. A file without times can be the newest.
-fn continues(later: &LabelledDigest, log: &LabelledDigest) -> bool {
-    let Some((first, last)) = log.digest.span() else { return false };
-    let follows = |(later_first, _)| later_first > first && can_follow(Some(last), Some(later_first));
-    later.label == log.label && later.digest.span().is_some_and(follows)
 }
 
 fn warn(text: &str, context: &Context) {
@@ -155,26 +149,46 @@ fn read_path(path: &Path, context: &Context) -> Result<Option<ReadLog>, Failure>
     Ok(log.servers.iter().any(|server| !server.reading.errors.is_empty()).then_some(log))
 }
 
+#[derive(Default)]
+struct Tail {
+    bytes: VecDeque<u8>,
+    is_truncated: bool,
+}
+
+impl Tail {
+    fn append(&mut self, chunk: &[u8]) {
+        let excess = (self.bytes.len() + chunk.len()).saturating_sub(TAIL_BYTES);
+        self.is_truncated |= excess > 0;
+        self.bytes.drain(..excess);
+        // The buffer would double otherwise.
+        if self.bytes.len() >= TAIL_BYTES / 2 {
+            self.bytes.reserve_exact(TAIL_BYTES - self.bytes.len());
+        }
+        self.bytes.extend(chunk);
+    }
+}
+
 fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<ReadLog, Failure> {
     let mut reader = LogReader::new(context.now()).map_err(fail)?;
-    let mut tail = VecDeque::new();
-    let mut chunk = Vec::new();
-    let mut is_truncated = false;
-    let ending = loop {
-        let result = text.read_chunk(&mut chunk);
-        reader.read(&chunk).map_err(fail)?;
-        let excess = (tail.len() + chunk.len()).saturating_sub(TAIL_BYTES);
-        is_truncated |= excess > 0;
-        tail.drain(..excess);
-        // The buffer would double otherwise.
-        if tail.len() >= TAIL_BYTES / 2 {
-            tail.reserve_exact(TAIL_BYTES - tail.len());
+    let mut tail = Tail::default();
+    let ending = std::thread::scope(|scope| -> Result<io::Result<()>, Failure> {
+        let (sender, receiver) = mpsc::sync_channel(1);
+        let digest = || receiver.into_iter().for_each(|lines| reader.read_parsed(&lines));
+        std::thread::Builder::new().spawn_scoped(scope, digest)?;
+        let mut splitter = LineSplitter::default();
+        let mut chunk = Vec::new();
+        loop {
+            let result = text.read_chunk(&mut chunk);
+            tail.append(&chunk);
+            let is_last = result.is_err() || chunk.is_empty();
+            chunk.extend(is_last.then_some(b'\n'));
+            // The other thread ends only after this sender, or by a panic that the scope passes on.
+            _ = sender.send(splitter.parse(&chunk).map_err(fail)?);
+            if is_last {
+                return Ok(result);
+            }
         }
-        tail.extend(&chunk);
-        if result.is_err() || chunk.is_empty() {
-            break result;
-        }
-    };
+    })?;
     let digests = reader.finish().map_err(fail)?;
     if let Err(error) = &ending {
         warn(&format!("{} was read only in part: {error}", path.display()), context);
@@ -185,7 +199,8 @@ fn read_text(mut text: LogText<'_>, path: &Path, context: &Context) -> Result<Re
             context,
         );
     }
-    let tail = tail.make_contiguous();
+    let is_truncated = tail.is_truncated;
+    let tail = tail.bytes.make_contiguous();
     // The first line of a tail is incomplete.
     let start = tail.iter().position(|byte| *byte == b'\n').filter(|_| is_truncated).unwrap_or(0);
     let servers = read_any_log(&tail[start..]).map_err(fail)?;

@@ -3,12 +3,12 @@
 use super::BuiltInError;
 use super::clocks::ZONE_STEP_SECONDS;
 use super::events::{Event, Events};
-use super::fields::JSON_BYTES;
 use super::identity::Identity;
 use super::line::Line;
 use super::messages::{Groups, Message};
 use super::recent::{KeptLines, RecentPast};
 use super::rules::Rules;
+use super::splitter::{LineSplitter, ParsedLines};
 use crate::facts::history::{EventKind, Level};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -103,7 +103,7 @@ impl LogDigest {
             return;
         }
         self.flush(rules);
-        self.is_in_probe = rules.probe.is_match(line.text.as_bytes());
+        self.is_in_probe = rules.is_about_probe(&line.text);
         if self.is_in_probe {
             return;
         }
@@ -182,7 +182,7 @@ impl LogDigest {
                 message.text.push_str(": ");
             }
             message.text.push_str(exception);
-            self.is_in_probe = rules.probe.is_match(message.text.as_bytes());
+            self.is_in_probe = rules.is_about_probe(&message.text);
             if self.is_in_probe {
                 return;
             }
@@ -283,8 +283,7 @@ pub struct LogReader {
     rules: &'static Rules,
     /// For times without a year.
     now: Timestamp,
-    /// The beginning of a line whose end has not come yet.
-    partial: Vec<u8>,
+    splitter: LineSplitter,
     digests: BTreeMap<Option<String>, LogDigest>,
     /// Whether it has more containers than are told apart.
     pub has_left_out: bool,
@@ -299,7 +298,7 @@ impl LogReader {
         Ok(LogReader {
             rules: Rules::get()?,
             now,
-            partial: Vec::new(),
+            splitter: LineSplitter::default(),
             digests: BTreeMap::new(),
             has_left_out: false,
             recent: None,
@@ -307,56 +306,45 @@ impl LogReader {
         })
     }
 
-    pub fn read(&mut self, mut bytes: &[u8]) -> Result<(), BuiltInError> {
-        while let Some(end) = memchr::memchr2(b'\n', b'\r', bytes) {
-            if self.partial.is_empty() {
-                self.read_line(&bytes[..end])?;
-            } else {
-                self.keep(&bytes[..end]);
-                self.read_partial()?;
-            }
-            bytes = &bytes[end + 1..];
+    pub fn read(&mut self, bytes: &[u8]) -> Result<(), BuiltInError> {
+        let mut splitter = std::mem::take(&mut self.splitter);
+        let result = splitter.split(bytes, &mut |raw| self.read_raw(raw));
+        self.splitter = splitter;
+        result
+    }
+
+    /// Instead of `read`, where no lines are kept.
+    pub fn read_parsed(&mut self, lines: &ParsedLines) {
+        for line in &lines.0 {
+            self.read_line(line);
         }
-        self.keep(bytes);
-        Ok(())
     }
 
     /// One digest for each container in the log.
     pub fn finish(&mut self) -> Result<Vec<LogDigest>, BuiltInError> {
-        self.read_partial()?;
+        self.read(b"\n")?;
         self.digests.values_mut().for_each(|digest| digest.flush(self.rules));
         Ok(std::mem::take(&mut self.digests).into_values().collect())
     }
 
-    fn keep(&mut self, bytes: &[u8]) {
-        self.partial.extend_from_slice(&bytes[..bytes.len().min(JSON_BYTES - self.partial.len())]);
+    fn read_raw(&mut self, raw: &[u8]) -> Result<(), BuiltInError> {
+        let counts = self.read_line(&Line::parse(raw)?);
+        self.kept.iter_mut().filter(|_| counts).for_each(|kept| kept.add(raw));
+        Ok(())
     }
 
-    fn read_partial(&mut self) -> Result<(), BuiltInError> {
-        let line = std::mem::take(&mut self.partial);
-        self.read_line(&line)
-    }
-
-    fn read_line(&mut self, raw: &[u8]) -> Result<(), BuiltInError> {
-        if raw.trim_ascii().is_empty() {
-            return Ok(());
-        }
-        let line = Line::parse(raw)?;
+    /// Returns whether it is a recent line of a log.
+    fn read_line(&mut self, line: &Line) -> bool {
         if self.digests.len() < MAX_SOURCES && !self.digests.contains_key(&line.source) {
             let digest =
                 LogDigest { source: line.source.clone(), recent: self.recent, ..LogDigest::default() };
             self.digests.insert(line.source.clone(), digest);
         }
-        match self.digests.get_mut(&line.source) {
-            Some(digest) => {
-                digest.read_line(&line, self.now, self.rules);
-                self.kept
-                    .iter_mut()
-                    .filter(|_| digest.is_recent() && digest.is_log())
-                    .for_each(|kept| kept.add(raw));
-            }
-            None => self.has_left_out = true,
-        }
-        Ok(())
+        let Some(digest) = self.digests.get_mut(&line.source) else {
+            self.has_left_out = true;
+            return false;
+        };
+        digest.read_line(line, self.now, self.rules);
+        digest.is_recent() && digest.is_log()
     }
 }

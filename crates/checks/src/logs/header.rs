@@ -71,8 +71,17 @@ fn take_time(text: &[u8]) -> (Option<WrittenTime>, &[u8]) {
     match WrittenTime::parse(start) {
         Some((time, rest)) if start[0].is_ascii_alphabetic() => (Some(time), skip_host_and_program(rest)),
         Some((time, [b']' | b'"', rest @ ..] | rest)) => (Some(time), rest),
-        None => (None, text),
+        None => (None, skip_clock(text)),
     }
+}
+
+/// The default pattern of logback has no date, and so no time that could be used.
+fn skip_clock(text: &[u8]) -> &[u8] {
+    const FORM: &[u8] = b"00:00:00.000 ";
+    let fits = |(byte, form): (&u8, &u8)| byte == form || byte.is_ascii_digit() && *form == b'0';
+    text.split_at_checked(FORM.len())
+        .filter(|(clock, _)| clock.iter().zip(FORM).all(fits))
+        .map_or(text, |(_, rest)| rest)
 }
 
 /// Of syslog, where the program has no process id.
@@ -144,6 +153,7 @@ mod tests {
             ("[WARN] 2026-01-02 03:04:05,123 ", true, Some(Warning)),
             ("Jan  2 03:04:05 host etcd: ", true, None),
             ("[main] WARN ", false, Some(Warning)),
+            ("03:04:05.123 [main] WARN ", false, Some(Warning)),
             ("2026/01/02 03:04:05 ", true, None),
         ] {
             let parsed = Header::parse(format!("{header}error getting x").as_bytes());

@@ -75,22 +75,14 @@ pub(crate) struct Line {
 impl Line {
     pub(crate) fn parse(raw: &[u8]) -> Result<Line, BuiltInError> {
         let patterns = PATTERNS.as_ref()?;
-        let plain = patterns.colour.replace_all(raw, &b""[..]);
+        let plain = match memchr::memchr(0x1b, raw) {
+            Some(_) => patterns.colour.replace_all(raw, &b""[..]),
+            None => Cow::Borrowed(raw),
+        };
         let mut rest = plain.trim_ascii_end();
         let mut line = Line::default();
-        if let Some(prefix) = patterns.container.captures(rest) {
-            line.source = prefix.get(1).or(prefix.get(2)).map(|name| to_text(name.as_bytes()));
-            rest = &rest[prefix[0].len()..];
-        }
-        let whole = rest;
-        if let Some(prefix) = patterns.container_time.find(rest) {
-            rest = &rest[prefix.end()..];
-        } else if let Some(prefix) = patterns.journal.captures(rest) {
-            line.process = Some((to_text(&prefix[1]), to_text(&prefix[2])));
-            rest = &rest[prefix[0].len()..];
-        }
-        if rest.len() < whole.len() {
-            line.collected = WrittenTime::parse(whole).map(|(time, _)| time);
+        if !rest.starts_with(b"{") {
+            rest = line.read_collector(rest, patterns);
         }
         line.read_message(rest, true, patterns);
         line.text.truncate(line.text.floor_char_boundary(TEXT_BYTES));
@@ -99,6 +91,25 @@ impl Line {
             line.is_error = patterns.service_error.is_match(line.text.as_bytes());
         }
         Ok(line)
+    }
+
+    /// Takes what a collector has put before the line, and returns the rest.
+    fn read_collector<'a>(&mut self, mut rest: &'a [u8], patterns: &LinePatterns) -> &'a [u8] {
+        if let Some(prefix) = patterns.container.captures(rest) {
+            self.source = prefix.get(1).or(prefix.get(2)).map(|name| to_text(name.as_bytes()));
+            rest = &rest[prefix[0].len()..];
+        }
+        let whole = rest;
+        if let Some(prefix) = patterns.container_time.find(rest) {
+            rest = &rest[prefix.end()..];
+        } else if let Some(prefix) = patterns.journal.captures(rest) {
+            self.process = Some((to_text(&prefix[1]), to_text(&prefix[2])));
+            rest = &rest[prefix[0].len()..];
+        }
+        if rest.len() < whole.len() {
+            self.collected = WrittenTime::parse(whole).map(|(time, _)| time);
+        }
+        rest
     }
 
     /// The text after time and level.

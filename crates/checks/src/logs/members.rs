@@ -108,8 +108,17 @@ pub(super) fn add_group(groups: &mut BTreeMap<Vec<u8>, Group>, key: Vec<u8>, gro
     }
 }
 
+impl LabelledDigest {
+    /// Whether `log` is a rotated file, and this one has a later run. A file without times can be the newest.
+    pub fn continues(&self, log: &LabelledDigest) -> bool {
+        let Some((first, last)) = log.digest.span() else { return false };
+        let follows = |(own_first, _)| own_first > first && can_follow(Some(last), Some(own_first));
+        self.label == log.label && self.digest.span().is_some_and(follows)
+    }
+}
+
 /// Whether a file can be the next one of a log whose last time is `last`. Rotated files do not overlap.
-pub fn can_follow(last: Option<Timestamp>, first: Option<Timestamp>) -> bool {
+fn can_follow(last: Option<Timestamp>, first: Option<Timestamp>) -> bool {
     const DISORDER: SignedDuration = SignedDuration::from_secs(2);
     last.zip(first).is_none_or(|(last, first)| last.duration_since(first) <= DISORDER)
 }

@@ -17,6 +17,7 @@ mod outlier;
 mod recent;
 mod redact;
 mod rules;
+mod splitter;
 mod template;
 #[cfg(test)]
 mod tests;
@@ -26,8 +27,9 @@ pub use crate::facts::history::*;
 pub use abridge::abridge_message;
 pub use digest::{LogDigest, LogReader};
 pub use history::build_history;
-pub use members::{LabelledDigest, can_follow};
+pub use members::LabelledDigest;
 pub use recent::{KeptLines, RecentPast, build_recent_history};
+pub use splitter::{LineSplitter, ParsedLines};
 
 pub(crate) use digest::MAX_SOURCES;
 pub(crate) use line::{Line, compile};

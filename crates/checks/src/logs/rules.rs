@@ -70,8 +70,9 @@ pub(super) struct Rules {
     pub(super) crash: Regex,
     /// The first line of a Java exception, or of its cause.
     pub(super) exception: Regex,
-    /// quorate tries ports from source ports that end with 77.
-    pub(super) probe: Regex,
+    /// A part of every match of `probe`, which is found much faster.
+    probe_literal: Regex,
+    probe: Regex,
     duration: Regex,
     address: Regex,
 }
@@ -112,8 +113,14 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
         ))?,
         crash: compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")?,
         exception: compile(r"^(?:Caused by: )?(?:\w+\.)+[\w$]+(?:Exception|Error)(?::|$)")?,
-        // A quorum port of ZooKeeper takes random bytes of the probe's TLS handshake for a length, and logs no address with it.
-        probe: compile(r"[\d\]]:[3-6]\d\d77\b|LearnerHandler.*Unreasonable length = (?:-\d|\d{8})")?,
+        probe_literal: compile(r"77\b|Unreasonable|quorate-check")?,
+        probe: compile(concat!(
+            // quorate tries ports from source ports that end with 77.
+            r"[\d\]]:[3-6]\d\d77\b",
+            // A quorum port of ZooKeeper takes random bytes of the TLS handshake for a length, and logs no address with it.
+            r"|LearnerHandler.*Unreasonable length = (?:-\d|\d{8})",
+            r"|url=/v1/[a-z/]+/quorate-check\b"
+        ))?,
         // Not a limit, such as `expected-duration=100ms`.
         duration: compile(&format!(
             r"(?:\btook(?: too long)?|exceeded-duration|time spent|[^f] time|[ :]duration(?: of)?|(?:timeout|exceeded) for|approximately)[= (\[]+{DURATION}"
@@ -148,6 +155,11 @@ impl Rules {
         })
     }
 
+    /// Whether a request of quorate has caused this line.
+    pub(super) fn is_about_probe(&self, text: &str) -> bool {
+        self.probe_literal.is_match(text.as_bytes()) && self.probe.is_match(text.as_bytes())
+    }
+
     /// How long the operation took that a message reports, in milliseconds.
     pub(super) fn find_duration(&self, text: &str) -> Option<f64> {
         let found = text.get(self.duration.find(text.as_bytes())?.range())?;
@@ -158,7 +170,10 @@ impl Rules {
     }
 
     pub(super) fn find_hosts<'t>(&self, text: &'t str) -> impl Iterator<Item = &'t str> {
-        self.address.find_iter(text.as_bytes()).filter_map(|found| text.get(found.range()))
+        // This is much faster than the pattern.
+        let may_have_one = memchr::memchr_iter(b'.', text.as_bytes()).nth(2).is_some() || text.contains('[');
+        let searched = if may_have_one { text } else { "" };
+        self.address.find_iter(searched.as_bytes()).filter_map(|found| text.get(found.range()))
     }
 }
 

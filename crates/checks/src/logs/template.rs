@@ -22,16 +22,11 @@ pub(super) fn write_template(message: &str, template: &mut Vec<u8>) {
 
 /// The space before the first `key=`.
 fn find_field(text: &[u8]) -> Option<usize> {
-    let mut space = None;
-    for (at, byte) in text.iter().enumerate() {
-        match byte {
-            b' ' => space = Some(at),
-            b'=' if space.is_some_and(|space| space + 1 < at) => return space,
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'@' => {}
-            _ => space = None,
-        }
-    }
-    None
+    memchr::memchr_iter(b'=', text).find_map(|equals| {
+        let is_of_key = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b'@');
+        let before = text[..equals].iter().rposition(|byte| !is_of_key(byte))?;
+        (text[before] == b' ' && before + 1 < equals).then_some(before)
+    })
 }
 
 fn find_closing_quote(text: &[u8]) -> Option<usize> {
@@ -43,20 +38,49 @@ fn find_closing_quote(text: &[u8]) -> Option<usize> {
     })
 }
 
+const ENDS_WORD: u8 = 1;
+const IS_VARIABLE: u8 = 2;
+
+/// By byte. Without a table, masking takes a quarter of the time that a log needs.
+const CLASSES: [u8; 256] = {
+    let mut classes = [0; 256];
+    let mut byte = 0;
+    while byte < classes.len() {
+        classes[byte] = match byte as u8 {
+            b' ' | b'\t' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | b',' | b';' => ENDS_WORD,
+            b'0'..=b'9' | b'/' => IS_VARIABLE,
+            _ => 0,
+        };
+        byte += 1;
+    }
+    classes
+};
+
+/// The length of the word at the start, and whether it is variable.
+fn measure_word(text: &[u8]) -> (usize, bool) {
+    let mut found = 0;
+    for (at, byte) in text.iter().enumerate() {
+        match CLASSES[usize::from(*byte)] {
+            ENDS_WORD => return (at, found == IS_VARIABLE),
+            class => found |= class,
+        }
+    }
+    (text.len(), found == IS_VARIABLE)
+}
+
 /// Writes `#` for quoted text, and for a word with a digit or a slash: a number, an id, an address or a path.
 fn mask(mut text: &[u8], template: &mut Vec<u8>) {
     let end = template.len() + TEMPLATE_BYTES;
     while let Some((first, rest)) = text.split_first()
         && template.len() < end
     {
-        let word = text.iter().take_while(|byte| !b" \t\"\\()[]{},;".contains(byte)).count();
-        let (length, is_variable) = match (first, word) {
+        let (length, is_variable) = match (first, measure_word(text)) {
             (b'"', _) => find_closing_quote(rest).map_or((1, false), |end| (end + 2, true)),
             (b'\\', _) if rest.starts_with(b"\"") => {
                 rest.windows(2).position(|pair| pair == b"\\\"").map_or((2, false), |end| (end + 3, true))
             }
-            (_, 0) => (1, false),
-            _ => (word, text[..word].iter().any(|byte| byte.is_ascii_digit() || *byte == b'/')),
+            (_, (0, _)) => (1, false),
+            (_, word) => word,
         };
         template.extend_from_slice(if is_variable { b"#" } else { &text[..length] });
         text = &text[length..];

@@ -176,6 +176,19 @@ fn a_stack_trace_belongs_to_its_message_and_a_probe_is_left_out() {
 }
 
 #[test]
+fn a_probe_through_a_port_forward_is_left_out_or_routine() {
+    let log = [
+        "agent.server.rpc: unrecognized RPC byte: byte=22 conn=from=127.0.0.1:58200",
+        "agent.http: Request error: method=GET url=/v1/kv/quorate-check?stale from=127.0.0.1:50596 error=denied",
+    ];
+    let history =
+        read_history(&[("a", log.map(|line| format!("2026-01-02T03:04:05.000Z [ERROR] {line}\n")).concat())]);
+    let found: Vec<_> =
+        history.messages.iter().map(|group| (group.example.as_str(), group.routine)).collect();
+    assert_eq!(found, [(log[0], true)]);
+}
+
+#[test]
 fn a_standalone_zookeeper_starts_once() {
     let reading = "INFO Reading configuration from: /conf/zoo.cfg";
     let alone = "WARN Either no config or no quorum defined in config, running in standalone mode";
