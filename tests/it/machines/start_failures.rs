@@ -61,6 +61,23 @@ fn a_wrong_setting_of_consul_is_named_over_ssh_as_root() {
     let init =
         "quorate config init --ssh root --to - >/etc/prepared.toml; grep -c '^service' /etc/prepared.toml";
     wait("all members are found", || machines.run("m1", init).stdout.trim() == "3");
+    wait("diagnose reads every machine", || {
+        let report = machines
+            .run(
+                "m1",
+                "quorate diagnose --config /etc/prepared.toml --window 2s --timeout 15s --deep -o json",
+            )
+            .json();
+        let found = &report["clusters"][0]["diagnosis"];
+        let is_remote =
+            |member: &&Value| member["log_command"].as_str().is_some_and(|command| command.contains("ssh"));
+        let members = found["members"].as_array().expect("members");
+        let is_on_machine = |unread: &Value| {
+            matches!(unread["topic"].as_str(), Some("log" | "process" | "clients" | "links" | "writes"))
+        };
+        members.iter().filter(is_remote).count() >= 2
+            && !found["unread"].as_array().expect("a list").iter().any(is_on_machine)
+    });
     machines
         .run("m3", "echo 'colour = 1' >/etc/consul.d/new.hcl; systemctl restart --no-block consul")
         .exits(0);

@@ -120,6 +120,7 @@ impl ProcessSpec {
             return false;
         }
         let path = self.path.as_os_str().as_bytes();
+        let path = path.strip_suffix(b"/").unwrap_or(path);
         let names_path = |word: &OsStr| {
             let word = word.as_bytes();
             let word = word.strip_suffix(b"/").unwrap_or(word);
