@@ -73,3 +73,21 @@ fn a_config_file_is_written_from_what_is_found_and_checked_later_as_root() {
     assert_eq!(wrong[0]["key"], "clusters.etcd.members.n1.data_dir");
     assert_eq!(wrong[0]["declared"], "/elsewhere");
 }
+
+#[test]
+fn a_server_with_the_same_ports_in_another_network_is_not_diagnosed_as_root() {
+    let home = Home::new();
+    // The stranger starts first, and so has the lower process id.
+    let script = r#"
+        etcd=$(quorate lab up etcd --nodes 1 -o json | sed -n 's/.*"program": "\(.*\)".*/\1/p'); quorate lab down etcd >&2
+        echo 'ip link set lo up; exec "$1" --data-dir "$PWD/$2" >"$PWD/$2.log" 2>&1' >serve
+        unshare --net sh serve "$etcd" stranger &
+        unshare --net sh serve "$etcd" own &
+        for attempt in $(seq 60); do grep -qs 'ready to serve' own.log && grep -qs 'ready to serve' stranger.log && break; sleep 1; done
+        nsenter --target $! --net PROGRAM diagnose etcd://localhost:2379 --window 1s --timeout 20s -o json || true
+    "#;
+    let script = script.replace("PROGRAM", &home.quorate().get_program().to_string_lossy());
+    let report = run_alone(&home, &script).exits(0).json();
+    let command = &report["clusters"][0]["diagnosis"]["members"][0]["log_command"];
+    assert!(command.as_str().is_some_and(|command| command.contains("own.log")), "{command}");
+}

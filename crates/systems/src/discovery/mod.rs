@@ -122,7 +122,11 @@ pub async fn find_servers_of(
     all: bool,
     deadline: Deadline,
 ) -> Result<Inventory, HostError> {
-    let running = running::find_running_servers(host, systems, deadline).await?;
+    let mut running = running::find_running_servers(host, systems, deadline).await?;
+    if host.is_local() {
+        // A server in a container can have the same ports. It counts only if none listens here: its ports may be published.
+        running.servers.sort_by_cached_key(is_in_other_network);
+    }
     let manifest_dirs = kubelet::find_manifest_dirs(host, &running.kubelets, deadline).await;
     let pods = pods::find_pod_servers(host, &manifest_dirs, deadline).await;
     let mut found = Inventory { servers: Vec::new(), unused: running.unused.clone() };
@@ -144,6 +148,11 @@ pub async fn find_servers_of(
         server.member.host = Some(at.clone());
     }
     Ok(found)
+}
+
+fn is_in_other_network(server: &LaunchedServer) -> bool {
+    let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).ok();
+    server.pid.and_then(|pid| network(&pid.to_string())).is_some_and(|theirs| Some(theirs) != network("self"))
 }
 
 impl Inventory {

@@ -55,10 +55,7 @@ async fn add_chosen_members(
         return;
     }
     let found = find_servers_of(&[target.backend], &LocalHost, &HostSpec::Local, true, deadline).await;
-    let mut servers = found.unwrap_or_default().servers;
-    // A server in a container can have the same ports. It counts only if none listens here, so that its ports may be published.
-    servers.sort_by_key(is_in_other_network);
-    for server in servers {
+    for server in found.unwrap_or_default().servers {
         let own = here.iter().find(|(member, address)| is_same(&server, *member, address));
         if let Some((member, _)) = own {
             let name = member.map(|member| member.name.clone()).filter(|name| !name.is_empty());
@@ -76,9 +73,4 @@ fn is_same(server: &InstalledServer, member: Option<&Member>, address: &Address)
     let own = Address::parse(server.endpoint.trim_start_matches("zk+tls://"), false, 1);
     own.is_ok_and(|own| own.port == address.port)
         || !address.is_loopback() && member.is_some_and(|member| member.name == server.name)
-}
-
-fn is_in_other_network(server: &InstalledServer) -> bool {
-    let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).ok();
-    server.pid.and_then(|pid| network(&pid.to_string())).is_some_and(|theirs| Some(theirs) != network("self"))
 }
