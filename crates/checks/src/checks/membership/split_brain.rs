@@ -23,12 +23,14 @@ pub(super) const CHECK: Check = Check {
     rules: &[
         Rule::Etcd {
             judge: judge_etcd,
-            remedy: "Decide which cluster has the data that you want to keep. Stop the members of the other cluster \
+            remedy: "If both clusters are meant to exist, only correct the addresses. Otherwise decide which cluster has \
+                     the data that you want to keep. Stop the members of the other cluster \
                      before clients write to it, keep their data directories, and correct the addresses.",
         },
         Rule::Zookeeper {
             judge: zookeeper::judge,
-            remedy: "Decide which ensemble has the data that you want to keep. Stop the servers of the other \
+            remedy: "If both ensembles are meant to exist, only correct the addresses. Otherwise \
+                     decide which ensemble has the data that you want to keep. Stop the servers of the other \
                      ensemble before clients write to it, and keep their data directories.",
         },
         Rule::Consul { judge: consul::judge, remedy: consul::REMEDY },

@@ -6,7 +6,8 @@ use crate::finding::{Basis, Hazard, Outcome, Problem, Severity};
 use crate::policy::Policy;
 use std::collections::BTreeSet;
 
-pub(super) const REMEDY: &str = "Decide which cluster has the data that you want to keep. Stop the servers of the other \
+pub(super) const REMEDY: &str = "If both clusters are meant to exist, only correct the addresses. Otherwise \
+                                 decide which cluster has the data that you want to keep. Stop the servers of the other \
                                  cluster before clients write to it, and keep their data directories.";
 
 /// Typed on servers that were all started with bootstrap_expect = 1.
