@@ -1,7 +1,5 @@
 use super::listeners::{add_unseen_certificates, members_with_certificates, refused_endpoints};
-use crate::facts::{
-    BackendKind, Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind,
-};
+use crate::facts::{Certificate, CommonFacts, Listener, ListenerKind, Member, Observed, TroubleKind};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value, each_member};
 use crate::policy::{Limit, Policy, Threshold};
 use jiff::Timestamp;
@@ -52,7 +50,7 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
             };
             let Some(leaf) = chain.and_then(|chain| chain.first()) else { continue };
             certificates += 1;
-            for problem in find_faults(facts.backend, member, listener, leaf, policy) {
+            for problem in find_faults(facts, member, listener, leaf, policy) {
                 let problem = problem.with_value("listener", listener.kind.name());
                 tally.add_problem(problem.with_value("address", listener.address.clone()));
             }
@@ -70,18 +68,23 @@ fn judge(facts: &CommonFacts, policy: &Policy, _: Timestamp) -> Outcome {
 }
 
 fn find_faults(
-    backend: BackendKind,
+    facts: &CommonFacts,
     member: &Member,
     listener: &Listener,
     leaf: &Certificate,
     policy: &Policy,
 ) -> Vec<Problem> {
+    let backend = facts.backend;
     let mut problems = Vec::new();
     let refused_by_peers = (listener.kind == ListenerKind::Peer).then_some(Hazard::NewConnections);
     // No client verifies an auto-TLS certificate; the check auto-tls reports it.
     let auto_tls = leaf.subject == leaf.issuer && leaf.subject == "O=etcd";
     let mismatch = matches!(listener.name_mismatch, Observed::Known(Some(_)));
-    if mismatch && !auto_tls && is_advertised(member, listener) {
+    // quorate names a container itself. Clients may use any other name.
+    let is_own_name = facts.workload.is_some()
+        && listener.kind == ListenerKind::Client
+        && !backend.profile().members.lists_client_urls;
+    if mismatch && !auto_tls && !is_own_name && is_advertised(member, listener) {
         let names = if leaf.names.is_empty() { Value::from("none") } else { leaf.names.clone().into() };
         let message =
             "the {listener} certificate does not contain the advertised {host}; its names are: {names}";
