@@ -248,7 +248,7 @@ async fn observe_member<'a>(
     let clients = clients::join_sources(sockets, listed, &settings, member);
     let activity = MemberActivity {
         name: member.label(),
-        process: process::complete_use(process, server.as_deref(), usage.as_ref()),
+        process: process::complete_use(process, server.as_deref(), usage.as_ref(), settings.heap),
         usage,
         clients: run.keep(at, Topic::Clients, clients),
         links: run.keep(at, Topic::Links, links).unwrap_or_default(),

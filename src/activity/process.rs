@@ -2,6 +2,7 @@
 
 use super::Measurement;
 use super::place::{Place, Server};
+use crate::backend::usage::JavaHeap;
 use crate::facts::RunEnding;
 use crate::facts::activity::{Counter, Gauge, ProcessUse, Usage};
 use crate::format::process::ProcessFiles;
@@ -75,13 +76,20 @@ pub(super) async fn look_twice(server: &Server, run: &Measurement<'_>) -> Result
 }
 
 /// Adds what the service knows, and takes from the spec and the metrics what the machine did not show.
-pub(super) fn complete_use(seen: ProcessUse, server: Option<&Server>, usage: Option<&Usage>) -> ProcessUse {
+pub(super) fn complete_use(
+    seen: ProcessUse,
+    server: Option<&Server>,
+    usage: Option<&Usage>,
+    heap: Option<JavaHeap>,
+) -> ProcessUse {
     let gauge = |gauge| Some(usage?.gauge(gauge)? as u64);
     let service = server.and_then(|server| server.service.as_ref());
     let limits = server.map(|server| server.limits).unwrap_or_default();
     ProcessUse {
         memory_bytes: seen.memory_bytes.or(gauge(Gauge::MemoryBytes)).or(gauge(Gauge::HeapBytes)),
         memory_limit_bytes: seen.memory_limit_bytes.into_iter().chain(limits.memory_bytes).min(),
+        heap_bytes: heap.map(|heap| heap.used_bytes),
+        heap_limit_bytes: seen.heap_limit_bytes.or(heap.map(|heap| heap.limit_bytes)),
         cpu_cores: seen.cpu_cores.or_else(|| usage?.rate(Counter::CpuSeconds)),
         cpu_limit_cores: seen.cpu_limit_cores.or(limits.cpu_cores),
         open_files: seen.open_files.or(gauge(Gauge::OpenFiles)),

@@ -1,5 +1,6 @@
 //! Each view of a diagnosis in one line: it can show a fault that no check knows.
 
+use super::tables::{describe_heap, format_against};
 use crate::facts::activity::{Activity, Counter, Gauge, KeyTotals, KeyUse, StoredKeys};
 use crate::facts::history::{History, Level, MessageGroup};
 use crate::logs::abridge_message;
@@ -129,6 +130,8 @@ fn describe_data(activity: &Activity) -> Option<String> {
 /// Shares of a part of the data would be false.
 fn name_stored(stored: &StoredKeys, keys: Option<u64>) -> String {
     match (stored.is_complete, stored.keys.find_top(|totals| totals.count)) {
+        // Those in parentheses are not of the key-value store.
+        (true, Some((top, _))) if top.prefix.starts_with('(') => name_prefixes(&stored.keys, "records"),
         (true, _) => name_prefixes(&stored.keys, "keys"),
         (false, Some((top, _)))
             if top.totals.count as f64 * 100.0 >= keys.unwrap_or_default() as f64 * LEAST_PERCENT =>
@@ -175,16 +178,18 @@ fn describe_clients(activity: &Activity) -> Option<String> {
 }
 
 fn describe_process(activity: &Activity) -> Option<String> {
-    let member = activity.members.iter().max_by_key(|member| member.process.memory_bytes)?;
-    let limit = member
-        .process
-        .memory_limit_bytes
-        .map(|limit| format!(" of {}", format_bytes(limit)))
-        .unwrap_or_default();
-    let mut text = format!("{} uses {}{limit}", member.name, format_bytes(member.process.memory_bytes?));
-    if let Some(heap) = member.process.heap_limit_bytes {
-        text += &format!(" (heap up to {})", format_bytes(heap));
-    }
+    let member = activity
+        .members
+        .iter()
+        .max_by_key(|member| member.process.memory_bytes.or(member.process.heap_bytes))?;
+    let process = &member.process;
+    let memory = format_against(process.memory_bytes, process.memory_limit_bytes, format_bytes);
+    let amount = match (memory, describe_heap(process)) {
+        (Some(memory), Some(heap)) => format!("{memory} (heap {heap})"),
+        (Some(memory), None) => memory,
+        (None, heap) => format!("a heap of {}", heap?),
+    };
+    let mut text = format!("{} uses {amount}", member.name);
     let cores = activity.members.iter().filter_map(|member| Some((&member.name, member.process.cpu_cores?)));
     if let Some((name, cores)) = cores.max_by(|a, b| a.1.total_cmp(&b.1)) {
         text += &if *name == member.name {

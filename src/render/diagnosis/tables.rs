@@ -1,7 +1,7 @@
 //! The views of a diagnosis in full, as rows of text for the terminal and for the page.
 
 use super::overview::format_rate;
-use crate::facts::activity::{Activity, Counter, Gauge, LinkState, MemberActivity, Usage};
+use crate::facts::activity::{Activity, Counter, Gauge, LinkState, MemberActivity, ProcessUse, Usage};
 use crate::value::{format_bytes, format_millis};
 
 /// The cells are not yet escaped.
@@ -67,15 +67,25 @@ fn list_load(activity: &Activity) -> Table {
     Table::new("Load", header, activity.list_usages().map(describe))
 }
 
+pub(super) fn format_against<T>(
+    used: Option<T>,
+    limit: Option<T>,
+    format: impl Fn(T) -> String,
+) -> Option<String> {
+    Some(format(used?) + &limit.map(|limit| format!(" of {}", format(limit))).unwrap_or_default())
+}
+
+pub(super) fn describe_heap(process: &ProcessUse) -> Option<String> {
+    format_against(process.heap_bytes, process.heap_limit_bytes, format_bytes)
+        .or_else(|| Some(format!("up to {}", format_bytes(process.heap_limit_bytes?))))
+}
+
 fn list_processes(activity: &Activity) -> Table {
-    fn format_against<T>(used: Option<T>, limit: Option<T>, format: impl Fn(T) -> String) -> Option<String> {
-        Some(format(used?) + &limit.map(|limit| format!(" of {}", format(limit))).unwrap_or_default())
-    }
     let describe = |MemberActivity { name, process, .. }: &MemberActivity| {
         [
             Some(name.clone()),
             format_against(process.memory_bytes, process.memory_limit_bytes, format_bytes),
-            process.heap_limit_bytes.map(format_bytes),
+            describe_heap(process),
             format_against(process.cpu_cores, process.cpu_limit_cores, |cores| format!("{cores:.2}")),
             process.throttled_percent.map(|percent| format!("{percent:.0}%")),
             format_against(process.open_files, process.open_files_limit, |files| files.to_string()),
@@ -83,8 +93,7 @@ fn list_processes(activity: &Activity) -> Table {
             process.restarts.and_then(format_count),
         ]
     };
-    let header =
-        ["MEMBER", "MEMORY", "MAX HEAP", "CORES", "THROTTLED", "OPEN FILES", "TO DISK/S", "RESTARTS"];
+    let header = ["MEMBER", "MEMORY", "HEAP", "CORES", "THROTTLED", "OPEN FILES", "TO DISK/S", "RESTARTS"];
     Table::new("Processes", header, activity.members.iter().map(describe))
 }
 

@@ -36,6 +36,13 @@ pub struct FurtherSettings {
     pub client_limit: Option<u64>,
     /// The same for the peer port.
     pub peer_limit: Option<u64>,
+    pub heap: Option<JavaHeap>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct JavaHeap {
+    pub used_bytes: u64,
+    pub limit_bytes: u64,
 }
 
 /// Errors are phrases.

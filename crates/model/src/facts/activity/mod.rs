@@ -66,6 +66,8 @@ pub struct ProcessUse {
     pub memory_limit_bytes: Option<u64>,
     /// Memory that is swapped out.
     pub swapped_bytes: Option<u64>,
+    /// What Java has in its heap, with garbage that is not collected yet.
+    pub heap_bytes: Option<u64>,
     /// Java's largest heap.
     pub heap_limit_bytes: Option<u64>,
     /// CPU time for each second of the window.

@@ -103,6 +103,7 @@ impl UsageSource for Consul {
         let mut values = BTreeMap::new();
         flatten_settings("", config, &mut values);
         Ok(FurtherSettings {
+            heap: None,
             values,
             client_limit: limit("HTTPMaxConnsPerClient"),
             peer_limit: limit("RPCMaxConnsPerClient"),
@@ -131,7 +132,7 @@ impl UsageSource for Consul {
 fn count_records(snapshot: &ConsulSnapshot) -> StoredKeys {
     let mut tally = PrefixTally::default();
     let keys = snapshot.keys.prefixes.iter().map(|(prefix, keys)| (prefix.clone(), keys.count, keys.bytes));
-    let others = snapshot.records.iter().filter(|(kind, _)| *kind != "KVS");
+    let others = snapshot.records.iter().filter(|(kind, _)| !matches!(kind.as_str(), "KVS" | "Index"));
     let others =
         others.map(|(kind, records)| (format!("({})", kind.to_lowercase()), records.count, records.bytes));
     for (prefix, count, bytes) in keys.chain(others) {

@@ -3,7 +3,7 @@
 use super::admin_server::{JsonMap, fetch_command};
 use super::query::to_word_text;
 use super::{Zookeeper, client_port, parse};
-use crate::backend::usage::{AskedMember, FurtherSettings, ListedConnection, UsageSource};
+use crate::backend::usage::{AskedMember, FurtherSettings, JavaHeap, ListedConnection, UsageSource};
 use crate::facts::activity::{Counter, Gauge, Reading, RequestTotals, StoredKeys, Topic};
 use crate::facts::{Observed, Role, ZookeeperMember};
 use crate::transport::Deadline;
@@ -103,6 +103,15 @@ impl Zookeeper {
         Ok(reading)
     }
 
+    async fn read_heap(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<JavaHeap> {
+        if let Some(answer) = self.ask_admin(at, "environment", deadline).await {
+            let answer = answer.ok()?;
+            return parse_heap(|name| answer.get(name)?.as_str());
+        }
+        let text = self.ask_member(at, "envi", deadline).await.ok()?;
+        parse_heap(|name| text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('=')))
+    }
+
     /// By session.
     async fn count_watches(&self, at: AskedMember<'_>, deadline: Deadline) -> Option<BTreeMap<u64, u64>> {
         let Some(answer) = self.ask_admin(at, "watches", deadline).await else {
@@ -124,9 +133,17 @@ impl UsageSource for Zookeeper {
         Ok(reading)
     }
 
-    async fn read_settings(&self, at: AskedMember<'_>, _: Deadline) -> Result<FurtherSettings, String> {
+    async fn read_settings(
+        &self,
+        at: AskedMember<'_>,
+        deadline: Deadline,
+    ) -> Result<FurtherSettings, String> {
         let limit = || find_server(at)?.settings.running.known()?.get("maxClientCnxns")?.parse().ok();
-        Ok(FurtherSettings { client_limit: limit().filter(|limit| *limit > 0), ..FurtherSettings::default() })
+        Ok(FurtherSettings {
+            client_limit: limit().filter(|limit| *limit > 0),
+            heap: self.read_heap(at, deadline).await,
+            ..FurtherSettings::default()
+        })
     }
 
     async fn list_connections(
@@ -199,6 +216,12 @@ fn to_reading<'a>(pairs: impl Iterator<Item = (&'a str, f64)>) -> Reading {
         reading.requests.insert("request".to_owned(), RequestTotals { count, ..RequestTotals::default() });
     }
     reading
+}
+
+fn parse_heap<'a>(find: impl Fn(&str) -> Option<&'a str>) -> Option<JavaHeap> {
+    let bytes = |name| find(name)?.strip_suffix("MB")?.parse::<u64>().ok()?.checked_mul(1 << 20);
+    let used_bytes = bytes("os.memory.total")?.checked_sub(bytes("os.memory.free")?)?;
+    Some(JavaHeap { used_bytes, limit_bytes: bytes("os.memory.max")? })
 }
 
 /// Each with its session.
