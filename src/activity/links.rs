@@ -10,9 +10,19 @@ use std::time::Duration;
 
 /// Takes pairs of host and port, and prints for each its host, its port, the exit code of the attempt, and its message.
 const TRY_PORTS: &str = r#"
-command -v bash >/dev/null && command -v timeout >/dev/null || { echo "bash and timeout are needed there" >&2; exit 1; }
+has() { command -v "$1" >/dev/null; }
+if has timeout && has bash; then
+    try() { timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2"; }
+elif has timeout && nc --help 2>&1 | grep -q -- '-e PROG'; then
+    # BusyBox has two kinds of nc. That of Alpine gives a reason only with -v, which the other does not take.
+    verbose=$(nc --help 2>&1 | grep -q '^[[:space:]]-v' && echo -v)
+    try() { timeout 2 nc $verbose "$1" "$2" -e true; }
+else
+    echo "it takes timeout, and bash or the nc of BusyBox" >&2; exit 1
+fi
+export LC_ALL=C
 while [ $# -gt 1 ]; do
-    (said=$(LC_ALL=C timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2" 2>&1); echo "$1 $2 $? $(echo "$said" | head -n 1)") &
+    (said=$(try "$1" "$2" 2>&1); echo "$1 $2 $? $(echo "$said" | head -n 1)") &
     shift 2
 done
 wait
@@ -30,8 +40,10 @@ pub(super) async fn try_links(
         unproven.filter_map(move |url| Some((peer, Address::parse(url, false, 0).ok()?)))
     });
     // The addresses come from a member, and become a part of a path.
-    let is_plain =
-        |host: &str| host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".:-_".contains(&byte));
+    let is_plain = |host: &str| {
+        !host.starts_with('-')
+            && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".:-_".contains(&byte))
+    };
     let targets: Vec<(&Member, Address, String)> = addresses
         .filter(|(_, address)| address.port != 0 && is_plain(&address.host))
         .map(|(peer, address)| (peer, address.clone(), address.port.to_string()))
@@ -64,8 +76,16 @@ fn is_connected(facts: &Facts, member: &Member, peer: &Member) -> bool {
 
 /// `None` for a failure that says nothing about the link.
 fn parse_state(result: &str) -> Option<LinkState> {
-    const UNREACHABLE: [&str; 7] =
-        ["denied", "not permitted", "No route", "unreachable", "not known", "name resolution", "No address"];
+    const UNREACHABLE: [&str; 8] = [
+        "bad address",
+        "denied",
+        "not permitted",
+        "No route",
+        "unreachable",
+        "not known",
+        "name resolution",
+        "No address",
+    ];
     match result.split_once(' ')? {
         ("0", _) => Some(LinkState::Open),
         // GNU's `timeout`, and that of BusyBox.

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 const NO_MACHINE: &str =
     "its machine is not known: run quorate there, or set `host` of the member in the config file";
+const EMPTY_LOG: &str = "its container has no output: the server may log to a file";
 /// The tables of a machine with a million sockets.
 const MAX_TEXT_BYTES: u64 = 256 << 20;
 
@@ -88,12 +89,16 @@ async fn find_in_container(
         .name;
     let (machine, logs) = platform.look(name, deadline).await?;
     let mut dirs = platform.find_dirs(name).into_iter();
-    let log = logs.into_iter().next().map(|log| (log.source, log.command));
+    let has_log = !logs.is_empty();
+    let log = match logs.into_iter().find(|log| !log.text.is_empty()) {
+        Some(log) => Ok((log.source, log.command)),
+        None => Err(machine.log.reason().filter(|_| !has_log).unwrap_or(EMPTY_LOG).to_owned()),
+    };
     Ok(Server {
         place: Place::Container(platform.clone(), name.clone()),
         pid: None,
         service: machine.service,
-        log: log.ok_or_else(|| machine.log.reason().unwrap_or_default().to_owned()),
+        log,
         data_dir: dirs.next(),
         log_dir: dirs.next(),
         limits: platform.find_limits(name),

@@ -35,8 +35,12 @@ impl History {
         const SECONDS: std::ops::RangeInclusive<i64> = -10..=20;
         let mut starts = self.events.iter().filter(|event| event.kind == EventKind::Start);
         let last = group.last.filter(|last| *last < moment && group.level < Level::Fatal);
+        // The first election of a cluster waits for its last member.
+        let first_election = self.elections.first().filter(|election| election.previous_leader.is_none());
+        let is_before_it = last.zip(first_election).is_some_and(|(last, election)| last <= election.time);
+        let seconds = if is_before_it { *SECONDS.start()..=120 } else { SECONDS };
         last.is_some_and(|last| {
-            starts.any(|start| SECONDS.contains(&last.duration_since(start.until).as_secs()))
+            starts.any(|start| seconds.contains(&last.duration_since(start.until).as_secs()))
         })
     }
 }

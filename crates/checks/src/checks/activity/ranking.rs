@@ -3,7 +3,8 @@
 use crate::checks::{Concern, find_check, find_concern};
 use crate::finding::Severity;
 
-/// A cause comes before what follows from it. commit-latency is left out: slow-requests has the same for the window.
+/// A cause comes before what follows from it. commit-latency is left out: slow-requests has the same for the window. So is
+/// linearizable-read, which times one request, with the way from quorate to the member.
 pub(super) const ORDER: &[&str] = &[
     "start-failure",
     "split-brain",
@@ -61,7 +62,6 @@ pub(super) const ORDER: &[&str] = &[
     "heartbeats",
     "leader-churn",
     "election-time",
-    "linearizable-read",
     "proposals",
 ];
 
@@ -113,6 +113,7 @@ mod tests {
         assert_eq!(rank_cause("client-tls", Severity::Critical), None);
         assert_eq!(rank_cause("single-voter", Severity::Warning), None);
         assert_eq!(rank_cause("stalls", Severity::Info), None);
+        assert_eq!(rank_cause("linearizable-read", Severity::Warning), None);
         assert!(rank_cause("stalls", Severity::Warning) < rank_cause("leader-churn", Severity::Warning));
         assert!(rank_cause("certificate-expiry", Severity::Critical).is_some());
     }
