@@ -200,6 +200,7 @@ pub(super) fn describe_event(event: &TimelineEvent, clock: Clock) -> String {
         | EventKind::Follows
         | EventKind::Candidate
         | EventKind::Handover
+        | EventKind::Rollover
         | EventKind::Deposed => "took part in an election".to_owned(),
     };
     match event.count {

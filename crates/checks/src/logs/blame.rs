@@ -94,9 +94,13 @@ impl<'a> Vacancy<'a> {
     /// When this member began the last series of attempts to find a leader.
     fn find_first_candidacy(&self, member: &'a Member) -> Option<Timestamp> {
         let mut first = None;
-        for event in self.list_until_filled(member).iter().rev() {
+        let events = self.list_until_filled(member);
+        // A deposed leader that wakes up loses its term and follows in one line. That belongs to the election before.
+        let follows_at =
+            |time| events.iter().any(|event| (event.kind, event.time) == (EventKind::Follows, time));
+        for event in events.iter().rev() {
             let is_apart = event.seconds_after(first.unwrap_or(self.filled)) < -2.0 * TIMEOUT_SECONDS;
-            if is_apart || event.kind == EventKind::Follows && first.is_some() {
+            if is_apart || first.is_some() && follows_at(event.time) {
                 break;
             }
             if event.kind == EventKind::Candidate {
@@ -121,7 +125,11 @@ impl<'a> Vacancy<'a> {
         let is_over = |event: &&Event| match event.kind {
             // A leader survives the loss of one follower.
             EventKind::CutOff => leader.list_around(event.time, 0.0, TIMEOUT_SECONDS).iter().any(steps_down),
-            EventKind::Start | EventKind::Stop | EventKind::Exit | EventKind::Deposed => true,
+            EventKind::Start
+            | EventKind::Stop
+            | EventKind::Exit
+            | EventKind::Deposed
+            | EventKind::Rollover => true,
             _ => steps_down(event),
         };
         let events = self.list_since(leader);
@@ -227,6 +235,9 @@ fn explain_first_election(vacancy: &Vacancy<'_>) -> Blame {
 fn blame_end(name: &str, event: &Event) -> Option<Blame> {
     match event.kind {
         EventKind::Stop => Some(Blame::new(ElectionCause::Restart, name, "was stopped")),
+        EventKind::Rollover => {
+            Some(Blame::new(ElectionCause::Rollover, name, "had used up the 2^32 transactions of its epoch"))
+        }
         EventKind::Exit => Some(Blame::new(ElectionCause::Restart, name, "crashed or was killed")),
         _ => None,
     }

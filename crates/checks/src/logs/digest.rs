@@ -218,10 +218,14 @@ impl LogDigest {
                     self.naming_since = self.lines;
                     self.identity.note_start();
                 }
+                // It is logged as a severe error, but the process goes on.
+                EventKind::Exit if self.has_just(EventKind::Rollover, time) => continue,
                 EventKind::LateHeartbeat if duration_ms < Some(LATE_HEARTBEAT_MS) => continue,
                 // Consul announces its own victory by name.
                 EventKind::Follows
-                    if self.identity.name.is_none() && event.term.is_none() && self.has_just_won(time) =>
+                    if self.identity.name.is_none()
+                        && event.term.is_none()
+                        && self.has_just(EventKind::Won, time) =>
                 {
                     self.identity.name.clone_from(&event.peer);
                 }
@@ -242,8 +246,8 @@ impl LogDigest {
             && last(EventKind::Exit) < start
     }
 
-    fn has_just_won(&self, time: Timestamp) -> bool {
-        self.events.find_last(EventKind::Won).is_some_and(|won| time.duration_since(won.time) < BURST)
+    fn has_just(&self, kind: EventKind, time: Timestamp) -> bool {
+        self.events.find_last(kind).is_some_and(|event| time.duration_since(event.time) < BURST)
     }
 
     fn flush(&mut self, rules: &Rules) {

@@ -298,3 +298,32 @@ fn a_leader_of_zookeeper_that_follows_has_been_replaced() {
         history.elections.iter().map(|election| election.previous_leader.as_deref()).collect();
     assert_eq!(previous, [None, Some("a"), None]);
 }
+
+#[test]
+fn waking_up_from_one_pause_is_no_part_of_the_next_election() {
+    let b = write_log(&[
+        (1.0, "I | <B> became leader at term 1"),
+        (11.0, "I | raft.node: <B> changed leader from <B> to <A> at term 2"),
+        (15.0, "I | raft.node: <B> lost leader <A> at term 2"),
+        (15.0, "I | <B> became leader at term 3"),
+    ]);
+    let a = lead_and(&[
+        (15.6, "W | leader failed to send out heartbeat on time: exceeded-duration=1.9s"),
+        (15.6, "I | raft.node: <A> changed leader from <A> to <B> at term 3"),
+    ]);
+    assert_eq!(list_causes(&read_history(&[a, ("b", b)])).last(), Some(&(ElectionCause::Pause, Some("a"))));
+}
+
+#[test]
+fn a_rollover_is_no_crash() {
+    let a = lead_and(&[
+        (
+            99.8,
+            "INFO Shutdown called. For the reason zxid lower 32 bits have rolled over, forcing re-election",
+        ),
+        (99.9, "ERROR Severe unrecoverable error, from thread : ProcessThread(sid:3 cport:-1):"),
+    ]);
+    let history = read_history(&[a, follow_and_win(0.0)]);
+    assert_eq!(list_causes(&history).last(), Some(&(ElectionCause::Rollover, Some("a"))));
+    assert!(history.events.iter().all(|event| event.kind != EventKind::Exit));
+}

@@ -38,6 +38,10 @@ impl History {
         // The first election of a cluster waits for its last member.
         let first_election = self.elections.first().filter(|election| election.previous_leader.is_none());
         let is_before_it = last.zip(first_election).is_some_and(|(last, election)| last <= election.time);
+        // A start explains a long wait only while there is no leader.
+        if first_election.is_some() && !is_before_it && group.worst_ms >= Some(500.0) {
+            return false;
+        }
         let seconds = if is_before_it { *SECONDS.start()..=120 } else { SECONDS };
         last.is_some_and(|last| {
             starts.any(|start| seconds.contains(&last.duration_since(start.until).as_secs()))
@@ -160,6 +164,8 @@ pub enum ElectionCause {
     Pause,
     /// Members ran, and could not reach each other.
     Link,
+    /// ZooKeeper begins a new epoch after 2^32 transactions.
+    Rollover,
     /// The logs do not show it.
     NotKnown,
 }
@@ -173,6 +179,7 @@ impl ElectionCause {
             ElectionCause::DiskStall => "disk stall",
             ElectionCause::Pause => "pause",
             ElectionCause::Link => "link",
+            ElectionCause::Rollover => "zxid rollover",
             ElectionCause::NotKnown => "not known",
         }
     }
@@ -214,6 +221,8 @@ pub enum EventKind {
     Snapshot,
     /// It is so far behind that it gets a snapshot from the leader.
     SnapshotReceived,
+    /// A leader of ZooKeeper has used up the zxids of its epoch.
+    Rollover,
 }
 
 impl EventKind {
@@ -225,6 +234,7 @@ impl EventKind {
                 | EventKind::Follows
                 | EventKind::Candidate
                 | EventKind::Handover
+                | EventKind::Rollover
                 | EventKind::Deposed
         )
     }

@@ -12,6 +12,9 @@ const PLANNED_ELECTIONS: usize = 5;
 const FIND_OPERATOR: &str = "If that was not intended, find what stops the members or moves the leadership: a liveness probe, an \
     operator, a job or configuration management.";
 
+const WRITE_LESS: &str = "Make the busiest clients write less, or join their writes with multi. An election at a quiet time also begins \
+    a new epoch.";
+
 pub(super) const CHECK: Check = Check {
     slug: "election-causes",
     family: Family::Activity,
@@ -54,6 +57,7 @@ fn describe_group(elections: &[&Election]) -> Option<Problem> {
         ElectionCause::NotKnown => (when_repeated(2), None),
         ElectionCause::DiskStall => (Severity::Warning, Some(super::stalls::FIND_STALL)),
         ElectionCause::Pause => (Severity::Warning, Some(super::stalls::FIND_PAUSE)),
+        ElectionCause::Rollover => (Severity::Warning, Some(WRITE_LESS)),
         ElectionCause::Link => (Severity::Warning, Some(super::peer_links::FIND_LINK)),
     };
     let members: BTreeSet<&str> =

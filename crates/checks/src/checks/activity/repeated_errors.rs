@@ -17,6 +17,9 @@ const LEAST_SPAN: SignedDuration = SignedDuration::from_secs(15);
 /// The groups are in the order of their importance.
 const MOST_GROUPS: usize = 3;
 
+const FIND_WAIT: &str = "These lines report waits. If they name a range of keys, make that client read fewer keys at a time, or watch \
+    instead of polling. Otherwise look at the member's disk and CPU: `quorate diagnose -v`.";
+
 pub(super) const CHECK: Check = Check {
     slug: "repeated-errors",
     family: Family::Activity,
@@ -59,6 +62,7 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
             .with_value("message", abridge_message(&group.example))
             .with_value("meaning", explain_message(facts, &group.example))
             .with_value("addresses", group.addresses.clone());
+            let problem = Problem { remedy: group.worst_ms.map(|_| FIND_WAIT), ..problem };
             tally.add_problem(problem.on_member(Vec::from_iter(group.members.keys().cloned()).join(", ")));
         }
     })

@@ -35,7 +35,7 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd {
             judge,
             remedy: "Check the disk and CPU of that member: `quorate check --only \
-                     wal-fsync,backend-commit,data-placement`. Large range requests also cause slow applies.",
+                     wal-fsync,backend-commit`. Large range requests also cause slow applies.",
         },
         Rule::Consul {
             judge: judge_consul,
