@@ -42,15 +42,18 @@ fn judge(facts: &CommonFacts, is_advertised: impl Fn(&str) -> bool) -> Outcome {
     }
     let mut tally = Tally::new();
     let mut judged = 0_usize;
-    // quorum-margin reports a member that does not answer at all. But another server that answers at its URL
-    // is reported here.
-    tally.judge_each(facts.members.iter().filter(|m| m.started), |member, tally| {
-        for url in member.client_urls.iter().filter(|url| is_advertised(url)) {
-            judged += 1;
-            let problem = check_url(facts, member, url);
-            tally.add_problems(problem.map(|problem| problem.with_value("url", url.as_str())));
-        }
-    });
+    // quorum-margin reports a member that does not answer at all, or whose machine serves another cluster. Any other
+    // server that answers at its URL is reported here.
+    tally.judge_each(
+        facts.members.iter().filter(|m| m.started && m.other_cluster_id.is_none()),
+        |member, tally| {
+            for url in member.client_urls.iter().filter(|url| is_advertised(url)) {
+                judged += 1;
+                let problem = check_url(facts, member, url);
+                tally.add_problems(problem.map(|problem| problem.with_value("url", url.as_str())));
+            }
+        },
+    );
     let has_urls = facts.members.iter().any(|member| !member.client_urls.is_empty());
     if !has_urls && facts.members.iter().all(|m| m.started) {
         return Outcome::NotApplicable("no member advertises a client URL".into());

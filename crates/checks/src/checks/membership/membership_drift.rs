@@ -194,7 +194,7 @@ fn judge_file(_: &EtcdDatabase, files: &EtcdFiles, _: &Policy) -> Outcome {
 fn is_from_this_cluster(facts: &CommonFacts, view: &MembershipView) -> bool {
     let source = facts.endpoints.iter().find(|e| e.member_id.as_ref() == Some(&view.source));
     let cluster_id = source.and_then(|endpoint| endpoint.cluster_id.as_ref());
-    facts.find_member(&view.source).is_some()
+    facts.find_member(&view.source).is_some_and(|member| member.other_cluster_id.is_none())
         && (cluster_id.is_none() || facts.cluster_ids.is_empty() || cluster_id == facts.cluster_ids.first())
 }
 
@@ -304,6 +304,15 @@ mod tests {
         assert_problems(&CHECK, &with_raft_members(&["1", "2", "3"]), &[]);
         assert_problems(&CHECK, &with_raft_members(&["1", "2", "3", "f00d"]), &[Severity::Critical]);
         assert_problems(&CHECK, &with_raft_members(&["1", "2"]), &[Severity::Critical]);
+    }
+
+    #[test]
+    fn a_machine_that_serves_another_cluster_can_be_removed() {
+        let mut facts = etcd_cluster(3);
+        facts.0.common.views[2].members.remove("1");
+        assert_problems(&CHECK, &facts, &[Severity::Warning]);
+        facts.member_mut("n3").other_cluster_id = Some("f00d".into());
+        assert_problems(&CHECK, &facts, &[]);
     }
 
     #[test]
