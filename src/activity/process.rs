@@ -8,10 +8,10 @@ use crate::facts::activity::{Counter, Gauge, ProcessUse, Usage};
 use crate::format::process::ProcessFiles;
 use std::time::Duration;
 
-/// `$1` is the process, or empty in a container; `$2` its program; `$3` its data directory. Of its arguments only the heap is
+/// `$1` is the process, or empty in a container; `$2` its program; `$3` the directory of its log. The files of `$4` and `$5` are listed. Of its arguments only the heap is
 /// printed: others can be secrets.
 const LOOK: &str = r#"
-pid=$1 data=$3
+pid=$1 data=$3 listed=$4 also_listed=$5
 [ -n "$pid" ] || for dir in /proc/[0-9]*; do
     read -r name <"$dir/comm" 2>/dev/null && [ "$name" = "$2" ] && pid=${dir#/proc/} && break
 done
@@ -35,6 +35,10 @@ done <cgroup
 head -n 1000000 "$@" 2>/dev/null
 printf '\n==> heap <==\n'; tr '\0' '\n' <cmdline | grep '^-Xmx'
 printf '\n==> df <==\n'; [ -z "$data" ] || df -Pk "$data" 2>/dev/null
+printf '\n==> du <==\n'
+for dir in "$listed" "$also_listed"; do
+    [ -z "$dir" ] || (cd "$dir" && find . -type f -exec du -k {} + | head -n 50000) 2>/dev/null
+done
 printf '\n==> fd <==\n'; ls -lnq fd 2>/dev/null
 exit 0
 "#;
@@ -72,6 +76,11 @@ pub(super) async fn look_twice(server: &Server, run: &Measurement<'_>) -> Result
     let arguments = [pid.as_str(), run.facts.common.backend.profile().program, &dir];
     let first = server.place.read_text(LOOK, &arguments, run.deadline()).await?;
     tokio::time::sleep(run.window.remaining().max(LEAST_DISTANCE)).await;
+    let data_dir = server.data_dir.as_deref();
+    let log_dir = server.log_dir.as_deref().filter(|log| data_dir.is_none_or(|data| !log.starts_with(data)));
+    let [data_dir, log_dir] =
+        [data_dir, log_dir].map(|dir| dir.map(|dir| dir.to_string_lossy()).unwrap_or_default());
+    let arguments = [&arguments[..], &[&data_dir, &log_dir]].concat();
     Ok(Looks { first, last: server.place.read_text(LOOK, &arguments, run.deadline()).await? })
 }
 

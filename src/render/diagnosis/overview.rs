@@ -19,6 +19,9 @@ const NOTED_SENT_BYTES: f64 = 100_000.0;
 const NOTED_BUSY_SECONDS: f64 = 0.01;
 const NOTED_DISK_BYTES: f64 = 1e6;
 
+/// The preallocated logs of a new server take less.
+const NOTED_FILE_BYTES: u64 = 100 << 20;
+
 const NOTED_SESSIONS: f64 = 100.0;
 
 /// Names and texts. Not yet escaped.
@@ -30,6 +33,7 @@ pub(in crate::render) fn list_lines(
         ("requests", describe_requests(activity)),
         ("writes", describe_writes(activity)),
         ("data", describe_data(activity)),
+        ("files", describe_files(activity)),
         ("clients", describe_clients(activity)),
         ("process", describe_process(activity)),
         (
@@ -140,6 +144,19 @@ fn name_stored(stored: &StoredKeys, keys: Option<u64>) -> String {
         }
         (false, _) => String::new(),
     }
+}
+
+fn describe_files(activity: &Activity) -> Option<String> {
+    let largest = activity.members.iter().filter_map(|member| Some((member, member.process.files.first()?)));
+    let (member, group) =
+        largest.max_by_key(|(_, group)| group.bytes).filter(|(_, group)| group.bytes >= NOTED_FILE_BYTES)?;
+    let free = member
+        .process
+        .disk_free_bytes
+        .map(|free| format!("; {} is free", format_bytes(free)))
+        .unwrap_or_default();
+    let files = format_count(group.count, "file");
+    Some(format!("{} takes {} in {files} on {}{free}", group.pattern, format_bytes(group.bytes), member.name))
 }
 
 fn describe_clients(activity: &Activity) -> Option<String> {

@@ -32,8 +32,16 @@ impl Table {
 }
 
 pub(in crate::render) fn list_tables(activity: &Activity) -> Vec<Table> {
-    let tables =
-        [list_load, list_processes, list_requests, list_writes, list_stored, list_clients, list_links];
+    let tables = [
+        list_load,
+        list_processes,
+        list_files,
+        list_requests,
+        list_writes,
+        list_stored,
+        list_clients,
+        list_links,
+    ];
     tables.iter().map(|list| list(activity)).filter(|table| table.header.len() > 1).collect()
 }
 
@@ -78,6 +86,17 @@ pub(super) fn format_against<T>(
 pub(super) fn describe_heap(process: &ProcessUse) -> Option<String> {
     format_against(process.heap_bytes, process.heap_limit_bytes, format_bytes)
         .or_else(|| Some(format!("up to {}", format_bytes(process.heap_limit_bytes?))))
+}
+
+fn list_files(activity: &Activity) -> Table {
+    let groups = activity
+        .members
+        .iter()
+        .flat_map(|member| member.process.files.iter().map(|group| (&member.name, group)));
+    let rows = groups.map(|(name, group)| {
+        [group.pattern.clone(), name.clone(), group.count.to_string(), format_bytes(group.bytes)].map(Some)
+    });
+    Table::new("Files", ["PATTERN", "MEMBER", "FILES", "SIZE"], rows)
 }
 
 fn list_processes(activity: &Activity) -> Table {

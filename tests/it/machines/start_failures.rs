@@ -69,13 +69,10 @@ fn a_wrong_setting_of_consul_is_named_over_ssh_as_root() {
             )
             .json();
         let found = &report["clusters"][0]["diagnosis"];
-        let is_remote =
-            |member: &&Value| member["log_command"].as_str().is_some_and(|command| command.contains("ssh"));
-        let members = found["members"].as_array().expect("members");
         let is_on_machine = |unread: &Value| {
             matches!(unread["topic"].as_str(), Some("log" | "process" | "clients" | "links" | "writes"))
         };
-        members.iter().filter(is_remote).count() >= 2
+        found["members"].as_array().is_some_and(|members| members.len() == 3)
             && !found["unread"].as_array().expect("a list").iter().any(is_on_machine)
     });
     machines

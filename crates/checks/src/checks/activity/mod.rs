@@ -2,6 +2,7 @@
 
 mod client_load;
 mod data_growth;
+mod disk_use;
 mod election_causes;
 mod failed_requests;
 mod memory_use;
@@ -35,6 +36,7 @@ pub(super) const CHECKS: &[&Check] = &[
     &client_load::CHECK,
     &process_limits::CHECK,
     &memory_use::CHECK,
+    &disk_use::CHECK,
     &settings_drift::CHECK,
     &repeated_errors::CHECK,
 ];

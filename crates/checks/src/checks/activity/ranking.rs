@@ -11,6 +11,7 @@ pub(super) const ORDER: &[&str] = &[
     "duplicate-identity",
     "quorum-lost",
     "autopurge",
+    "disk-use",
     "disk-space",
     "process-limits",
     "restarts",
@@ -69,6 +70,7 @@ pub(super) const ORDER: &[&str] = &[
 pub(super) const SYMPTOMS: &[&str] = &[
     "commit-latency",
     "db-quota",
+    "disk-space",
     "election-time",
     "file-descriptors",
     "heartbeats",

@@ -75,6 +75,11 @@ fn what_was_not_read_is_a_gap_of_the_checks_that_need_it() {
 #[test]
 fn a_process_is_judged_against_its_own_limits() {
     let process = |process: Value| json!({"process": process});
+    let files = |pattern: &str, count: u64, free: u64| {
+        process(
+            json!({"disk_free_bytes": free * MIB, "files": [{"pattern": pattern, "count": count, "bytes": 800 * MIB}]}),
+        )
+    };
     assert_member_rows(&[
         (process(json!({"memory_bytes": 89 * MIB, "memory_limit_bytes": 100 * MIB})), ""),
         (
@@ -90,6 +95,12 @@ fn a_process_is_judged_against_its_own_limits() {
         ),
         (process(json!({"open_files": 950, "open_files_limit": 1024})), "950 open files"),
         (process(json!({"is_suspended": true})), "suspended"),
+        (files("member/wal/*.wal", 6, 400), ""),
+        (files("member/wal/*.wal", 13, 100_000), ""),
+        (files("member/wal/*.wal", 13, 400), "disk-use: member/wal/*.wal takes 800 MiB in 13 files"),
+        (files("raft/snapshots/*.tmp/state.bin", 1, 400), ""),
+        (files("raft/snapshots/*.tmp/state.bin", 26, 400), "26 files"),
+        (files("raft/raft.db", 1, 400), "raft.db takes"),
         (
             process(json!({"was_out_of_memory": true})),
             "restarts: its previous run was killed for lack of memory",

@@ -19,8 +19,8 @@ const CRITICAL: Threshold = Threshold {
 /// snapshot.
 const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
-const REMEDY: &str = "Delete files outside the data directory: old log files, packages, core dumps. Never delete \
-                      files in the data directory. Or move the data to a larger disk, one member at a time.";
+const REMEDY: &str = "Delete files outside the data directory: old log files, packages, core dumps. Delete nothing \
+                      in the data directory, unless a finding names it. Or move the data to a larger disk, one member at a time.";
 
 pub(super) const CHECK: Check = Check {
     slug: "disk-space",

@@ -1,5 +1,6 @@
 //! What Linux shows of a process, from the output of `head` on several files: `==> PATH <==` precedes each.
 
+mod disk_usage;
 mod sockets;
 
 pub use sockets::{Socket, SocketTable};
@@ -130,6 +131,7 @@ impl<'a> ProcessFiles<'a> {
             disk_bytes_per_second: written.zip(seconds).map(|(bytes, seconds)| bytes / seconds),
             disk_free_bytes: self.find_free_bytes(),
             disk_fill_bytes_per_second: filled(),
+            files: disk_usage::group_files(self.text("du")),
             is_suspended: [self.find_stat(3), earlier.find_stat(3)] == [Some("T"); 2],
             machine: self.describe_machine(earlier),
             ..ProcessUse::default()

@@ -86,6 +86,8 @@ pub struct ProcessUse {
     pub disk_free_bytes: Option<u64>,
     /// How fast that space shrank, as far as the process can have written it.
     pub disk_fill_bytes_per_second: Option<f64>,
+    /// The largest groups of files in its data directory, and in that of its log.
+    pub files: Vec<FileGroup>,
     /// Whether a signal has stopped it.
     pub is_suspended: bool,
     /// How often its service has started it again.
@@ -94,6 +96,17 @@ pub struct ProcessUse {
     pub was_out_of_memory: bool,
     /// During the window.
     pub machine: Option<MachineLoad>,
+}
+
+/// Files whose names differ only in numbers.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct FileGroup {
+    /// Below the directory, with `*` for the numbers.
+    pub pattern: String,
+    /// How many they are.
+    pub count: u64,
+    /// What they take on the disk.
+    pub bytes: u64,
 }
 
 /// How the CPUs of a machine spent the window.
