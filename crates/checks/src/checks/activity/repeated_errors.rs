@@ -52,8 +52,10 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
         for group in
             activity.history.iter().flat_map(|history| &history.messages).filter(goes_on).take(MOST_GROUPS)
         {
+            // Through a port-forward, the probes of quorate come from there too.
+            let may_be_own = facts.common.workload.is_some() && group.addresses == ["127.0.0.1"];
             let problem = Problem::new(
-                Severity::Warning,
+                if may_be_own { Severity::Info } else { Severity::Warning },
                 "logged {count} times from {first} to {last}{meaning}: {message}",
             )
             .with_value("count", group.count)
