@@ -14,6 +14,8 @@ pub const SETTINGS_LIMIT: u64 = 4 << 20;
 /// Bytes of a file that quorate wrote itself, such as a journal or recorded facts.
 pub const RECORD_LIMIT: u64 = 1 << 30;
 
+const PAGE_BYTES: u64 = 64 << 10;
+
 /// Opens a regular file for reading, without waiting. Nothing else is opened: opening a device can have an effect.
 pub fn open_regular(path: &Path) -> io::Result<File> {
     let reading = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
@@ -89,12 +91,22 @@ pub(super) fn is_open_pipe(path: &Path) -> bool {
 }
 
 /// Reads the rest of an open file; one of more than `limit` bytes is an error.
-pub fn read_to_limit(file: File, limit: u64) -> io::Result<Vec<u8>> {
-    let expected = file.metadata()?.len().min(limit);
+pub fn read_to_limit(mut file: File, limit: u64) -> io::Result<Vec<u8>> {
+    let too_large = || io::Error::new(ErrorKind::FileTooLarge, format!("larger than {limit} bytes"));
+    let about = file.metadata()?;
+    let expected = if about.is_file() {
+        about.len().saturating_sub(io::Seek::stream_position(&mut file).unwrap_or(0))
+    } else {
+        0
+    };
+    // Files of /proc and /sys report a size of 0 or of a page, whatever they have.
+    if expected > limit.max(PAGE_BYTES) {
+        return Err(too_large());
+    }
     let mut bytes = Vec::with_capacity(usize::try_from(expected).unwrap_or_default().saturating_add(1));
     file.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > limit {
-        return Err(io::Error::new(ErrorKind::FileTooLarge, format!("larger than {limit} bytes")));
+        return Err(too_large());
     }
     Ok(bytes)
 }
@@ -109,6 +121,17 @@ mod tests {
     use super::*;
     use std::os::fd::AsRawFd;
     use std::process::{Command, Stdio};
+
+    #[test]
+    fn an_oversized_file_is_not_read() {
+        let mut file = tempfile::tempfile().expect("a file");
+        file.set_len(2 << 20).expect("it grows");
+        let error = read_to_limit(file.try_clone().expect("a copy"), 1 << 20).expect_err("too large");
+        assert_eq!(
+            (error.kind(), io::Seek::stream_position(&mut file).ok()),
+            (ErrorKind::FileTooLarge, Some(0))
+        );
+    }
 
     #[test]
     fn only_regular_files_are_opened_and_nothing_is_waited_for() {
