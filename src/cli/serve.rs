@@ -30,7 +30,7 @@ use std::time::Duration;
     /metrics, /healthz   the exporter itself\n\n\
     Examples:\n  \
     quorate serve\n  \
-    quorate serve --listen :9479 --tls-cert tls.crt --tls-key tls.key \\\n    --token-file token\n\n\
+    quorate serve --listen :9479 --tls-cert tls.crt --tls-key tls.key \\\n    --require-token-file token\n\n\
     Exit codes: 0 ended by a signal · 2 it cannot listen · 64 usage or configuration")]
 pub(super) struct ServeArgs {
     /// Address; :PORT is every interface
@@ -45,8 +45,14 @@ pub(super) struct ServeArgs {
     /// Require the token in this file
     ///
     /// Clients send it as a bearer token, browsers as the password of any user. /healthz needs none.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "require-token-file", alias = "token-file", value_name = "FILE")]
     token_file: Option<PathBuf>,
+    /// Also answer to this name, such as that of a proxy
+    ///
+    /// On loopback without a token, only localhost, the name of this machine and IP addresses are accepted in the Host header.
+    /// Can be repeated.
+    #[arg(long, value_name = "NAME", value_parser = parse_host_name)]
+    allow_host: Vec<String>,
     /// Requests at a time; more get 429
     #[arg(long, default_value_t = 256, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     max_requests: u16,
@@ -72,8 +78,12 @@ pub(super) fn run(args: &ServeArgs, context: &Context) -> Result<u8, Failure> {
             .hint("name one with --config, or write one with `quorate config init`")
     })?;
     process.options.config = Some(std::path::absolute(path)?);
-    let limits =
-        Limits { max_requests: args.max_requests, max_connected: args.max_connected, refresh: args.refresh };
+    let limits = Limits {
+        max_requests: args.max_requests,
+        max_connected: args.max_connected,
+        refresh: args.refresh,
+        host_names: args.allow_host.iter().cloned().chain([context.host_name()]).collect(),
+    };
     let files = ListenerFiles {
         cert: args.tls_cert.clone(),
         key: args.tls_key.clone(),
@@ -85,7 +95,7 @@ pub(super) fn run(args: &ServeArgs, context: &Context) -> Result<u8, Failure> {
     if !address.ip().is_loopback() {
         match (&args.token_file, &args.tls_cert) {
             (None, _) => context.notify(
-                "warning: every client that reaches this port can read all findings: set --token-file",
+                "warning: every client that reaches this port can read all findings: set --require-token-file",
             ),
             (Some(_), None) => context.notify("warning: clients send the token without TLS: set --tls-cert"),
             (Some(_), Some(_)) => {}
@@ -96,6 +106,15 @@ pub(super) fn run(args: &ServeArgs, context: &Context) -> Result<u8, Failure> {
         format!("serving {} at {scheme}://{address}/", format_count(server.count_clusters(), "cluster"));
     server.run(socket, || context.notify(&ready))?;
     Ok(0)
+}
+
+fn parse_host_name(text: &str) -> Result<String, &'static str> {
+    let name = text.trim_end_matches('.');
+    let is_name =
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
+    is_name
+        .then(|| name.to_owned())
+        .ok_or("write one name without scheme and port, such as quorate.example.com")
 }
 
 fn bind_socket(address: &str) -> Result<TcpListener, Failure> {

@@ -1,11 +1,13 @@
 //! One cluster of the exporter: at most one probe at a time, and its last result.
 
 use super::Exporter;
-use super::probe::ProbeState;
+use super::probe::{ProbeState, find_needed_time};
+use crate::checks::{ClusterVerdict, Concern};
 use crate::config::values::FailOn;
 use crate::facts::BackendKind;
 use crate::failure::Failure;
 use crate::finding::Status;
+use crate::quorum::QuorumState;
 use crate::render::{Page, Style, write_prometheus};
 use crate::report::fsync_history::FsyncHistory;
 use crate::report::{CheckReport, ClusterReport};
@@ -14,22 +16,33 @@ use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, Shared};
 use hyper::body::Bytes;
 use jiff::Timestamp;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
 /// A probe keeps to its deadline by itself. This is for one that does not.
 const GRACE: Duration = Duration::from_millis(100);
 
+/// So much more time must a request have than a probe that was cut short.
+const WORTH_REPEATING: Duration = Duration::from_secs(1);
+
 pub(super) struct WatchedCluster {
     name: String,
     backend: BackendKind,
     endpoints: Vec<String>,
-    /// It gives the metrics.
-    running: RefCell<Option<Shared<LocalBoxFuture<'static, Bytes>>>>,
+    running: RefCell<Option<Shared<LocalBoxFuture<'static, ProbeResult>>>>,
+    /// The latest deadline of the requests that wait for the running probe. The next one gets it if that one was cut short.
+    awaited_until: Cell<Option<Deadline>>,
     /// `None` while the probe has it.
     state: RefCell<Option<ProbeState>>,
     pub(super) last: RefCell<Option<LastResult>>,
+}
+
+#[derive(Clone, Default)]
+struct ProbeResult {
+    metrics: Bytes,
+    /// Its deadline, if that was too near to tell a slow cluster from a silent one.
+    cut_short_by: Option<Deadline>,
 }
 
 pub(super) struct LastResult {
@@ -46,6 +59,7 @@ impl WatchedCluster {
             backend,
             endpoints: endpoints.to_vec(),
             running: RefCell::default(),
+            awaited_until: Cell::default(),
             state: RefCell::default(),
             last: RefCell::default(),
         }
@@ -55,23 +69,36 @@ impl WatchedCluster {
         self.backend == backend && self.endpoints.iter().any(|own| endpoints.contains(own))
     }
 
-    /// Returns its metrics. Requests at the same time share one probe, which goes on if they leave.
+    /// Returns its metrics. Requests at the same time share one probe, which goes on if they leave. One that was cut short counts
+    /// only for requests with no more time.
     pub(super) async fn probe(self: Rc<Self>, exporter: Rc<Exporter>, deadline: Deadline) -> Bytes {
-        let start = || {
-            let task = tokio::task::spawn_local(self.clone().run_probe(exporter.clone(), deadline));
-            task.map(Result::unwrap_or_default).boxed_local().shared()
-        };
-        let running = self.running.borrow_mut().get_or_insert_with(start).clone();
         let began = exporter.environment.now();
-        // The probe of another request can have a later deadline.
-        let metrics = deadline.extended_by(GRACE * 2).run(running).await;
-        metrics.unwrap_or_else(|| {
-            draw_metrics(self.report_failure(&exporter, &describe_timeout()), began, deadline).1
-        })
+        loop {
+            let latest =
+                self.awaited_until.get().into_iter().chain([deadline]).max_by_key(Deadline::remaining);
+            self.awaited_until.set(latest);
+            let start = || {
+                let deadline = self.awaited_until.take().unwrap_or(deadline);
+                let task = tokio::task::spawn_local(self.clone().run_probe(exporter.clone(), deadline));
+                task.map(Result::unwrap_or_default).boxed_local().shared()
+            };
+            let running = self.running.borrow_mut().get_or_insert_with(start).clone();
+            // The probe of another request can have a later deadline.
+            let Some(result) = deadline.extended_by(GRACE * 2).run(running).await else {
+                return draw_metrics(self.report_failure(&exporter, &describe_timeout()), began, deadline).1;
+            };
+            if result
+                .cut_short_by
+                .is_none_or(|other| deadline.remaining() < other.remaining() + WORTH_REPEATING)
+            {
+                return result.metrics;
+            }
+        }
     }
 
-    async fn run_probe(self: Rc<Self>, exporter: Rc<Exporter>, deadline: Deadline) -> Bytes {
+    async fn run_probe(self: Rc<Self>, exporter: Rc<Exporter>, deadline: Deadline) -> ProbeResult {
         let began = exporter.environment.now();
+        let has_time = deadline.remaining() >= find_needed_time(&exporter.config(), &self.name);
         let mut state = self.state.take().unwrap_or_default();
         let checked =
             deadline.extended_by(GRACE).run(Box::pin(state.check(&self.name, &exporter, deadline))).await;
@@ -81,10 +108,18 @@ impl WatchedCluster {
         });
         let (report, metrics) = draw_metrics(report, began, deadline);
         exporter.counters.count_probe(deadline.elapsed_ms());
-        report.clusters.into_iter().for_each(|cluster| self.keep_result(cluster, began));
+        let is_whole = |cluster: &ClusterReport| {
+            cluster.quorum.state == QuorumState::Healthy
+                && cluster.verdicts.get(Concern::Availability) != Some(ClusterVerdict::Unknown)
+        };
+        let counts = has_time || report.clusters.iter().all(is_whole);
+        if counts {
+            report.clusters.into_iter().for_each(|cluster| self.keep_result(cluster, began));
+            self.awaited_until.take();
+        }
         self.state.replace(Some(state));
         self.running.take();
-        metrics
+        ProbeResult { metrics, cut_short_by: (!counts).then_some(deadline) }
     }
 
     fn report_failure(&self, exporter: &Exporter, failure: &Failure) -> ClusterReport {

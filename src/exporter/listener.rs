@@ -1,5 +1,6 @@
 //! The socket of the exporter: its TLS, its token, and the limits on its clients.
 
+use super::connections::Connections;
 use super::routes::answer_request;
 use super::{Environment, Exporter, Limits};
 use crate::failure::Failure;
@@ -11,13 +12,15 @@ use crate::target::TlsFiles;
 use crate::transport::Deadline;
 use crate::transport::tls::{TlsMaterial, install_provider};
 use hyper::HeaderMap;
+use hyper::http::request::Parts;
+use hyper::http::uri::Authority;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustls::sign::SingleCertAndKey;
 use sha2::{Digest, Sha256};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -73,7 +76,7 @@ impl ListenerFiles {
         });
         let token_hash = self.token.as_ref().map(|path| {
             let invalid = |why: &dyn std::fmt::Display| {
-                Failure::usage(format!("--token-file {}: {why}", path.display()))
+                Failure::usage(format!("--require-token-file {}: {why}", path.display()))
             };
             let bytes = input::read_input(path, InputPurpose::Token).map_err(|error| invalid(&error))?;
             match crate::text::decode_text(&bytes).as_deref().map(str::trim) {
@@ -91,6 +94,7 @@ impl ListenerFiles {
 pub struct Server {
     pub(super) exporter: Rc<Exporter>,
     pub(super) requests: Semaphore,
+    is_on_loopback: bool,
     files: ListenerFiles,
     stamps: RefCell<WatchedFiles>,
     protection: RefCell<Protection>,
@@ -111,6 +115,7 @@ impl Server {
             stamps: RefCell::new(WatchedFiles::new(paths)),
             protection: RefCell::new(files.read_protection()?),
             files,
+            is_on_loopback: true,
             file_error: RefCell::default(),
             requests: Semaphore::new(limits.max_requests.into()),
             exporter: Rc::new(Exporter::new(environment, limits)?),
@@ -122,7 +127,8 @@ impl Server {
     }
 
     /// Serves until Ctrl-C or TERM. Signals are caught when `on_ready` is called.
-    pub fn run(self, socket: std::net::TcpListener, on_ready: impl FnOnce()) -> std::io::Result<()> {
+    pub fn run(mut self, socket: std::net::TcpListener, on_ready: impl FnOnce()) -> std::io::Result<()> {
+        self.is_on_loopback = socket.local_addr()?.ip().to_canonical().is_loopback();
         // Each cluster keeps about ten connections.
         let most = getrlimit(Resource::Nofile).maximum;
         let _ = setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most });
@@ -150,6 +156,20 @@ impl Server {
         self.file_error.borrow().clone()
     }
 
+    /// Any web site can point its own name at loopback, and then read through the operator's browser what only loopback protects.
+    pub(super) fn accepts_host(&self, request: &Parts) -> bool {
+        let is_own = |authority: Authority| {
+            let host = authority.host().trim_end_matches('.');
+            let mut names = self.exporter.limits.host_names.iter().map(String::as_str).chain(["localhost"]);
+            host.trim_matches(['[', ']']).parse::<std::net::IpAddr>().is_ok()
+                || names.any(|name| name.eq_ignore_ascii_case(host))
+        };
+        let mut given = request.headers.get_all(hyper::header::HOST).iter();
+        !self.is_on_loopback
+            || self.protection.borrow().token_hash.is_some()
+            || given.all(|value| Authority::try_from(value.as_bytes()).is_ok_and(is_own))
+    }
+
     pub(super) fn is_authorized(&self, headers: &HeaderMap) -> bool {
         let Some(wanted) = self.protection.borrow().token_hash else { return true };
         read_token(headers).is_some_and(|token| Sha256::digest(token)[..] == wanted)
@@ -172,42 +192,40 @@ impl Server {
     }
 
     async fn accept_clients(self: Rc<Self>, listener: TcpListener) {
-        let connections =
-            Arc::new(Semaphore::new(usize::from(self.exporter.limits.max_requests) + SPARE_CONNECTIONS));
+        let mut connections =
+            Connections::new(usize::from(self.exporter.limits.max_requests) + SPARE_CONNECTIONS);
         loop {
-            let stream = match listener.accept().await {
-                Ok((stream, _)) => stream,
+            let (stream, client) = match listener.accept().await {
+                Ok(accepted) => accepted,
                 Err(error) => {
                     self.exporter.environment.notify(&format!("error: cannot accept a connection: {error}"));
                     tokio::time::sleep(RELOAD_INTERVAL).await;
                     continue;
                 }
             };
-            match connections.clone().try_acquire_owned() {
-                Ok(permit) => {
-                    let server = self.clone();
-                    spawn_local(async move {
-                        server.serve_client(stream).await;
-                        drop(permit);
-                    });
-                }
-                Err(_) => self.exporter.counters.refused.update(|count| count + 1),
+            let is_busy = Rc::new(Cell::new(false));
+            let task = spawn_local(self.clone().serve_client(stream, is_busy.clone()));
+            if connections.add(client.ip(), is_busy, task) {
+                self.exporter.counters.refused.update(|count| count + 1);
             }
         }
     }
 
-    async fn serve_client(&self, stream: TcpStream) {
+    async fn serve_client(self: Rc<Self>, stream: TcpStream, is_busy: Rc<Cell<bool>>) {
         let _ = stream.set_nodelay(true);
         let tls = self.protection.borrow().tls.clone();
-        let Some(tls) = tls else { return self.serve_requests(Box::new(stream)).await };
+        let Some(tls) = tls else { return self.serve_requests(Box::new(stream), &is_busy).await };
         if let Some(Ok(stream)) = Deadline::after(IDLE_TIMEOUT).run(tls.accept(stream)).await {
-            self.serve_requests(Box::new(stream)).await;
+            self.serve_requests(Box::new(stream), &is_busy).await;
         }
     }
 
-    async fn serve_requests(&self, stream: Box<dyn ClientStream>) {
+    async fn serve_requests(&self, stream: Box<dyn ClientStream>, is_busy: &Cell<bool>) {
         let service = service_fn(|request: hyper::Request<_>| async move {
-            Ok::<_, Infallible>(answer_request(self, &request.into_parts().0).await)
+            is_busy.set(true);
+            let answer = answer_request(self, &request.into_parts().0).await;
+            is_busy.set(false);
+            Ok::<_, Infallible>(answer)
         });
         let mut builder = http1::Builder::new();
         builder.timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT).max_buf_size(MAX_HEAD_BYTES);

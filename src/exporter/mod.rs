@@ -4,6 +4,7 @@
 
 mod background;
 mod cluster;
+mod connections;
 mod listener;
 mod own_metrics;
 mod probe;
@@ -64,6 +65,8 @@ pub struct Limits {
     pub max_connected: u16,
     /// After this time, connections are opened and listeners are probed again.
     pub refresh: Duration,
+    /// On loopback without a token: the names that clients may use, beside localhost and addresses.
+    pub host_names: Vec<String>,
 }
 
 struct Exporter {

@@ -105,6 +105,13 @@ impl OpenCluster {
     }
 }
 
+/// For an observation with the cluster's own timeout. The default scrape timeout of Prometheus always counts as enough.
+pub(super) fn find_needed_time(config: &Config, name: &str) -> Duration {
+    const MOST: Duration = Duration::from_secs(9);
+    let declared = config.clusters.get(name).and_then(|cluster| cluster.gate.timeout);
+    (declared.unwrap_or(DEFAULT_TIMEOUT) + OVERRUN).min(MOST)
+}
+
 fn list_files(cluster: &ClusterConfig) -> impl Iterator<Item = std::path::PathBuf> {
     let others = [&cluster.password_file, &cluster.token_file, &cluster.jaas_file, &cluster.baseline];
     cluster.tls.list_files().map(|(.., path)| path).chain(others.into_iter().flatten()).cloned()

@@ -4,6 +4,7 @@ use super::listener::Server;
 use super::own_metrics::draw_own_metrics;
 use crate::checks::find_check;
 use crate::facts::BackendKind;
+use crate::policy::FSYNC_P99_WARN;
 use crate::render::html::{ClusterView, StatusPage, draw_runbook};
 use crate::runbook::find_runbook;
 use crate::transport::Deadline;
@@ -33,7 +34,7 @@ const SCRAPE_MARGIN: Duration = Duration::from_millis(500);
 const SMALL_FLEET: usize = 32;
 
 /// A page does not check a cluster whose result is younger.
-const FRESH_SECONDS: i64 = 45;
+const FRESH_SECONDS: i64 = 15;
 
 pub(super) async fn answer_request(server: &Server, request: &Parts) -> Answer {
     let path = request.uri.path();
@@ -47,6 +48,12 @@ pub(super) async fn answer_request(server: &Server, request: &Parts) -> Answer {
     }
     if path == "/healthz" {
         return answer(TEXT, "ok\n");
+    }
+    if !server.accepts_host(request) {
+        return refuse(
+            StatusCode::FORBIDDEN,
+            "this is not a name of this machine: allow it with --allow-host, or require a token",
+        );
     }
     if !server.is_authorized(&request.headers) {
         let why = "give the token, as `Authorization: Bearer TOKEN` or as the password of any user";
@@ -76,7 +83,7 @@ pub(super) async fn answer_request(server: &Server, request: &Parts) -> Answer {
         return refuse_with(StatusCode::TOO_MANY_REQUESTS, why, header::RETRY_AFTER, "1");
     };
     match path {
-        "/" => show_page(server, None).await,
+        "/" => show_page(server, None, request).await,
         "/probe" | "/cluster" => {
             let Some(name) = find_parameter(request, "target") else {
                 return refuse(StatusCode::BAD_REQUEST, "name one cluster of the config file: ?target=NAME");
@@ -88,7 +95,7 @@ pub(super) async fn answer_request(server: &Server, request: &Parts) -> Answer {
                 );
             };
             if path == "/cluster" {
-                return show_page(server, Some(&name)).await;
+                return show_page(server, Some(&name), request).await;
             }
             match read_scrape_timeout(request) {
                 Some(timeout) => {
@@ -100,7 +107,7 @@ pub(super) async fn answer_request(server: &Server, request: &Parts) -> Answer {
                 ),
             }
         }
-        _ => show_runbook(request).unwrap_or_else(|| {
+        _ => show_runbook(server, request).unwrap_or_else(|| {
             refuse(
                 StatusCode::NOT_FOUND,
                 "no such page: see /, /probe?target=NAME, /targets, /metrics and /healthz",
@@ -170,16 +177,18 @@ fn list_targets(server: &Server) -> Answer {
 }
 
 /// The name of a page, or of a check with `?backend=`.
-fn show_runbook(request: &Parts) -> Option<Answer> {
+fn show_runbook(server: &Server, request: &Parts) -> Option<Answer> {
     let name = request.uri.path().strip_prefix("/runbooks/")?;
     let page = find_runbook(name).or_else(|| {
         let wanted = find_parameter(request, "backend")?;
         find_check(name)?.runbook_page(BackendKind::ALL.into_iter().find(|backend| backend.name() == wanted)?)
     });
-    Some(answer(HTML, draw_runbook(page?)))
+    let cluster =
+        find_parameter(request, "target").filter(|name| server.exporter.find_cluster(name).is_some());
+    Some(answer(HTML, draw_runbook(page?, cluster.as_deref())))
 }
 
-async fn show_page(server: &Server, only: Option<&str>) -> Answer {
+async fn show_page(server: &Server, only: Option<&str>, request: &Parts) -> Answer {
     let exporter = &server.exporter;
     let shown: Vec<_> = {
         let fleet = exporter.fleet.borrow();
@@ -189,10 +198,12 @@ async fn show_page(server: &Server, only: Option<&str>) -> Answer {
     let is_small = shown.len() <= SMALL_FLEET;
     if is_small {
         let now = exporter.environment.now();
+        let fresh_seconds =
+            if find_parameter(request, "check").as_deref() == Some("now") { 0 } else { FRESH_SECONDS };
         let outdated = shown.iter().filter(|(_, cluster)| {
             let age =
                 cluster.last.borrow().as_ref().map(|last| now.duration_since(last.checked_at).as_secs());
-            age.is_none_or(|age| !(0..FRESH_SECONDS).contains(&age))
+            age.is_none_or(|age| !(0..fresh_seconds).contains(&age))
         });
         join_all(
             outdated.map(|(_, cluster)| cluster.clone().probe(exporter.clone(), to_deadline(SCRAPE_TIMEOUT))),
@@ -208,6 +219,7 @@ async fn show_page(server: &Server, only: Option<&str>) -> Answer {
             .find_file_error()
             .map(|why| format!("The earlier certificate and token of this page are in force: {why}")),
     ];
+    let config = exporter.config();
     let checked = results.iter().filter_map(|(_, last)| last.as_ref());
     let page = StatusPage {
         now: exporter.environment.now(),
@@ -218,7 +230,7 @@ async fn show_page(server: &Server, only: Option<&str>) -> Answer {
             .map(|last| ClusterView {
                 report: &last.report,
                 checked_at: last.checked_at,
-                fsync: Some(&last.fsync),
+                fsync: Some((&last.fsync, config.find_policy(&last.report.name).value(&FSYNC_P99_WARN))),
             })
             .collect(),
         unchecked: results.iter().filter(|(_, last)| last.is_none()).map(|(name, _)| name.as_str()).collect(),

@@ -1,8 +1,10 @@
 //! One cluster in full.
 
-use super::fleet::{draw_backup_age, format_margin, list_words};
+use super::fleet::{
+    draw_backup_age, draw_recovery_point, draw_verdict, format_margin, format_query, list_words,
+};
 use super::{ClusterView, StatusPage, draw_badge, plot};
-use crate::checks::{ClusterVerdict, Concern, find_check, find_concern};
+use crate::checks::{ClusterVerdict, Concern};
 use crate::finding::Status;
 use crate::render::finding_state;
 use crate::render::layout::member_label;
@@ -18,17 +20,23 @@ pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, num
     let drill =
         report.last_drill.as_ref().and_then(|drill| Some((drill.began_at.parse().ok()?, drill.passed)));
     html! {
-        section id={ "cluster-" (number) } data-words=(list_words(page, cluster)) {
-            h2 { (escape(&report.name)) " " (draw_badge(page.find_verdict(cluster).name())) }
+        section id={ "cluster-" (number) } data-words=(list_words(page, cluster)) .old[page.is_old(cluster)] {
+            @let state = page.find_quorum_state(cluster).name();
+            h2 { (escape(&report.name)) " " span class={ "badge " (state) } { "quorum " (state) } }
             p.soft {
                 (report.backend)
                 @if let Some(id) = &report.cluster_id { " · cluster " (escape(id)) }
                 " · checked " (page.draw_age(cluster.checked_at, true))
+                @if page.is_served { " · " a.check href={ "cluster" (format_query(&report.name)) "&check=now" } { "Check now" } }
             }
+            p { (escape(&quorum.why)) }
             @for kind in report.list_upkeep() { p { (draw_badge(kind)) " Upkeep is running: one member at a time does not serve." } }
             dl {
-                div { dt { "Quorum" } dd class=(quorum.state.name()) { (quorum.state.name()) } }
+                @for concern in Concern::ALL {
+                    div { dt.concern { (concern.label()) } dd { (draw_verdict(page.name_verdict(cluster, concern))) } }
+                }
                 div { dt { "Failures tolerated until stuck" } dd { (format_margin(report)) } }
+                @if report.recovery_point.is_some() { div { dt { "Recovery point" } dd { (draw_recovery_point(page, report)) } } }
                 div { dt { "Last backup" } dd { (draw_backup_age(page, report)) } }
                 div { dt { "Last drill" } dd {
                     @match drill {
@@ -37,13 +45,12 @@ pub(super) fn draw_cluster(page: &StatusPage<'_>, cluster: &ClusterView<'_>, num
                     }
                 } }
             }
-            p { (escape(&quorum.why)) }
             @if !report.members.is_empty() { (draw_members(report)) }
             @for address in &report.unreachable {
                 p.soft { code { (escape(&address.endpoint)) } " " (address.diagnosis) ": " (draw_commands(&address.detail)) }
             }
-            @if let Some(history) = cluster.fsync { (plot::draw_plot(history, page.now.as_second())) }
             (draw_findings(page, report))
+            @if let Some((history, limit_ms)) = cluster.fsync { (plot::draw_plot(history, limit_ms, page.now.as_second())) }
         }
     }
 }
@@ -83,22 +90,14 @@ fn list_cells(member: &MemberReport) -> [Option<String>; COLUMNS.len()] {
     ]
 }
 
-/// What is proven comes first, and of that what stops the cluster.
 fn draw_findings(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
-    let draw_all = |states: &[&str]| {
-        let mut markup = Vec::new();
-        for state in states {
-            let mut findings: Vec<&FindingReport> =
-                report.findings.iter().filter(|one| finding_state(one) == *state).collect();
-            findings
-                .sort_by_key(|finding| find_check(finding.check).map_or(Concern::Availability, find_concern));
-            markup.extend(
-                findings
-                    .chunk_by(|one, other| one.check == other.check)
-                    .map(|group| draw_finding(page, group)),
-            );
-        }
-        markup
+    let sorted = report.sort_findings();
+    let draw_all = |states: &[&str]| -> Vec<Markup> {
+        let mut fixes = Vec::new();
+        let groups = sorted
+            .chunk_by(|one, other| (one.check, finding_state(one)) == (other.check, finding_state(other)));
+        let groups = groups.filter(|group| states.contains(&finding_state(group[0])));
+        groups.map(|group| draw_finding(page, report, group, &mut fixes)).collect()
     };
     let failed = draw_all(&["critical", "warning"]);
     let unknown = report.findings.iter().filter(|finding| finding.status == Status::Unknown);
@@ -110,7 +109,7 @@ fn draw_findings(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
     html! {
         h3 { "Findings" }
         @if let Some(finding) = reason {
-            (draw_finding(page, &[finding]))
+            (draw_finding(page, report, &[finding], &mut Vec::new()))
         } @else if failed.is_empty() { p.soft { "No warning, and nothing critical." } }
         @for finding in &failed { (finding) }
         @for (state, words) in others {
@@ -125,11 +124,24 @@ fn draw_findings(page: &StatusPage<'_>, report: &ClusterReport) -> Markup {
     }
 }
 
-/// The findings of one check. Members with the same message share a line.
-fn draw_finding(page: &StatusPage<'_>, group: &[&FindingReport]) -> Markup {
+/// The findings of one check. Members with the same message share a line. `fixes` has those above, each with its check.
+fn draw_finding<'a>(
+    page: &StatusPage<'_>,
+    report: &ClusterReport,
+    group: &[&'a FindingReport],
+    fixes: &mut Vec<(&'a str, &'a str)>,
+) -> Markup {
     let first = group[0];
-    let mut remedies: Vec<&str> = group.iter().filter_map(|finding| finding.remedy.as_deref()).collect();
-    remedies.dedup();
+    let (mut remedies, mut above) = (Vec::new(), None);
+    for remedy in group.iter().filter_map(|finding| finding.remedy.as_deref()) {
+        match fixes.iter().find(|(known, _)| *known == remedy) {
+            Some((_, check)) => above = above.or(Some(*check).filter(|check| *check != first.check)),
+            None => {
+                fixes.push((remedy, first.check));
+                remedies.push(remedy);
+            }
+        }
+    }
     html! {
         article class=(finding_state(first)) {
             h4 { (draw_badge(finding_state(first))) " " (first.check) }
@@ -139,8 +151,9 @@ fn draw_finding(page: &StatusPage<'_>, group: &[&FindingReport]) -> Markup {
             }
             @if let Some(waiver) = &first.waiver { p.soft { "Waived until " (escape(&waiver.until)) ": " (escape(&waiver.reason)) } }
             @for remedy in remedies { p { b { "Fix: " } (draw_commands(remedy)) } }
+            @if let Some(check) = above { p.soft { "The fix is under " (check) "." } }
             @if let Some(name) = first.runbook {
-                p { "Runbook: " a href={ @if page.is_served { "runbooks/" } @else { "#runbook-" } (name) } { (name) } }
+                p { "Runbook: " a href={ @if page.is_served { "runbooks/" } @else { "#runbook-" } (name) @if page.is_served { (format_query(&report.name)) } } { (name) } }
             }
         }
     }

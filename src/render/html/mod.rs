@@ -8,8 +8,9 @@ mod plot;
 
 use super::Page;
 use super::text::escape;
-use crate::checks::ClusterVerdict;
+use crate::checks::{ClusterVerdict, Concern};
 use crate::format::base64::encode_base64;
+use crate::quorum::QuorumState;
 use crate::report::fsync_history::FsyncHistory;
 use crate::report::{CheckReport, ClusterReport, format_rfc3339};
 use crate::runbook;
@@ -25,12 +26,15 @@ const SCRIPT: &str = include_str!("page.js");
 
 /// Prometheus forgets a series after this time too.
 const STALE_SECONDS: i64 = 300;
+/// An older result is grey: two scrapes have not come.
+const OLD_SECONDS: i64 = 120;
 
 /// One cluster with its last result.
 pub struct ClusterView<'a> {
     pub report: &'a ClusterReport,
     pub checked_at: Timestamp,
-    pub fsync: Option<&'a FsyncHistory>,
+    /// With its limit in milliseconds.
+    pub fsync: Option<(&'a FsyncHistory, f64)>,
 }
 
 pub struct StatusPage<'a> {
@@ -60,6 +64,22 @@ impl StatusPage<'_> {
         }
     }
 
+    fn name_verdict(&self, cluster: &ClusterView<'_>, concern: Concern) -> &'static str {
+        match cluster.report.verdicts.get(concern) {
+            Some(verdict) if self.is_stale(cluster) => verdict.max(ClusterVerdict::Unknown).name(),
+            _ => cluster.report.verdicts.get_name(concern),
+        }
+    }
+
+    fn find_quorum_state(&self, cluster: &ClusterView<'_>) -> QuorumState {
+        let state = cluster.report.quorum.state;
+        if self.is_stale(cluster) && state != QuorumState::Lost { QuorumState::Unknown } else { state }
+    }
+
+    fn is_old(&self, cluster: &ClusterView<'_>) -> bool {
+        self.is_served && self.now.duration_since(cluster.checked_at).as_secs() > OLD_SECONDS
+    }
+
     /// The script keeps the age current.
     fn draw_age(&self, moment: Timestamp, is_data: bool) -> Markup {
         let text = match self.is_served {
@@ -67,18 +87,23 @@ impl StatusPage<'_> {
             false => moment.strftime("%Y-%m-%d %H:%M UTC").to_string(),
         };
         let exact = format_rfc3339(moment);
-        html! { time datetime=(exact) title=(exact) data-stale=[is_data.then_some(STALE_SECONDS)] { (text) } }
+        html! { time datetime=(exact) title=(exact) data-stale=[is_data.then_some(STALE_SECONDS)] data-old=[(is_data && self.is_served).then_some(OLD_SECONDS)] { (text) } }
     }
 
     pub fn draw_fleet(mut self) -> String {
         let mut clusters = std::mem::take(&mut self.clusters);
         clusters.sort_by_key(|cluster| {
-            let quorum = &cluster.report.quorum;
-            let missing = quorum.voters.saturating_sub(quorum.serving);
-            std::cmp::Reverse((self.find_verdict(cluster), !quorum.state.is_serving(), missing))
+            let verdicts = Concern::ALL.map(|concern| cluster.report.verdicts.get(concern));
+            (rank_state(self.find_quorum_state(cluster)), std::cmp::Reverse(verdicts))
         });
         self.clusters = clusters;
-        let worst = self.clusters.first().map_or("unknown", |cluster| self.find_verdict(cluster).name());
+        let worst =
+            self.clusters.iter().map(|cluster| self.find_verdict(cluster)).max().unwrap_or_default().name();
+        let state = self
+            .clusters
+            .first()
+            .map_or(QuorumState::Unknown, |cluster| self.find_quorum_state(cluster))
+            .name();
         let content = html! {
             (fleet::draw_summary(&self))
             (fleet::draw_table(&self))
@@ -88,7 +113,7 @@ impl StatusPage<'_> {
             @if !self.is_served { (self.draw_named_runbooks()) }
         };
         let filter = html! { input #filter type="search" placeholder="Filter: name, verdict, check" aria-label="Filter" hidden; };
-        self.draw_frame(&format!("quorate: {worst}"), &filter, &content)
+        self.draw_frame(&format!("quorate: quorum {state}, verdict {worst}"), &filter, &content)
     }
 
     /// The page of its first cluster alone.
@@ -114,12 +139,14 @@ impl StatusPage<'_> {
     fn draw_named_runbooks(&self) -> Markup {
         let findings = self.clusters.iter().flat_map(|cluster| &cluster.report.findings);
         let names: BTreeSet<&str> = findings.filter_map(|finding| finding.runbook).collect();
+        let only = self.clusters.first().filter(|_| self.clusters.len() == 1).map(|cluster| cluster.report);
+        let only = only.filter(|report| report.declared_at.is_some()).map(|report| report.name.as_str());
         html! {
             @if !names.is_empty() { h2 { "Runbooks" } }
             @for page in names.into_iter().filter_map(runbook::find_runbook) {
                 details.runbook {
                     summary { (page.title()) }
-                    div id={ "runbook-" (page.name) } { (draw_markdown(page.text.split_once('\n').unwrap_or_default().1)) }
+                    div id={ "runbook-" (page.name) } { (draw_markdown(page.text.split_once('\n').unwrap_or_default().1, only)) }
                 }
             }
         }
@@ -153,10 +180,10 @@ pub(super) fn write_html(report: &CheckReport, page: &mut Page) {
 }
 
 /// For the path `/runbooks/NAME`.
-pub fn draw_runbook(page: &runbook::Page) -> String {
+pub fn draw_runbook(page: &runbook::Page, cluster: Option<&str>) -> String {
     let body = html! {
         header { a href="../" { "All clusters" } }
-        main.runbook { (draw_markdown(page.text)) }
+        main.runbook { (draw_markdown(page.text, cluster)) }
     };
     draw_document(page.title(), &body)
 }
@@ -185,10 +212,14 @@ fn draw_document(title: &str, body: &Markup) -> String {
 }
 
 /// Only for built-in pages. Their links lead to files of the repository, and become text.
-fn draw_markdown(text: &'static str) -> Markup {
+fn draw_markdown(text: &'static str, cluster: Option<&str>) -> Markup {
+    let cluster =
+        cluster.map_or_else(|| "TARGET".to_owned(), |name| crate::quote::shell_join(&[escape(name)]));
     let events = Parser::new_ext(text, Options::ENABLE_TABLES).filter_map(|event| match event {
         Event::Start(Tag::Link { .. }) | Event::End(TagEnd::Link) => None,
         Event::Html(text) | Event::InlineHtml(text) => Some(Event::Text(text)),
+        Event::Text(text) => Some(Event::Text(text.replace("{cluster}", &cluster).into())),
+        Event::Code(text) => Some(Event::Code(text.replace("{cluster}", &cluster).into())),
         event => Some(event),
     });
     let mut markup = String::new();
@@ -207,6 +238,17 @@ fn format_age(seconds: i64) -> String {
     }
 }
 
+/// The worst is the least.
+fn rank_state(state: QuorumState) -> u8 {
+    match state {
+        QuorumState::Lost => 0,
+        QuorumState::Unknown => 1,
+        QuorumState::AtRisk => 2,
+        QuorumState::Degraded => 3,
+        QuorumState::Healthy => 4,
+    }
+}
+
 fn draw_badge(word: &str) -> Markup {
-    html! { span class={ "badge " (word) } { (word) } }
+    html! { span class={ "badge " (word.replace(' ', "-")) } { (word) } }
 }

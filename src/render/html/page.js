@@ -3,6 +3,7 @@ const RELOAD_MS = 30000;
 const filter = document.getElementById("filter");
 // The clock of the server minus ours.
 let skewMs = 0;
+let timer = 0;
 
 /** @param {number} seconds @returns {string} */
 function formatAge(seconds) {
@@ -18,6 +19,7 @@ function showAges() {
     const seconds = Math.floor((Date.now() + skewMs - Date.parse(time.dateTime)) / 1000);
     time.textContent = formatAge(seconds);
     time.classList.toggle("stale", seconds > Number(time.dataset.stale));
+    if (time.dataset.old) time.closest("[data-words]")?.classList.toggle("old", seconds > Number(time.dataset.old));
   }
 }
 
@@ -55,7 +57,19 @@ async function reload() {
   } catch {
     document.getElementById("offline").hidden = false;
   }
-  setTimeout(reload, RELOAD_MS);
+  clearTimeout(timer);
+  timer = setTimeout(reload, RELOAD_MS);
+}
+
+/** Stays on this page, which the link alone would leave. @param {MouseEvent} event */
+async function checkNow(event) {
+  const link = event.target.closest("a.check");
+  if (!link) return;
+  event.preventDefault();
+  link.setAttribute("aria-busy", "true");
+  // If it fails, so does the reload, which says so.
+  await fetch(link.origin + link.pathname + link.search, { signal: AbortSignal.timeout(RELOAD_MS) }).catch(() => {});
+  await reload();
 }
 
 if (filter) {
@@ -63,5 +77,6 @@ if (filter) {
   filter.value = new URLSearchParams(location.search).get("filter") ?? "";
   filter.addEventListener("input", applyFilter);
 }
-if (showContent()) setTimeout(reload, RELOAD_MS);
+if (showContent()) timer = setTimeout(reload, RELOAD_MS);
+document.addEventListener("click", checkNow);
 setInterval(showAges, 5000);

@@ -18,14 +18,14 @@ const MAX_GAP_SECONDS: i64 = 150;
 /// As many as page.css has.
 const COLOURS: usize = 5;
 
-pub(super) fn draw_plot(history: &FsyncHistory, now: i64) -> Markup {
+pub(super) fn draw_plot(history: &FsyncHistory, limit_ms: f64, now: i64) -> Markup {
     let is_shown = |point: &&FsyncPoint| point.second >= now - HISTORY_SECONDS;
     let Some(slowest) = history.0.values().flatten().filter(is_shown).map(|point| point.ms).reduce(f64::max)
     else {
         return html! {};
     };
     // Powers of ten, from 0.1 ms on.
-    let top = slowest.log10().ceil().clamp(1.0, 5.0);
+    let top = slowest.max(2.0 * limit_ms).log10().ceil().clamp(1.0, 5.0);
     let to_y = |ms: f64| BOTTOM - (BOTTOM - TOP) * ((ms.log10() + 1.0) / (top + 1.0)).clamp(0.0, 1.0);
     let to_x = |second: i64| RIGHT - (RIGHT - LEFT) * (now - second).max(0) as f64 / HISTORY_SECONDS as f64;
     let trace = |points: &VecDeque<FsyncPoint>, shift: f64| {
@@ -52,6 +52,9 @@ pub(super) fn draw_plot(history: &FsyncHistory, now: i64) -> Markup {
                     text.end x=(LEFT - 6.0) y=(y + 4.0) { (format_millis(10f64.powi(power))) }
                 }
                 path.grid d={ "M" (LEFT) " " (BOTTOM) "H" (RIGHT) } {}
+                @let limit = to_y(limit_ms).round();
+                path.limit d={ "M" (LEFT) " " (limit) "H" (RIGHT) } {}
+                text x=(LEFT + 2.0) y=(limit - 3.0) { "limit " (format_millis(limit_ms)) }
                 text x=(LEFT) y="106" { "1 h ago" }
                 text.end x=(RIGHT) y="106" { "now" }
                 // Members are often in the same bucket: each line is a little above the one before.

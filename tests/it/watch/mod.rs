@@ -1,6 +1,7 @@
 //! `serve` with its page and its alerts, shards, and baselines.
 
 mod baseline;
+mod clients;
 mod exporter;
 mod page;
 mod prometheus;

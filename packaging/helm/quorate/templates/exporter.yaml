@@ -24,7 +24,7 @@ spec:
         args:
         - --listen=:9479
         {{- if $exporter.tokenSecretName }}
-        - --token-file=/etc/quorate/token/token
+        - --require-token-file=/etc/quorate/token/token
         {{- end }}
         {{- if $exporter.tlsSecretName }}
         - --tls-cert=/etc/quorate/tls/tls.crt
