@@ -1,6 +1,7 @@
 //! The document every renderer reads. Its structs are the JSON contract (`quorate.check/v1`): changing a key here is
 //! changing the contract; internal types may change freely.
 
+mod findings;
 pub mod fsync_history;
 mod members;
 pub mod membership;
@@ -9,6 +10,7 @@ pub mod server_log;
 pub mod status;
 pub mod upkeep;
 mod unchecked;
+mod verdicts;
 pub mod waivers;
 mod words;
 
@@ -16,15 +18,17 @@ use crate::checks::{self, ClusterVerdict};
 use crate::config::Config;
 use crate::config::values::FailOn;
 use crate::facts::activity::Activity;
-use crate::facts::{BackendKind, CommonFacts, Facts, Member, Observed, TroubleKind};
-use crate::finding::{self, Basis, Finding, Severity, Status};
+use crate::facts::{Facts, Member, Observed, TroubleKind};
+use crate::finding::{Basis, Finding, Severity, Status};
 use crate::quorum::{self, QuorumState};
 pub(crate) use crate::value::format_rfc3339;
+use findings::{finding_report, serialize_evidence};
 use jiff::Timestamp;
 use members::member_reports;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+pub use verdicts::{Standing, Verdicts};
 use words::Word;
 
 const CHECK_SCHEMA: &str = "quorate.check/v1";
@@ -44,6 +48,9 @@ pub struct CheckReport {
     /// The worst of the clusters: `ok`, `warning`, `unknown`, `critical`.
     #[serde(deserialize_with = "words::read_word")]
     pub verdict: Word,
+    /// The worst of the clusters, for each concern.
+    #[serde(default)]
+    pub verdicts: Verdicts,
     /// Which part of the config file was checked; absent without `--shard`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shard: Option<ShardReport>,
@@ -95,6 +102,9 @@ pub struct ClusterReport {
     /// `ok`, `warning`, `unknown`, `critical`.
     #[serde(deserialize_with = "words::read_word")]
     pub verdict: Word,
+    /// The same for each concern.
+    #[serde(default)]
+    pub verdicts: Verdicts,
     /// Severity that makes the exit code non-zero: `warning`, `critical`, `never`.
     #[serde(default = "default_fail_on", deserialize_with = "words::read_word")]
     pub fail_on: Word,
@@ -219,7 +229,7 @@ pub struct MemberReport {
     pub db_size_bytes: Option<u64>,
     /// Bytes of it that are in use.
     pub db_in_use_bytes: Option<u64>,
-    /// The certificate that expires first, of all listeners; `null` without a certificate.
+    /// The certificate that expires first, of all listeners; `null` without one that the operator has to renew.
     pub certificate: Option<CertificateReport>,
     /// Difference between its clock and the clock of this machine.
     pub clock_ms: Option<ClockReport>,
@@ -280,6 +290,9 @@ pub struct FindingReport {
     /// Slug.
     #[serde(deserialize_with = "words::read_word")]
     pub check: Word,
+    /// The verdict that it counts for: `serving`, `data-safety`, `hardening`.
+    #[serde(default, deserialize_with = "words::read_word")]
+    pub concern: Word,
     /// `pass`, `fail`, `unknown`, `waived`.
     pub status: Status,
     /// `info`, `warning`, `critical`; for `unknown` the highest possible severity; `null` for `pass`.
@@ -332,6 +345,7 @@ impl CheckReport {
             replayed: false,
             shard: None,
             verdict: worst.name(),
+            verdicts: Verdicts::from_clusters(&clusters),
             clusters,
         }
     }
@@ -362,7 +376,10 @@ impl ClusterReport {
         let drills =
             common.drills.as_ref().and_then(Observed::known).filter(|drills| drills.broken.is_none());
         let drill = drills.and_then(|drills| drills.last.as_ref());
+        let reports: Vec<FindingReport> =
+            findings.iter().map(|finding| finding_report(finding, common)).collect();
         ClusterReport {
+            verdicts: Verdicts::from_findings(&reports, fail_on),
             name: facts.cluster.clone(),
             backend: common.backend.name(),
             cluster_id: common.cluster_ids.first().cloned(),
@@ -380,7 +397,7 @@ impl ClusterReport {
             quorum: quorum_report(facts),
             members: member_reports(facts),
             unreachable: unreachable_reports(facts),
-            findings: findings.iter().map(|finding| finding_report(finding, common)).collect(),
+            findings: reports,
             diagnosis: common
                 .activity
                 .as_deref()
@@ -439,57 +456,6 @@ fn unreachable_reports(facts: &Facts) -> Vec<UnreachableReport> {
             detail: trouble.detail.clone(),
         })
         .collect()
-}
-
-/// Findings from `warning` on name a runbook.
-fn runbook_name(finding: &Finding, backend: BackendKind) -> Option<&'static str> {
-    if finding.status == Status::Pass || finding.severity < Some(Severity::Warning) {
-        return None;
-    }
-    finding.check.runbook_page(backend).map(|page| page.name)
-}
-
-/// By name. A map for each of 80,000 findings, as a check of 1000 clusters has them, takes 45 MiB.
-fn sort_evidence(finding: &Finding) -> Box<[(&'static str, serde_json::Value)]> {
-    let mut evidence: Vec<_> =
-        finding.evidence.iter().map(|(name, value)| (*name, value.to_json())).collect();
-    evidence.sort_by_key(|(name, _)| *name);
-    evidence.dedup_by_key(|(name, _)| *name);
-    evidence.into_boxed_slice()
-}
-
-fn serialize_evidence<S: serde::Serializer>(
-    evidence: &[(&'static str, serde_json::Value)],
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    serializer.collect_map(evidence.iter().map(|(name, value)| (name, value)))
-}
-
-fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingReport {
-    let is_symptom = |remedy| {
-        facts.activity.is_none()
-            && checks::is_explained_by_diagnosis(finding.check.slug)
-            && checks::comes_after(remedy).is_none()
-    };
-    let complete = |remedy| {
-        finding::fill_template(remedy, &finding.evidence)
-            + if is_symptom(remedy) { " `quorate diagnose` looks for the cause." } else { "" }
-    };
-    FindingReport {
-        check: finding.check.slug,
-        status: finding.status,
-        severity: finding.severity,
-        basis: finding.basis,
-        summary: finding.summary.clone(),
-        member: finding.member.clone(),
-        evidence: sort_evidence(finding),
-        remedy: finding.remedy.map(complete),
-        runbook: runbook_name(finding, facts.backend),
-        waiver: finding
-            .waiver
-            .as_ref()
-            .map(|w| WaiverReport { until: w.until.to_string(), reason: w.reason.clone() }),
-    }
 }
 
 #[cfg(test)]

@@ -161,7 +161,7 @@ fn write_entries(entries: &[LogEntry], more: u64, page: &mut Page) {
     page.table(&["INDEX", "TERM", "STATE", "OPERATION"], &rows, &["OPERATION"]);
     let rest = (entries.len() - shown) as u64 + more;
     if let (true, Some(next)) = (rest > 0, entries.get(shown).or(entries.last())) {
-        writeln!(page, "and {rest} more; --log --from {} lists them", next.index);
+        writeln!(page, "and {rest} more; --log --from-index {} lists them", next.index);
     }
 }
 

@@ -10,9 +10,8 @@ use crate::report::{CheckReport, ClusterReport, ConfigLocation, FindingReport};
 
 pub(super) fn write_github(report: &CheckReport, page: &mut Page) {
     for cluster in &report.clusters {
-        let mut findings: Vec<&FindingReport> =
-            cluster.findings.iter().filter(|f| page.style.verbose || finding_rank(f) > 2).collect();
-        findings.sort_by_key(|f| std::cmp::Reverse(finding_rank(f)));
+        let mut findings = cluster.sort_findings();
+        findings.retain(|f| page.style.verbose || finding_rank(f) > 2);
         for finding in findings {
             write_annotation(cluster, finding, page);
         }

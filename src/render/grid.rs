@@ -1,6 +1,6 @@
 //! Tables without borders that fit the terminal. Sentences wrap; names, addresses and numbers stay whole.
 
-use super::text::{display_width, split_words, wrap};
+use super::text::{display_width, split_words, wrap_tightly};
 use comfy_table::{ContentArrangement, Table, presets};
 
 /// Between two columns.
@@ -59,7 +59,7 @@ fn format_part(columns: &[&Column<'_>], width: usize) -> Vec<String> {
         let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
         let cells = rows.map(|row| columns.iter().flat_map(|column| column.cells[row].lines()).collect());
         let paragraphs = std::iter::once(names).chain(cells);
-        return paragraphs.flat_map(|cells| wrap(&cells.join("  "), Some(width))).collect();
+        return paragraphs.flat_map(|cells| wrap_tightly(&cells.join("  "), Some(width))).collect();
     };
     let mut widths = Vec::new();
     for column in columns {
@@ -81,8 +81,9 @@ fn format_part(columns: &[&Column<'_>], width: usize) -> Vec<String> {
 }
 
 fn wrap_cell(cell: &str, width: usize) -> String {
-    let lines =
-        cell.lines().flat_map(|line| wrap(line, Some(width).filter(|width| display_width(line) > *width)));
+    let lines = cell
+        .lines()
+        .flat_map(|line| wrap_tightly(line, Some(width).filter(|width| display_width(line) > *width)));
     lines.collect::<Vec<_>>().join("\n")
 }
 

@@ -1,7 +1,9 @@
-//! For CI: a suite per cluster, a case per check and member. Wrong is a failure, undecided an error, waived skipped.
+//! For CI: a suite per cluster, a case per check and member. Wrong is a failure, waived is skipped. Unknown is an error
+//! if the gate fails, and else skipped.
 
 use super::text::escape;
 use super::{Case, Page, finding_rank, group_cases};
+use crate::checks::Concern;
 use crate::finding::{Severity, Status};
 use crate::report::{CheckReport, ClusterReport, FindingReport};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
@@ -21,6 +23,9 @@ fn test_suite(cluster: &ClusterReport, taken_at: &str) -> TestSuite {
     suite.add_property(("backend", cluster.backend));
     suite.add_property(("quorum", cluster.quorum.state.name()));
     suite.add_property(("verdict", cluster.verdict));
+    for concern in Concern::ALL {
+        suite.add_property((concern.name(), cluster.verdicts.get_name(concern)));
+    }
     suite.add_test_cases(group_cases(&cluster.findings).iter().map(|case| self::test_case(case, cluster)));
     suite
 }
@@ -30,7 +35,7 @@ fn test_case(case: &Case<'_>, cluster: &ClusterReport) -> TestCase {
         Some(member) => format!("{} [{}]", case.check, escape(member)),
         None => case.check.to_owned(),
     };
-    let mut junit_case = TestCase::new(name, test_status(case));
+    let mut junit_case = TestCase::new(name, test_status(case, cluster));
     junit_case.set_classname(escape(&cluster.name));
     // A failure contains the problem; for a pass this shows what was checked.
     if let Some(worst) = case.worst_finding().filter(|f| matches!(finding_rank(f), 0 | 2)) {
@@ -39,7 +44,7 @@ fn test_case(case: &Case<'_>, cluster: &ClusterReport) -> TestCase {
     junit_case
 }
 
-fn test_status(case: &Case<'_>) -> TestCaseStatus {
+fn test_status(case: &Case<'_>, cluster: &ClusterReport) -> TestCaseStatus {
     let Some(worst) = case.worst_finding() else { return TestCaseStatus::success() };
     match (worst.status, worst.severity) {
         (Status::Pass, _) | (Status::Fail, None | Some(Severity::Info)) => TestCaseStatus::success(),
@@ -47,6 +52,11 @@ fn test_status(case: &Case<'_>) -> TestCaseStatus {
             let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
             status.set_type(severity.name()).set_message(escape(&worst.summary));
             status.set_description(describe_case(case, worst));
+            status
+        }
+        (Status::Unknown, _) if !cluster.fails_gate() => {
+            let mut status = TestCaseStatus::skipped();
+            status.set_type("unknown").set_message(escape(&worst.summary));
             status
         }
         (Status::Unknown, _) => {

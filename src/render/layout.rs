@@ -2,6 +2,7 @@
 
 use super::text::{escape, wrap};
 use super::{Page, Style};
+use crate::checks::ClusterVerdict;
 use crate::facts::Role;
 use crate::quorum::QuorumState;
 use crate::report::{MemberReport, QuorumReport, UnreachableReport};
@@ -87,4 +88,13 @@ pub(super) fn paint_bold(text: &str, style: Style) -> String {
     }
     let paint = Paint::new().bold();
     format!("{paint}{text}{paint:#}")
+}
+
+pub(super) fn choose_color(verdict: ClusterVerdict) -> AnsiColor {
+    match verdict {
+        ClusterVerdict::Ok => AnsiColor::Green,
+        ClusterVerdict::Warning => AnsiColor::Yellow,
+        ClusterVerdict::Unknown => AnsiColor::Magenta,
+        ClusterVerdict::Critical => AnsiColor::Red,
+    }
 }

@@ -3,7 +3,7 @@
 use super::layout::{describe_quorum, member_label};
 use super::table::format_bounds;
 use super::text::escape;
-use super::{Page, count_findings, finding_rank, finding_state};
+use super::{HARDENING_ALONE, Page, count_findings, finding_state};
 use crate::finding::Status;
 use crate::report::{CheckReport, ClusterReport, FindingReport, MemberReport};
 
@@ -27,6 +27,9 @@ fn write_headline(cluster: &ClusterReport, report: &CheckReport, page: &mut Page
     writeln!(page, "## {}: {}\n", escape_markdown(&cluster.name), cluster.verdict);
     let why = escape_markdown(&describe_quorum(&cluster.quorum));
     writeln!(page, "**Quorum {}**: {why}\n", cluster.quorum.state.name());
+    let alone =
+        if cluster.fails_by_hardening_alone() { format!(": {HARDENING_ALONE}") } else { String::new() };
+    writeln!(page, "**{}**{alone}\n", cluster.verdicts.describe());
     let when = if report.replayed { "replay of" } else { "checked at" };
     let taken_at = &report.taken_at;
     writeln!(page, "{}{id}, {when} {taken_at}: {}", cluster.backend, count_findings(&cluster.findings));
@@ -73,9 +76,11 @@ fn write_unreachable(cluster: &ClusterReport, page: &mut Page) {
 }
 
 fn write_findings(cluster: &ClusterReport, page: &mut Page) {
-    let mut shown: Vec<&FindingReport> =
-        cluster.findings.iter().filter(|f| page.style.verbose || f.status != Status::Pass).collect();
-    shown.sort_by_key(|f| std::cmp::Reverse(finding_rank(f)));
+    let shown: Vec<&FindingReport> = cluster
+        .sort_findings()
+        .into_iter()
+        .filter(|f| page.style.verbose || f.status != Status::Pass)
+        .collect();
     if !shown.is_empty() {
         writeln!(page, "\n| | check | member | finding | fix |\n|---|---|---|---|---|");
     }

@@ -51,6 +51,8 @@ pub use zookeeper_files::{write_zookeeper_log_header, write_zookeeper_log_line};
 use crate::finding::{Severity, Status};
 use crate::report::{CheckReport, FindingReport};
 
+const HARDENING_ALONE: &str = "only hardening fails; `--only availability` gates on the rest";
+
 /// How text is drawn.
 #[derive(Debug, Clone, Copy)]
 pub struct Style {

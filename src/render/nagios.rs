@@ -6,7 +6,7 @@ use super::text::escape;
 use super::{Page, count_findings, finding_state};
 use crate::finding::Status;
 use crate::quorum::QuorumState;
-use crate::report::{CheckReport, ClusterReport, FindingReport};
+use crate::report::{CheckReport, ClusterReport, FindingReport, Standing};
 
 /// How many findings of a cluster are named in the line: monitors cut long ones.
 const MAX_NAMED_FINDINGS: usize = 4;
@@ -23,11 +23,8 @@ pub(super) fn write_nagios(report: &CheckReport, page: &mut Page) {
 
 fn describe_cluster(cluster: &ClusterReport) -> String {
     let state = cluster.quorum.state.name();
-    let wrong: Vec<String> = ["critical", "unknown", "warning"]
-        .iter()
-        .flat_map(|wanted| cluster.findings.iter().filter(|f| finding_state(f) == *wanted))
-        .map(name_finding)
-        .collect();
+    let is_wrong = |finding: &&FindingReport| Standing::from_finding(finding) <= Standing::Unknown;
+    let wrong: Vec<String> = cluster.sort_findings().into_iter().filter(is_wrong).map(name_finding).collect();
     let named = match wrong.len() {
         0 => String::new(),
         n if n <= MAX_NAMED_FINDINGS => format!(": {}", wrong.join(", ")),

@@ -3,7 +3,7 @@
 
 use super::text::escape;
 use super::{Page, finding_rank, group_cases};
-use crate::checks::ClusterVerdict;
+use crate::checks::{ClusterVerdict, Concern};
 use crate::finding::{Severity, Status};
 use crate::quorum::QuorumState;
 use crate::report::{CheckReport, ClusterReport, FindingReport, MemberReport};
@@ -40,15 +40,23 @@ fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
     let each = |value: fn(&ClusterReport) -> Option<f64>| -> Samples {
         clusters.iter().filter_map(|c| Some((sample_labels(c, &[]), value(c)?))).collect()
     };
-    let verdicts = each(|cluster| {
-        Some(match cluster.worst {
-            ClusterVerdict::Ok => 0.0,
-            ClusterVerdict::Warning => 1.0,
-            ClusterVerdict::Critical => 2.0,
-            ClusterVerdict::Unknown => 3.0,
-        })
-    });
+    let verdicts = each(|cluster| Some(to_number(cluster.worst)));
     write_gauge("quorate_cluster_status", "Verdict: 0 ok, 1 warning, 2 critical, 3 unknown.", verdicts, page);
+    let by_concern = clusters.iter().flat_map(|cluster| {
+        let sample = move |concern: Concern| {
+            Some((
+                sample_labels(cluster, &[("concern", concern.name())]),
+                to_number(cluster.verdicts.get(concern)?),
+            ))
+        };
+        Concern::ALL.into_iter().filter_map(sample)
+    });
+    write_gauge(
+        "quorate_concern_status",
+        "The same for serving, data-safety and hardening.",
+        by_concern.collect(),
+        page,
+    );
     let backups = each(|cluster| parse_seconds(cluster.last_backup_at.as_ref()?));
     write_gauge("quorate_backup_timestamp_seconds", "Time of the newest snapshot.", backups, page);
     write_gauge(
@@ -80,6 +88,15 @@ fn write_clusters(clusters: &[ClusterReport], page: &mut Page) {
         upkeep.collect(),
         page,
     );
+}
+
+fn to_number(verdict: ClusterVerdict) -> f64 {
+    match verdict {
+        ClusterVerdict::Ok => 0.0,
+        ClusterVerdict::Warning => 1.0,
+        ClusterVerdict::Critical => 2.0,
+        ClusterVerdict::Unknown => 3.0,
+    }
 }
 
 fn parse_seconds(time: &str) -> Option<f64> {

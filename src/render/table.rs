@@ -5,15 +5,15 @@ mod draw;
 mod entries;
 mod unknowns;
 
-use super::layout::{member_label, write_headline, write_unreachable};
+use super::layout::{choose_color, member_label, write_headline, write_unreachable};
 use super::text::escape;
-use super::{Page, Style};
+use super::{HARDENING_ALONE, Page, Style};
 use crate::checks::{ClusterVerdict, Concern};
 use crate::finding::format_millis;
-use crate::report::{CheckReport, ClusterReport, LatencyReport, MemberReport};
+use crate::report::{CheckReport, ClusterReport, LatencyReport, MemberReport, Standing};
 use crate::value::format_count;
 use anstyle::AnsiColor;
-use entries::{Detail, Entry, Standing};
+use entries::{Detail, Entry};
 
 /// What is shown is decided for this screen, so it is the same on every terminal and in a pipe.
 const SCREEN: Style = Style { color: false, width: Some(80), verbose: false };
@@ -42,9 +42,14 @@ pub(super) fn write_table(report: &CheckReport, page: &mut Page) {
         let text = String::from_utf8_lossy(&text);
         // Empty lines go last, and only if that helps.
         let is_dense = is_tight && rows.count_rows(&entries).1 <= SCREEN_ROWS;
-        for line in text.lines().filter(|line| !(is_dense && line.is_empty())) {
-            writeln!(page, "{line}");
+        let mut lines: Vec<&str> = text.lines().filter(|line| !(is_dense && line.is_empty())).collect();
+        let lacks_one_row = !page.style.verbose
+            && cluster.restart.is_none()
+            && rows.count_rows(&entries).0 == SCREEN_ROWS + 1;
+        if let Some(at) = lines.iter().rposition(|line| line.is_empty()).filter(|_| lacks_one_row) {
+            lines.remove(at);
         }
+        lines.iter().for_each(|line| writeln!(page, "{line}"));
     }
     if report.clusters.len() > 1 {
         write_total(&report.clusters, page);
@@ -66,6 +71,10 @@ fn write_total(clusters: &[ClusterReport], page: &mut Page) {
     });
     writeln!(page);
     page.paragraph(&format!("{} clusters: {}", clusters.len(), groups.collect::<Vec<_>>().join(", ")));
+    let mut failing = clusters.iter().filter(|cluster| cluster.fails_gate()).peekable();
+    if failing.peek().is_some() && failing.all(ClusterReport::fails_by_hardening_alone) {
+        page.paragraph(HARDENING_ALONE);
+    }
 }
 
 /// On [`SCREEN`]: all rows, and those with text.
@@ -125,7 +134,9 @@ fn write_findings(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Pag
 /// or about data. The causes of unknown checks go only before other entries about availability do.
 /// Returns whether they fit then.
 fn fit_screen(rows: &mut RowCounter<'_>, entries: &mut Vec<Entry<'_>>) -> bool {
-    let fits = |rows: &mut RowCounter<'_>, entries: &[Entry<'_>]| rows.count_rows(entries).0 <= SCREEN_ROWS;
+    // The empty line above the verdicts goes before any text does.
+    let fits =
+        |rows: &mut RowCounter<'_>, entries: &[Entry<'_>]| rows.count_rows(entries).0 <= SCREEN_ROWS + 1;
     let steps = [
         (Concern::Hardening, Detail::Short),
         (Concern::Data, Detail::Short),
@@ -232,11 +243,9 @@ fn write_summary(cluster: &ClusterReport, entries: &[Entry<'_>], page: &mut Page
     if !page.style.verbose {
         text.push_str(" (-v shows all)");
     }
-    let color = match cluster.worst {
-        ClusterVerdict::Ok => AnsiColor::Green,
-        ClusterVerdict::Critical => AnsiColor::Red,
-        ClusterVerdict::Warning => AnsiColor::Yellow,
-        ClusterVerdict::Unknown => AnsiColor::Magenta,
-    };
-    page.hanging(&cluster.verdict.to_uppercase(), color, &text);
+    if cluster.fails_by_hardening_alone() {
+        HARDENING_ALONE.clone_into(&mut text);
+    }
+    page.paragraph(&cluster.verdicts.describe());
+    page.hanging(&cluster.verdict.to_uppercase(), choose_color(cluster.worst), &text);
 }

@@ -49,8 +49,21 @@ pub fn display_width(text: &str) -> usize {
 }
 
 /// Breaks `text` into lines of at most `width` columns at spaces, and inside a word only where it is longer than a
-/// line. Paths and what is between backticks are never broken, so that they can be copied. No `width`: one line.
+/// line. Paths, URLs, options and what is between backticks are never broken, so that they can be copied. No `width`: one line.
 pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
+    wrap_keeping(text, width, |word| is_path_or_code(word) || word.starts_with("--") || word.contains("://"))
+}
+
+/// For a table, whose columns a long URL would move.
+pub(super) fn wrap_tightly(text: &str, width: Option<usize>) -> Vec<String> {
+    wrap_keeping(text, width, is_path_or_code)
+}
+
+fn is_path_or_code(word: &str) -> bool {
+    word.matches('`').count() > 1 || word.starts_with('/') || word.starts_with("./")
+}
+
+fn wrap_keeping(text: &str, width: Option<usize>, stays_whole: fn(&str) -> bool) -> Vec<String> {
     let Some(width) = width else { return vec![text.to_owned()] };
     let mut lines = Vec::new();
     let mut line = String::with_capacity(width.min(text.len()));
@@ -69,7 +82,7 @@ pub fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
             columns += word.len();
             continue;
         }
-        let is_code = word.matches('`').count() > 1 || word.starts_with('/') || word.starts_with("./");
+        let is_code = stays_whole(word);
         for character in word.chars() {
             let more = UnicodeWidthChar::width(character).unwrap_or(0);
             if !is_code && !line.is_empty() && columns + more > width {
@@ -90,6 +103,15 @@ pub(super) fn split_words(text: &str) -> impl Iterator<Item = &str> {
     text.split(move |character| {
         backticks_left -= usize::from(character == '`' && backticks_left > 0);
         character == ' ' && backticks_left.is_multiple_of(2)
+    })
+}
+
+/// The places of the colons, semicolons and full stops that end a word outside of a command.
+pub(super) fn list_clause_ends(text: &str) -> impl Iterator<Item = usize> {
+    let mut next = 0;
+    split_words(text).filter_map(move |word| {
+        next += word.len() + 1;
+        (next < text.len() && word.ends_with([':', ';', '.'])).then(|| next - 2)
     })
 }
 
@@ -117,6 +139,7 @@ mod tests {
     fn a_command_stays_on_one_line() {
         assert_eq!(wrap("run `a b c d`, then e", Some(6)), ["run", "`a b c d`,", "then e"]);
         assert_eq!(wrap("a `b c d", Some(4)), ["a `b", "c d"]);
+        assert_eq!(list_clause_ends("a: `b; c` d; e.").collect::<Vec<_>>(), [1, 11]);
         assert_eq!(shorten("aa bb, cc dd", Some(7), 1), "aa bb…");
     }
 

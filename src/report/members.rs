@@ -98,8 +98,10 @@ fn applied_lag(applied: &[(&String, u64)], id: &str) -> Option<u64> {
 
 pub(super) fn first_certificate_to_expire(member: &Member, now: Timestamp) -> Option<CertificateReport> {
     let served = member.listeners.iter().filter_map(|l| Some((l, l.chain.known()?)));
-    let (listener, leaf) =
-        served.filter_map(|(l, chain)| Some((l, chain.first()?))).min_by_key(|(_, leaf)| leaf.not_after)?;
+    let leaves = served.filter_map(|(l, chain)| Some((l, chain.first()?)));
+    let (listener, leaf) = leaves
+        .filter(|(_, leaf)| !crate::checks::is_renewed_by_consul(leaf, now))
+        .min_by_key(|(_, leaf)| leaf.not_after)?;
     Some(CertificateReport {
         listener: listener.kind.name(),
         address: listener.address.clone(),

@@ -1,7 +1,7 @@
 //! The report of a cluster that was not asked, such as one whose connection needs a file that cannot be used.
 
-use super::{ClusterReport, ConfigLocation, FindingReport, QuorumReport};
-use crate::checks::ClusterVerdict;
+use super::{ClusterReport, ConfigLocation, FindingReport, QuorumReport, Verdicts};
+use crate::checks::{ClusterVerdict, Concern};
 use crate::config::Config;
 use crate::config::values::FailOn;
 use crate::failure::Failure;
@@ -23,6 +23,7 @@ impl ClusterReport {
         // As for a cluster that does not answer: alerts on this check see it.
         let finding = FindingReport {
             check: "quorum-lost",
+            concern: Concern::Availability.name(),
             status: Status::Unknown,
             severity: Some(Severity::Critical),
             basis: None,
@@ -38,6 +39,7 @@ impl ClusterReport {
             backend: NO_BACKEND,
             cluster_id: None,
             verdict: ClusterVerdict::Unknown.name(),
+            verdicts: Verdicts::unknown(),
             fail_on: fail_on.name(),
             last_backup_at: None,
             recovery_point: None,

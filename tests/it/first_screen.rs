@@ -3,6 +3,7 @@
 
 use crate::cluster::{Home, variable};
 use quorate::checks::{self, Selection};
+use quorate::config::values::FailOn;
 use quorate::facts::{Facts, MemberMachine, Observed, ServerActivity};
 use quorate::policy::Policy;
 use quorate::render::{self, Page, Style};
@@ -24,13 +25,19 @@ fn draw(name: &str, verbose: bool) -> String {
     draw_facts(read_recording(name), verbose)
 }
 
+/// Where only hardening fails a gate, the last line says that instead.
+fn draw_with_counts(name: &str, verbose: bool) -> String {
+    draw_gate(read_recording(name), verbose, FailOn::Never)
+}
+
 fn draw_facts(facts: Facts, verbose: bool) -> String {
+    draw_gate(facts, verbose, FailOn::Critical)
+}
+
+fn draw_gate(facts: Facts, verbose: bool, fail_on: FailOn) -> String {
     let taken_at = facts.taken_at;
     let findings = checks::evaluate_checks(&facts, &Policy::default(), &[], &Selection::default());
-    let cluster = ClusterReport::new(
-        &JudgedCluster { findings, declared_at: None, facts },
-        quorate::config::values::FailOn::Critical,
-    );
+    let cluster = ClusterReport::new(&JudgedCluster { findings, declared_at: None, facts }, fail_on);
     let report = CheckReport::new(taken_at, 24, vec![cluster]);
     let table = render::find_format("table").expect("exists");
     let style = Style { color: false, width: Some(80), verbose };
@@ -110,7 +117,7 @@ fn the_last_line_counts_the_entries() {
     for system in SYSTEMS {
         for (state, verbose) in [("healthy", false), ("one-dead", false), ("lost", false), ("one-dead", true)]
         {
-            let text = draw(&format!("{system}-{state}"), verbose);
+            let text = draw_with_counts(&format!("{system}-{state}"), verbose);
             let last = text.lines().last().expect("a line");
             let words: Vec<&str> = last.split([' ', ',']).collect();
             let known = words.windows(2).filter(|pair| pair[1] != "unknown");
@@ -124,7 +131,7 @@ fn the_last_line_counts_the_entries() {
         ("zookeeper-lost", "39 checks:", "39 unknown"),
         ("zookeeper-healthy", "autopurge, quorum-auth, jvm:", "3 unknown"),
     ] {
-        let text = draw(facts, false);
+        let text = draw_with_counts(facts, false);
         assert!(
             text.contains(entry) && text.lines().last().is_some_and(|last| last.contains(total)),
             "{text}"

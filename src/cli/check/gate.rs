@@ -17,13 +17,13 @@ pub(in crate::cli) struct GateArgs {
     fail_on: Option<FailOn>,
     /// Run only these checks or families
     ///
-    /// Also the groups availability and security. `quorate explain --list` shows all. Neither `only` nor `skip` of the config file
+    /// Also the verdicts serving, data-safety and hardening, and the groups availability and security. `quorate explain --list` shows all. Neither `only` nor `skip` of the config file
     /// applies then.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     only: Vec<String>,
     /// Do not run these checks or families
     ///
-    /// Also the groups availability and security. A check that is in both, such as certificate-expiry, runs unless both are
+    /// Also verdicts and groups, as for --only. A check that is in both groups, such as certificate-expiry, runs unless both are
     /// skipped.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…")]
     skip: Vec<String>,

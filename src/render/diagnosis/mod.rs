@@ -6,12 +6,11 @@ pub(super) mod tables;
 use super::layout::{paint_bold, write_headline, write_unreachable};
 use super::text::{escape, shorten};
 use super::{Page, finding_state, log_history, table};
-use crate::checks::{ClusterVerdict, find_check};
+use crate::checks::find_check;
 use crate::facts::activity::{Activity, Topic};
 use crate::finding::{Family, Severity, Status};
 use crate::report::{CheckReport, ClusterReport, DiagnosisReport, FindingReport};
 use crate::value::{format_count, format_millis};
-use anstyle::AnsiColor;
 use std::collections::BTreeMap;
 
 /// Without `--verbose`: causes with their fix, sentences of one cause, and notes.
@@ -174,8 +173,7 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &
             && finding.severity >= Some(Severity::Warning)
             && !diagnosis.causes.iter().any(|slug| slug == finding.check)
     };
-    let mut others: Vec<&FindingReport> = cluster.findings.iter().filter(is_other).collect();
-    others.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+    let others: Vec<&FindingReport> = cluster.sort_findings().into_iter().filter(is_other).collect();
     let mut names: Vec<&str> = others.iter().map(|finding| finding.check).collect();
     names.dedup();
     let mut text = match diagnosis.causes.len() {
@@ -194,12 +192,7 @@ fn write_last_line(cluster: &ClusterReport, diagnosis: &DiagnosisReport, page: &
     if !page.style.verbose {
         text += " (-v shows tables and timeline)";
     }
-    let color = match cluster.worst {
-        ClusterVerdict::Ok => AnsiColor::Green,
-        ClusterVerdict::Warning => AnsiColor::Yellow,
-        ClusterVerdict::Unknown => AnsiColor::Magenta,
-        ClusterVerdict::Critical => AnsiColor::Red,
-    };
     writeln!(page);
-    page.hanging(&cluster.verdict.to_uppercase(), color, &text);
+    page.paragraph(&cluster.verdicts.describe());
+    page.hanging(&cluster.verdict.to_uppercase(), super::layout::choose_color(cluster.worst), &text);
 }

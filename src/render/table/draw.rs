@@ -1,12 +1,12 @@
 //! Entries as text, each with as much detail as it has been given.
 
-use super::entries::{Detail, Entry, Standing, unique};
+use super::entries::{Detail, Entry, unique};
 use crate::checks::{comes_after, helps_regain_quorum};
 use crate::quorum::QuorumState;
 use crate::render::Page;
 use crate::render::layout::{paint, paint_bold};
-use crate::render::text::{escape, shorten};
-use crate::report::{ClusterReport, FindingReport};
+use crate::render::text::{escape, list_clause_ends, shorten, wrap};
+use crate::report::{ClusterReport, FindingReport, Standing};
 use anstyle::AnsiColor;
 
 /// Text below the name of a check.
@@ -100,13 +100,15 @@ fn list_sentences<'a>(entry: &Entry<'a>) -> Vec<Sentence<'a>> {
 }
 
 fn write_short_entry(entry: &Entry<'_>, page: &mut Page) {
-    let text = entry.digest.as_deref().map_or_else(|| summarize(entry), escape);
     let width = page.style.width.map(|width| width.saturating_sub(INDENT.len()));
-    let text = match entry.detail {
+    let rows = if entry.detail == Detail::Line { 1 } else { 2 };
+    let text = match &entry.digest {
         // Its end is the cure.
-        _ if entry.standing == Standing::Unknown => text,
-        Detail::Line => shorten(&text, width, 1),
-        Detail::Short | Detail::FirstMember | Detail::Full => shorten(&text, width, 2),
+        digest if entry.standing == Standing::Unknown => {
+            digest.as_deref().map_or_else(|| fit_summary(entry, None, rows), escape)
+        }
+        Some(digest) => shorten(&escape(digest), width, rows),
+        None => fit_summary(entry, width, rows),
     };
     page.write_beside(&format_mark(entry.standing, page), INDENT.len(), &text);
     if let Some(remedy) = entry.findings[0].remedy.as_ref().filter(|_| entry.standing == Standing::Unknown) {
@@ -114,8 +116,26 @@ fn write_short_entry(entry: &Entry<'_>, page: &mut Page) {
     }
 }
 
-/// Members whose sentences differ are named together, before the first of these.
-fn summarize(entry: &Entry<'_>) -> String {
+/// Clauses go from the last one on, then the members. The first clause stays whole, also beyond these rows.
+fn fit_summary(entry: &Entry<'_>, width: Option<usize>, rows: usize) -> String {
+    let (checks, members, sentence) = summarize(entry);
+    let ends: Vec<usize> = list_clause_ends(&sentence).collect();
+    let shorter = ends.iter().rev().map(|end| format!("{}…", &sentence[..*end]));
+    let texts: Vec<String> = std::iter::once(sentence.clone()).chain(shorter).collect();
+    let mut line = String::new();
+    for (members, text) in
+        [members.as_str(), ""].into_iter().flat_map(|members| texts.iter().map(move |text| (members, text)))
+    {
+        line = format!("{checks}{members}{text}");
+        if wrap(&line, width).len() <= rows {
+            break;
+        }
+    }
+    line
+}
+
+/// Members whose sentences differ are named together, before the first of these. Returns the checks, the members and the sentence.
+fn summarize(entry: &Entry<'_>) -> (String, String, String) {
     let checks = entry.list_checks();
     let first_of = |check: &&str| entry.findings.iter().find(|finding| finding.check == *check);
     let sentences: Vec<&str> =
@@ -134,14 +154,14 @@ fn summarize(entry: &Entry<'_>) -> String {
         Some(waiver) => format!("until {}: {}", waiver.until, waiver.reason),
         None => sentences.join("; "),
     };
-    escape(&format!("{}: {members}{text}", checks.join(", ")))
+    (escape(&format!("{}: ", checks.join(", "))), escape(&members), escape(&text))
 }
 
 fn write_long_entry(entry: &Entry<'_>, page: &mut Page) {
     let checks = [entry.list_checks(), entry.consequences.clone()].concat().join(", ");
     let mark = format_mark(entry.standing, page);
     let width = page.style.width.map(|width| width.saturating_sub(INDENT.len()));
-    for (at, line) in crate::render::wrap(&checks, width).iter().enumerate() {
+    for (at, line) in wrap(&checks, width).iter().enumerate() {
         let line = paint_bold(line, page.style);
         writeln!(page, "{}{line}", if at == 0 { &mark } else { INDENT });
     }

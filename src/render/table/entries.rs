@@ -1,54 +1,9 @@
 //! Findings as people read them: one entry for each check or decision, the most urgent first.
 
 use super::unknowns;
-use crate::checks::{Concern, find_cause, find_check, find_concern, is_same_decision};
-use crate::finding::{Severity, Status};
+use crate::checks::{Concern, find_cause, is_same_decision};
 use crate::quorum::QuorumState;
-use crate::report::{ClusterReport, FindingReport};
-
-/// Worst first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
-    Critical,
-    Warning,
-    Unknown,
-    Waived,
-    Info,
-    Pass,
-}
-
-impl Standing {
-    pub(super) const ALL: [Standing; 6] = [
-        Standing::Critical,
-        Standing::Warning,
-        Standing::Unknown,
-        Standing::Waived,
-        Standing::Info,
-        Standing::Pass,
-    ];
-
-    pub(super) fn from_finding(finding: &FindingReport) -> Standing {
-        match (finding.status, finding.severity) {
-            (Status::Fail, Some(Severity::Critical)) => Standing::Critical,
-            (Status::Fail, Some(Severity::Warning)) => Standing::Warning,
-            (Status::Unknown, _) => Standing::Unknown,
-            (Status::Waived, _) => Standing::Waived,
-            (Status::Fail, _) => Standing::Info,
-            (Status::Pass, _) => Standing::Pass,
-        }
-    }
-
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Standing::Critical => "critical",
-            Standing::Warning => "warning",
-            Standing::Unknown => "unknown",
-            Standing::Waived => "waived",
-            Standing::Info => "info",
-            Standing::Pass => "pass",
-        }
-    }
-}
+use crate::report::{ClusterReport, FindingReport, Standing};
 
 /// How much of an entry is shown. Least first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,12 +52,8 @@ pub(super) fn list_entries(cluster: &ClusterReport, verbose: bool) -> Vec<Entry<
             entry.findings.push(finding);
             continue;
         }
-        let concern = match find_check(finding.check) {
-            // Each is a reason for the answer.
-            _ if cluster.restart.is_some() => Concern::Availability,
-            _ if standing > Standing::Warning => Concern::Hardening,
-            check => check.map_or(Concern::Availability, find_concern),
-        };
+        // Before a restart, each is a reason for the answer.
+        let concern = if cluster.restart.is_some() { Concern::Availability } else { finding.rank().0 };
         let (findings, consequences) = (vec![finding], Vec::new());
         entries.push(Entry { standing, concern, findings, consequences, digest: None, detail: Detail::Full });
     }

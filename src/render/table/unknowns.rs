@@ -1,10 +1,10 @@
 //! Checks that are unknown for one cause are one entry.
 
-use super::entries::{Detail, Entry, Standing, unique};
+use super::entries::{Detail, Entry, unique};
 use crate::facts::Reason;
 use crate::finding::{Status, UNKNOWN_PREFIX};
 use crate::quorum::QuorumState;
-use crate::report::{ClusterReport, FindingReport};
+use crate::report::{ClusterReport, FindingReport, Standing};
 use crate::value::format_count;
 
 /// More checks than this are counted instead of named.

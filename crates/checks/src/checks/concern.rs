@@ -12,6 +12,23 @@ pub enum Concern {
     Hardening,
 }
 
+impl Concern {
+    pub const ALL: [Concern; 3] = [Concern::Availability, Concern::Data, Concern::Hardening];
+
+    /// In JSON, in metrics, and after `--only`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Concern::Availability => "serving",
+            Concern::Data => "data-safety",
+            Concern::Hardening => "hardening",
+        }
+    }
+
+    pub fn label(self) -> &'static str {
+        if self == Concern::Data { "data safety" } else { self.name() }
+    }
+}
+
 /// Checks whose concern is not that of their family.
 const EXCEPTIONS: &[(&str, Concern)] = &[
     ("autopurge", Concern::Data),

@@ -47,6 +47,7 @@ pub use quorum::before_restart::find_members;
 pub use quorum::unfinished_run::advise_to_end_run;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};
 pub use selection::{Selection, list_groups, list_selectors};
+pub use transport::certificate_expiry::is_renewed_by_consul;
 
 /// Why a check that needs a member's own disk does not apply.
 const NO_LOCAL_DISK: &str = "no member's disk can be read from this machine (set members.NAME.host = { local = true } \

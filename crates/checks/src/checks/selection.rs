@@ -1,4 +1,4 @@
-//! Which checks to run: by name, by family, or by group.
+//! Which checks to run: by name, by family, by verdict, or by group.
 
 use super::{Concern, catalogue, find_concern};
 use crate::finding::{Check, Family};
@@ -21,7 +21,9 @@ impl Selection {
     pub fn includes(&self, check: &Check) -> bool {
         let groups = list_groups(check);
         let has = |words: &[String], word: &str| words.iter().any(|own| own == word);
-        let names = |words: &[String]| has(words, check.slug) || has(words, check.family.name());
+        let names = |words: &[String]| {
+            [check.slug, check.family.name(), find_concern(check).name()].iter().any(|name| has(words, name))
+        };
         let is_wanted =
             self.only.is_empty() || names(&self.only) || groups.iter().any(|group| has(&self.only, group));
         // `--skip security` must not hide the certificate that stops the cluster next week.
@@ -48,7 +50,10 @@ pub fn list_groups(check: &Check) -> &'static [&'static str] {
 
 /// Every word that selects checks. Families come more than once.
 pub fn list_selectors() -> impl Iterator<Item = &'static str> {
-    catalogue().flat_map(|check| [check.slug, check.family.name()]).chain([AVAILABILITY, SECURITY])
+    catalogue()
+        .flat_map(|check| [check.slug, check.family.name()])
+        .chain(Concern::ALL.map(Concern::name))
+        .chain([AVAILABILITY, SECURITY])
 }
 
 #[cfg(test)]
@@ -78,6 +83,8 @@ mod tests {
         assert!(!has("", "transport", "certificate-expiry"));
         assert_eq!(select("", "security"), select("availability", ""));
         assert_eq!(select("availability security", ""), select("", ""));
+        assert_eq!(select("serving data-safety", ""), select("availability", ""));
+        assert_eq!(select("", "hardening"), select("availability", ""));
         assert!(select("", "availability security").is_empty());
     }
 }

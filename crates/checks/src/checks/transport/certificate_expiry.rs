@@ -103,7 +103,7 @@ fn is_tls_peer_listener(member: &Member, listener: &Listener) -> bool {
 
 /// Consul's own CA issues certificates for three days. An agent renews them before 90 % of that time has passed
 /// (`calculateSoftExpiry` in its agent/cache-types/connect_ca_leaf.go): only a late renewal is a problem.
-fn is_renewed_by_consul(certificate: &Certificate, now: Timestamp) -> bool {
+pub fn is_renewed_by_consul(certificate: &Certificate, now: Timestamp) -> bool {
     let is_from_consul = certificate.issuer.contains(".ca.") && certificate.issuer.ends_with(".consul");
     let used = 1.0 - days_left(certificate, now) / days_left(certificate, certificate.not_before);
     is_from_consul && !certificate.ca && now < certificate.not_after && (0.0..0.95).contains(&used)

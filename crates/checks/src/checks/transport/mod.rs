@@ -3,7 +3,7 @@
 mod admin_exposed;
 mod auto_tls;
 mod certificate_age;
-mod certificate_expiry;
+pub(super) mod certificate_expiry;
 mod certificate_names;
 mod client_cert_auth;
 mod client_tls;
