@@ -77,4 +77,4 @@ lint:
 
 # regenerate what a test holds fresh
 completions:
-	cargo run -q -- completions --all completions/
+	cargo run -q -- completions --to completions/

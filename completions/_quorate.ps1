@@ -39,6 +39,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('defrag', 'defrag', [CompletionResultType]::ParameterValue, 'Shrink etcd''s database files; get out of NOSPACE')
             [CompletionResult]::new('restart', 'restart', [CompletionResultType]::ParameterValue, 'Restart or upgrade one member at a time')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, verify, compare and prune snapshots')
+            [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Save a snapshot to the place in the config file')
             [CompletionResult]::new('recover', 'recover', [CompletionResultType]::ParameterValue, 'Recover a cluster that has lost its quorum')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Run a command while no other client does')
             [CompletionResult]::new('elect', 'elect', [CompletionResultType]::ParameterValue, 'Elect one of several machines to run a job')
@@ -168,9 +169,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         }
         'quorate;inspect' {
             [CompletionResult]::new('--wal-dir', '--wal-dir', [CompletionResultType]::ParameterName, 'Log directory, if it is separate')
-            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'With --log: first index or zxid')
-            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'With --log: last index or zxid')
-            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'With --log: only keys with this prefix')
+            [CompletionResult]::new('--from-index', '--from-index', [CompletionResultType]::ParameterName, 'With --log: first index or zxid')
+            [CompletionResult]::new('--to-index', '--to-index', [CompletionResultType]::ParameterName, 'With --log: last index or zxid')
+            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'With --log: only keys with this prefix')
             [CompletionResult]::new('--type', '--type', [CompletionResultType]::ParameterName, 'With --log: only entries of these types')
             [CompletionResult]::new('--voters', '--voters', [CompletionResultType]::ParameterName, 'With --survivors: number of voters in the cluster, if the copies do not contain it')
             [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of an encrypted backup')
@@ -209,7 +210,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;lab;up' {
             [CompletionResult]::new('--nodes', '--nodes', [CompletionResultType]::ParameterName, 'Number of members')
             [CompletionResult]::new('--tls-days', '--tls-days', [CompletionResultType]::ParameterName, 'Validity of the certificates in days (not of the CA)')
-            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Server version [default: first one found]')
+            [CompletionResult]::new('--server-version', '--server-version', [CompletionResultType]::ParameterName, 'Server version [default: first one found]')
             [CompletionResult]::new('--dir', '--dir', [CompletionResultType]::ParameterName, 'Directory for the lab')
             [CompletionResult]::new('--name', '--name', [CompletionResultType]::ParameterName, 'Name of the lab [default: the backend]')
             [CompletionResult]::new('--server-arg', '--server-arg', [CompletionResultType]::ParameterName, 'Additional argument for every server')
@@ -327,7 +328,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All labs')
-            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Stop the servers, but keep data and logs')
+            [CompletionResult]::new('--keep-data', '--keep-data', [CompletionResultType]::ParameterName, 'Stop the servers, but keep data and logs')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -393,7 +394,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
         'quorate;probe;disk' {
             [CompletionResult]::new('--size', '--size', [CompletionResultType]::ParameterName, 'Total size to write')
             [CompletionResult]::new('--block', '--block', [CompletionResultType]::ParameterName, 'Size of each write')
-            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Stop after this time')
+            [CompletionResult]::new('--max-time', '--max-time', [CompletionResultType]::ParameterName, 'Stop after this time')
             [CompletionResult]::new('--fail-on', '--fail-on', [CompletionResultType]::ParameterName, 'Fail if the disk is too slow')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
@@ -794,10 +795,10 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
-            [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Shell command for each machine, while its member is stopped')
+            [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'Shell command for each machine, while its member is stopped')
             [CompletionResult]::new('--members', '--members', [CompletionResultType]::ParameterName, 'Restart only these members [default: all]')
             [CompletionResult]::new('--skip', '--skip', [CompletionResultType]::ParameterName, 'Go on despite findings of these checks')
-            [CompletionResult]::new('--run-timeout', '--run-timeout', [CompletionResultType]::ParameterName, 'How long the command may take on one machine')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'How long the command may take on one machine')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'How long a member may take to catch up')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
@@ -850,7 +851,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Output file or directory, instead of the second argument')
-            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Member to save from')
+            [CompletionResult]::new('--member', '--member', [CompletionResultType]::ParameterName, 'Member to save from')
             [CompletionResult]::new('--encrypt-to', '--encrypt-to', [CompletionResultType]::ParameterName, 'Public key of age, or a file with some')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit to start the stream')
             [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Maximum pause of the stream')
@@ -860,7 +861,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
             [CompletionResult]::new('--all-members', '--all-members', [CompletionResultType]::ParameterName, 'Save one snapshot per member to DIR')
-            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Rename an existing FILE, then save')
+            [CompletionResult]::new('--rename-existing', '--rename-existing', [CompletionResultType]::ParameterName, 'Rename an existing FILE, then save')
             [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
@@ -988,7 +989,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;snapshot;prune' {
-            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Keep the newest N of each cluster')
+            [CompletionResult]::new('--keep-last', '--keep-last', [CompletionResultType]::ParameterName, 'Keep the newest N of each cluster')
             [CompletionResult]::new('--keep-days', '--keep-days', [CompletionResultType]::ParameterName, 'Keep those younger than D days')
             [CompletionResult]::new('--keep-hourly', '--keep-hourly', [CompletionResultType]::ParameterName, 'Keep the last one of each of N hours')
             [CompletionResult]::new('--keep-daily', '--keep-daily', [CompletionResultType]::ParameterName, 'Keep the last one of each of N days')
@@ -1043,6 +1044,40 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;snapshot;help;help' {
+            break
+        }
+        'quorate;backup' {
+            [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System at --endpoints [default: that of the scheme or the port, else etcd]')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Client key, if it is not in the file of --cert')
+            [CompletionResult]::new('--keystore-password-file', '--keystore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cert or --key, or - for stdin')
+            [CompletionResult]::new('--truststore-password-file', '--truststore-password-file', [CompletionResultType]::ParameterName, 'File that contains the password of --cacert, if that is another')
+            [CompletionResult]::new('--server-name', '--server-name', [CompletionResultType]::ParameterName, 'Name to expect in the servers'' certificates, instead of the host')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File that contains the password, or - for stdin')
+            [CompletionResult]::new('--jaas-file', '--jaas-file', [CompletionResultType]::ParameterName, 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)')
+            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'File that contains the Consul token, or - for stdin')
+            [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
+            [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
+            [CompletionResult]::new('--member', '--member', [CompletionResultType]::ParameterName, 'Member to save from')
+            [CompletionResult]::new('--encrypt-to', '--encrypt-to', [CompletionResultType]::ParameterName, 'Public key of age, or a file with some')
+            [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'Time limit to start the stream')
+            [CompletionResult]::new('--idle', '--idle', [CompletionResultType]::ParameterName, 'Maximum pause of the stream')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output: table or json')
+            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Output file or directory, instead of the second argument')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Connect even if a server''s certificate is invalid; `check` still reports it')
+            [CompletionResult]::new('--all-members', '--all-members', [CompletionResultType]::ParameterName, 'Save one snapshot per member to DIR')
+            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'All clusters in the config file')
+            [CompletionResult]::new('--rename-existing', '--rename-existing', [CompletionResultType]::ParameterName, 'Rename an existing FILE, then save')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             break
         }
         'quorate;recover' {
@@ -1172,7 +1207,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
-            [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --run')
+            [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --command')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--backup-password-file', '--backup-password-file', [CompletionResultType]::ParameterName, 'etcd: file with the password at the time of the backup')
             [CompletionResult]::new('--backup-user', '--backup-user', [CompletionResultType]::ParameterName, 'etcd: the user of --backup-password-file [default: that of the usual login]')
@@ -1207,7 +1242,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--kubeconfig', '--kubeconfig', [CompletionResultType]::ParameterName, 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]')
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--run', '--run', [CompletionResultType]::ParameterName, 'Run [default: the only unfinished one]')
-            [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --run')
+            [CompletionResult]::new('--command', '--command', [CompletionResultType]::ParameterName, 'To take over a restart: the command that it got with --command')
             [CompletionResult]::new('--timeout', '--timeout', [CompletionResultType]::ParameterName, 'After defrag, restart or member: how long a member may take to catch up')
             [CompletionResult]::new('--backup-password-file', '--backup-password-file', [CompletionResultType]::ParameterName, 'etcd: file with the password at the time of the backup')
             [CompletionResult]::new('--backup-user', '--backup-user', [CompletionResultType]::ParameterName, 'etcd: the user of --backup-password-file [default: that of the usual login]')
@@ -1258,7 +1293,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
-            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'Also list runs of defrag, restart and member that have ended')
+            [CompletionResult]::new('--with-ended', '--with-ended', [CompletionResultType]::ParameterName, 'Also list runs of defrag, restart and member that have ended')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -1325,7 +1360,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--context', '--context', [CompletionResultType]::ParameterName, 'Context of the kubeconfig [default: its current one]')
             [CompletionResult]::new('--ttl', '--ttl', [CompletionResultType]::ParameterName, 'How long the cluster keeps the lock if this machine is silent')
             [CompletionResult]::new('--grace', '--grace', [CompletionResultType]::ParameterName, 'Time between TERM and KILL when the lock is lost')
-            [CompletionResult]::new('--wait', '--wait', [CompletionResultType]::ParameterName, 'Maximum wait for the lock; 0 does not wait [default: no limit]')
+            [CompletionResult]::new('--max-wait', '--max-wait', [CompletionResultType]::ParameterName, 'Maximum wait for the lock; 0 does not wait [default: no limit]')
             [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Client URLs of one cluster, separated by commas; instead of TARGET')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
@@ -1557,7 +1592,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--to-revision', '--to-revision', [CompletionResultType]::ParameterName, 'With a repository: the last revision, raft index or zxid')
             [CompletionResult]::new('--identity', '--identity', [CompletionResultType]::ParameterName, 'File with the private key of an encrypted backup')
             [CompletionResult]::new('--backend', '--backend', [CompletionResultType]::ParameterName, 'System: etcd, zookeeper or consul [default: etcd]')
-            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Server version [default: first one found]')
+            [CompletionResult]::new('--server-version', '--server-version', [CompletionResultType]::ParameterName, 'Server version [default: first one found]')
             [CompletionResult]::new('--nodes', '--nodes', [CompletionResultType]::ParameterName, 'Number of members')
             [CompletionResult]::new('--verify-with', '--verify-with', [CompletionResultType]::ParameterName, 'Your own test of the recovered cluster')
             [CompletionResult]::new('--max-outage', '--max-outage', [CompletionResultType]::ParameterName, 'Longest outage allowed')
@@ -1569,7 +1604,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('--allow-network', '--allow-network', [CompletionResultType]::ParameterName, 'Run `restore` even if its server cannot be isolated')
             [CompletionResult]::new('--tls', '--tls', [CompletionResultType]::ParameterName, 'Use TLS')
-            [CompletionResult]::new('--keep', '--keep', [CompletionResultType]::ParameterName, 'Do not remove the lab at the end')
+            [CompletionResult]::new('--keep-lab', '--keep-lab', [CompletionResultType]::ParameterName, 'Do not remove the lab at the end')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -1798,7 +1833,8 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('--listen', '--listen', [CompletionResultType]::ParameterName, 'Address; :PORT is every interface')
             [CompletionResult]::new('--tls-cert', '--tls-cert', [CompletionResultType]::ParameterName, 'Serve HTTPS with this certificate')
             [CompletionResult]::new('--tls-key', '--tls-key', [CompletionResultType]::ParameterName, 'Its key, if it is in another file')
-            [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'Require the token in this file')
+            [CompletionResult]::new('--require-token-file', '--require-token-file', [CompletionResultType]::ParameterName, 'Require the token in this file')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Also answer to this name, such as that of a proxy')
             [CompletionResult]::new('--max-requests', '--max-requests', [CompletionResultType]::ParameterName, 'Requests at a time; more get 429')
             [CompletionResult]::new('--max-connected', '--max-connected', [CompletionResultType]::ParameterName, 'Clusters whose connections stay open')
             [CompletionResult]::new('--refresh', '--refresh', [CompletionResultType]::ParameterName, 'Longest life of connections to a healthy cluster')
@@ -1942,7 +1978,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;completions' {
-            [CompletionResult]::new('--all', '--all', [CompletionResultType]::ParameterName, 'Write the files for all shells to a directory')
+            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Write the files for all shells to a directory')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
@@ -1952,7 +1988,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;man' {
-            [CompletionResult]::new('--dir', '--dir', [CompletionResultType]::ParameterName, 'Write one page for each command to a directory')
+            [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Write one page for each command to a directory')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colour')
             [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Show more, such as checks that passed and all rows of long lists')
@@ -1983,6 +2019,7 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             [CompletionResult]::new('defrag', 'defrag', [CompletionResultType]::ParameterValue, 'Shrink etcd''s database files; get out of NOSPACE')
             [CompletionResult]::new('restart', 'restart', [CompletionResultType]::ParameterValue, 'Restart or upgrade one member at a time')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save, verify, compare and prune snapshots')
+            [CompletionResult]::new('backup', 'backup', [CompletionResultType]::ParameterValue, 'Save a snapshot to the place in the config file')
             [CompletionResult]::new('recover', 'recover', [CompletionResultType]::ParameterValue, 'Recover a cluster that has lost its quorum')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Run a command while no other client does')
             [CompletionResult]::new('elect', 'elect', [CompletionResultType]::ParameterValue, 'Elect one of several machines to run a job')
@@ -2138,6 +2175,9 @@ Register-ArgumentCompleter -Native -CommandName 'quorate' -ScriptBlock {
             break
         }
         'quorate;help;snapshot;prune' {
+            break
+        }
+        'quorate;help;backup' {
             break
         }
         'quorate;help;recover' {

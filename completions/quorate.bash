@@ -16,6 +16,9 @@ _quorate() {
             ",$1")
                 cmd="quorate"
                 ;;
+            quorate,backup)
+                cmd="quorate__subcmd__backup"
+                ;;
             quorate,baseline)
                 cmd="quorate__subcmd__baseline"
                 ;;
@@ -198,6 +201,9 @@ _quorate() {
                 ;;
             quorate__subcmd__fence__subcmd__help,sql)
                 cmd="quorate__subcmd__fence__subcmd__help__subcmd__sql"
+                ;;
+            quorate__subcmd__help,backup)
+                cmd="quorate__subcmd__help__subcmd__backup"
                 ;;
             quorate__subcmd__help,baseline)
                 cmd="quorate__subcmd__help__subcmd__baseline"
@@ -716,12 +722,118 @@ _quorate() {
 
     case "${cmd}" in
         quorate)
-            opts="-v -h -V --config --color --verbose --help --version check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help"
+            opts="-v -h -V --config --color --verbose --help --version check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__backup)
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --member --all-members --encrypt-to --timeout --idle --output --all --rename-existing --to --config --color --verbose --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --backend)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --endpoints)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cacert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keystore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --truststore-password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --server-name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --user)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --jaas-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kubeconfig)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --context)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --member)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --encrypt-to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --idle)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --output)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json" -- "${cur}"))
+                    return 0
+                    ;;
+                --to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --config)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1134,13 +1246,13 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__completions)
-            opts="-v -h --all --config --color --verbose --help bash elvish fish powershell zsh"
+            opts="-v -h --to --config --color --verbose --help bash elvish fish powershell zsh"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --all)
+                --to)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1902,7 +2014,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --version --nodes --tls --keep --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1932,7 +2044,7 @@ _quorate() {
                     COMPREPLY=($(compgen -W "etcd zookeeper consul" -- "${cur}"))
                     return 0
                     ;;
-                --version)
+                --server-version)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2384,8 +2496,22 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__help)
-            opts="check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help"
+            opts="check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        quorate__subcmd__help__subcmd__backup)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -3490,7 +3616,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__inspect)
-            opts="-o -v -h --wal-dir --log --from --to --key --type --values --survivors --voters --identity --output --config --color --verbose --help"
+            opts="-o -v -h --wal-dir --log --from-index --to-index --prefix --type --values --survivors --voters --identity --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3500,15 +3626,15 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --from)
+                --from-index)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --to)
+                --to-index)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --key)
+                --prefix)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3570,7 +3696,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__lab__subcmd__down)
-            opts="-v -h --all --dir --keep --config --color --verbose --help"
+            opts="-v -h --all --dir --keep-data --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4024,7 +4150,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__lab__subcmd__up)
-            opts="-o -v -h --nodes --tls --tls-days --no-client-cert-auth --version --dir --name --isolated --with-apiserver --server-arg --timeout --output --config --color --verbose --help etcd zookeeper consul"
+            opts="-o -v -h --nodes --tls --tls-days --no-client-cert-auth --server-version --dir --name --isolated --with-apiserver --server-arg --timeout --output --config --color --verbose --help etcd zookeeper consul"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4038,7 +4164,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --version)
+                --server-version)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4104,7 +4230,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__lock__subcmd__exec)
-            opts="-v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --ttl --grace --wait --all --endpoints --config --color --verbose --help"
+            opts="-v -h --backend --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --ttl --grace --max-wait --all --endpoints --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4170,7 +4296,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --wait)
+                --max-wait)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4428,13 +4554,13 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__man)
-            opts="-v -h --dir --config --color --verbose --help"
+            opts="-v -h --to --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --dir)
+                --to)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5418,7 +5544,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__probe__subcmd__disk)
-            opts="-o -v -h --size --block --timeout --fail-on --output --dry-run --config --color --verbose --help"
+            opts="-o -v -h --size --block --max-time --fail-on --output --dry-run --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5432,7 +5558,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --timeout)
+                --max-time)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6288,7 +6414,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__recover__subcmd__status)
-            opts="-o -v -h --all --output --config --color --verbose --help"
+            opts="-o -v -h --with-ended --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6318,7 +6444,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__restart)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --run --members --skip --without-quorum --run-timeout --dry-run --yes --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --command --members --skip --without-quorum --command-timeout --dry-run --yes --timeout --output --service-timeout --host-timeout --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6380,7 +6506,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --run)
+                --command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6392,7 +6518,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --run-timeout)
+                --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6636,7 +6762,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__serve)
-            opts="-v -h --listen --tls-cert --tls-key --token-file --max-requests --max-connected --refresh --config --color --verbose --help"
+            opts="-v -h --listen --tls-cert --tls-key --require-token-file --allow-host --max-requests --max-connected --refresh --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6654,7 +6780,11 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --token-file)
+                --require-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-host)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7162,13 +7292,13 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__prune)
-            opts="-o -v -h --keep --keep-days --keep-hourly --keep-daily --keep-weekly --keep-monthly --yes --dry-run --output --config --color --verbose --help"
+            opts="-o -v -h --keep-last --keep-days --keep-hourly --keep-daily --keep-weekly --keep-monthly --yes --dry-run --output --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --keep)
+                --keep-last)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7262,7 +7392,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__snapshot__subcmd__save)
-            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --to --from --all-members --encrypt-to --force --timeout --idle --output --all --config --color --verbose --help"
+            opts="-o -v -h --backend --endpoints --cacert --cert --key --keystore-password-file --truststore-password-file --server-name --insecure-skip-tls-verify --user --password-file --jaas-file --token-file --kubeconfig --context --to --member --all-members --encrypt-to --rename-existing --timeout --idle --output --all --config --color --verbose --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7328,7 +7458,7 @@ _quorate() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --from)
+                --member)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -36,6 +36,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand defrag 'Shrink etcd''s database files; get out of NOSPACE'
             cand restart 'Restart or upgrade one member at a time'
             cand snapshot 'Save, verify, compare and prune snapshots'
+            cand backup 'Save a snapshot to the place in the config file'
             cand recover 'Recover a cluster that has lost its quorum'
             cand lock 'Run a command while no other client does'
             cand elect 'Elect one of several machines to run a job'
@@ -161,9 +162,9 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;inspect'= {
             cand --wal-dir 'Log directory, if it is separate'
-            cand --from 'With --log: first index or zxid'
-            cand --to 'With --log: last index or zxid'
-            cand --key 'With --log: only keys with this prefix'
+            cand --from-index 'With --log: first index or zxid'
+            cand --to-index 'With --log: last index or zxid'
+            cand --prefix 'With --log: only keys with this prefix'
             cand --type 'With --log: only entries of these types'
             cand --voters 'With --survivors: number of voters in the cluster, if the copies do not contain it'
             cand --identity 'File with the private key of an encrypted backup'
@@ -200,7 +201,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;lab;up'= {
             cand --nodes 'Number of members'
             cand --tls-days 'Validity of the certificates in days (not of the CA)'
-            cand --version 'Server version [default: first one found]'
+            cand --server-version 'Server version [default: first one found]'
             cand --dir 'Directory for the lab'
             cand --name 'Name of the lab [default: the backend]'
             cand --server-arg 'Additional argument for every server'
@@ -310,7 +311,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand --all 'All labs'
-            cand --keep 'Stop the servers, but keep data and logs'
+            cand --keep-data 'Stop the servers, but keep data and logs'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'
@@ -363,7 +364,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;probe;disk'= {
             cand --size 'Total size to write'
             cand --block 'Size of each write'
-            cand --timeout 'Stop after this time'
+            cand --max-time 'Stop after this time'
             cand --fail-on 'Fail if the disk is too slow'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
@@ -738,10 +739,10 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --token-file 'File that contains the Consul token, or - for stdin'
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
-            cand --run 'Shell command for each machine, while its member is stopped'
+            cand --command 'Shell command for each machine, while its member is stopped'
             cand --members 'Restart only these members [default: all]'
             cand --skip 'Go on despite findings of these checks'
-            cand --run-timeout 'How long the command may take on one machine'
+            cand --command-timeout 'How long the command may take on one machine'
             cand --timeout 'How long a member may take to catch up'
             cand -o 'Output: table or json'
             cand --output 'Output: table or json'
@@ -792,7 +793,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --to 'Output file or directory, instead of the second argument'
-            cand --from 'Member to save from'
+            cand --member 'Member to save from'
             cand --encrypt-to 'Public key of age, or a file with some'
             cand --timeout 'Time limit to start the stream'
             cand --idle 'Maximum pause of the stream'
@@ -802,7 +803,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --color 'When to use colour'
             cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
             cand --all-members 'Save one snapshot per member to DIR'
-            cand --force 'Rename an existing FILE, then save'
+            cand --rename-existing 'Rename an existing FILE, then save'
             cand --all 'All clusters in the config file'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
@@ -923,7 +924,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;snapshot;prune'= {
-            cand --keep 'Keep the newest N of each cluster'
+            cand --keep-last 'Keep the newest N of each cluster'
             cand --keep-days 'Keep those younger than D days'
             cand --keep-hourly 'Keep the last one of each of N hours'
             cand --keep-daily 'Keep the last one of each of N days'
@@ -968,6 +969,39 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;snapshot;help;prune'= {
         }
         &'quorate;snapshot;help;help'= {
+        }
+        &'quorate;backup'= {
+            cand --backend 'System at --endpoints [default: that of the scheme or the port, else etcd]'
+            cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
+            cand --cacert 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS'
+            cand --cert 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)'
+            cand --key 'Client key, if it is not in the file of --cert'
+            cand --keystore-password-file 'File that contains the password of --cert or --key, or - for stdin'
+            cand --truststore-password-file 'File that contains the password of --cacert, if that is another'
+            cand --server-name 'Name to expect in the servers'' certificates, instead of the host'
+            cand --user 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD'
+            cand --password-file 'File that contains the password, or - for stdin'
+            cand --jaas-file 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)'
+            cand --token-file 'File that contains the Consul token, or - for stdin'
+            cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
+            cand --context 'Context of the kubeconfig [default: its current one]'
+            cand --member 'Member to save from'
+            cand --encrypt-to 'Public key of age, or a file with some'
+            cand --timeout 'Time limit to start the stream'
+            cand --idle 'Maximum pause of the stream'
+            cand -o 'Output: table or json'
+            cand --output 'Output: table or json'
+            cand --to 'Output file or directory, instead of the second argument'
+            cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
+            cand --color 'When to use colour'
+            cand --insecure-skip-tls-verify 'Connect even if a server''s certificate is invalid; `check` still reports it'
+            cand --all-members 'Save one snapshot per member to DIR'
+            cand --all 'All clusters in the config file'
+            cand --rename-existing 'Rename an existing FILE, then save'
+            cand -v 'Show more, such as checks that passed and all rows of long lists'
+            cand --verbose 'Show more, such as checks that passed and all rows of long lists'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;recover'= {
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
@@ -1093,7 +1127,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only unfinished one]'
-            cand --command 'To take over a restart: the command that it got with --run'
+            cand --command 'To take over a restart: the command that it got with --command'
             cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --backup-password-file 'etcd: file with the password at the time of the backup'
             cand --backup-user 'etcd: the user of --backup-password-file [default: that of the usual login]'
@@ -1127,7 +1161,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --kubeconfig 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod''s own account]'
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --run 'Run [default: the only unfinished one]'
-            cand --command 'To take over a restart: the command that it got with --run'
+            cand --command 'To take over a restart: the command that it got with --command'
             cand --timeout 'After defrag, restart or member: how long a member may take to catch up'
             cand --backup-password-file 'etcd: file with the password at the time of the backup'
             cand --backup-user 'etcd: the user of --backup-password-file [default: that of the usual login]'
@@ -1176,7 +1210,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --output 'Output format'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
-            cand --all 'Also list runs of defrag, restart and member that have ended'
+            cand --with-ended 'Also list runs of defrag, restart and member that have ended'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'
@@ -1233,7 +1267,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --context 'Context of the kubeconfig [default: its current one]'
             cand --ttl 'How long the cluster keeps the lock if this machine is silent'
             cand --grace 'Time between TERM and KILL when the lock is lost'
-            cand --wait 'Maximum wait for the lock; 0 does not wait [default: no limit]'
+            cand --max-wait 'Maximum wait for the lock; 0 does not wait [default: no limit]'
             cand --endpoints 'Client URLs of one cluster, separated by commas; instead of TARGET'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
@@ -1443,7 +1477,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --to-revision 'With a repository: the last revision, raft index or zxid'
             cand --identity 'File with the private key of an encrypted backup'
             cand --backend 'System: etcd, zookeeper or consul [default: etcd]'
-            cand --version 'Server version [default: first one found]'
+            cand --server-version 'Server version [default: first one found]'
             cand --nodes 'Number of members'
             cand --verify-with 'Your own test of the recovered cluster'
             cand --max-outage 'Longest outage allowed'
@@ -1455,7 +1489,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --color 'When to use colour'
             cand --allow-network 'Run `restore` even if its server cannot be isolated'
             cand --tls 'Use TLS'
-            cand --keep 'Do not remove the lab at the end'
+            cand --keep-lab 'Do not remove the lab at the end'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
             cand --verbose 'Show more, such as checks that passed and all rows of long lists'
             cand -h 'Print help (see more with ''--help'')'
@@ -1657,7 +1691,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --listen 'Address; :PORT is every interface'
             cand --tls-cert 'Serve HTTPS with this certificate'
             cand --tls-key 'Its key, if it is in another file'
-            cand --token-file 'Require the token in this file'
+            cand --require-token-file 'Require the token in this file'
+            cand --allow-host 'Also answer to this name, such as that of a proxy'
             cand --max-requests 'Requests at a time; more get 429'
             cand --max-connected 'Clusters whose connections stay open'
             cand --refresh 'Longest life of connections to a healthy cluster'
@@ -1789,7 +1824,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;completions'= {
-            cand --all 'Write the files for all shells to a directory'
+            cand --to 'Write the files for all shells to a directory'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
@@ -1798,7 +1833,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand --help 'Print help (see more with ''--help'')'
         }
         &'quorate;man'= {
-            cand --dir 'Write one page for each command to a directory'
+            cand --to 'Write one page for each command to a directory'
             cand --config 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]'
             cand --color 'When to use colour'
             cand -v 'Show more, such as checks that passed and all rows of long lists'
@@ -1827,6 +1862,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
             cand defrag 'Shrink etcd''s database files; get out of NOSPACE'
             cand restart 'Restart or upgrade one member at a time'
             cand snapshot 'Save, verify, compare and prune snapshots'
+            cand backup 'Save a snapshot to the place in the config file'
             cand recover 'Recover a cluster that has lost its quorum'
             cand lock 'Run a command while no other client does'
             cand elect 'Elect one of several machines to run a job'
@@ -1945,6 +1981,8 @@ set edit:completion:arg-completer[quorate] = {|@words|
         &'quorate;help;snapshot;list'= {
         }
         &'quorate;help;snapshot;prune'= {
+        }
+        &'quorate;help;backup'= {
         }
         &'quorate;help;recover'= {
             cand plan 'Show what a recovery would do and which data may be lost'

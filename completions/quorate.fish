@@ -41,6 +41,7 @@ complete -c quorate -n "__fish_quorate_needs_command" -f -a "member" -d 'List, a
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "restart" -d 'Restart or upgrade one member at a time'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
+complete -c quorate -n "__fish_quorate_needs_command" -f -a "backup" -d 'Save a snapshot to the place in the config file'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "lock" -d 'Run a command while no other client does'
 complete -c quorate -n "__fish_quorate_needs_command" -f -a "elect" -d 'Elect one of several machines to run a job'
@@ -176,9 +177,9 @@ complete -c quorate -n "__fish_quorate_using_subcommand status" -l insecure-skip
 complete -c quorate -n "__fish_quorate_using_subcommand status" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l wal-dir -d 'Log directory, if it is separate' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l from -d 'With --log: first index or zxid' -r
-complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l to -d 'With --log: last index or zxid' -r
-complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l key -d 'With --log: only keys with this prefix' -r
+complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l from-index -d 'With --log: first index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l to-index -d 'With --log: last index or zxid' -r
+complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l prefix -d 'With --log: only keys with this prefix' -r
 complete -c quorate -n "__fish_quorate_using_subcommand inspect" -l type -d 'With --log: only entries of these types' -r -f -a "put\t''
 delete\t''
 txn\t''
@@ -244,7 +245,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen_subcommand_from up status kill pause resume start partition heal down help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l nodes -d 'Number of members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l tls-days -d 'Validity of the certificates in days (not of the CA)' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l version -d 'Server version [default: first one found]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l server-version -d 'Server version [default: first one found]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l dir -d 'Directory for the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l name -d 'Name of the lab [default: the backend]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l server-arg -d 'Additional argument for every server' -r
@@ -339,7 +340,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_sub
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l all -d 'All labs'
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l keep -d 'Stop the servers, but keep data and logs'
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -l keep-data -d 'Stop the servers, but keep data and logs'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from down" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from help" -f -a "up" -d 'Start a cluster and wait until every member is ready'
@@ -364,7 +365,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand probe; and not __fish_se
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and not __fish_seen_subcommand_from disk commit tls help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l size -d 'Total size to write' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l block -d 'Size of each write' -r
-complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l timeout -d 'Stop after this time' -r
+complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l max-time -d 'Stop after this time' -r
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -l fail-on -d 'Fail if the disk is too slow' -r -f -a "warning\t''
 never\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand probe; and __fish_seen_subcommand_from disk" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
@@ -689,10 +690,10 @@ complete -c quorate -n "__fish_quorate_using_subcommand restart" -l jaas-file -d
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l context -d 'Context of the kubeconfig [default: its current one]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l run -d 'Shell command for each machine, while its member is stopped' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l command -d 'Shell command for each machine, while its member is stopped' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l members -d 'Restart only these members [default: all]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l skip -d 'Go on despite findings of these checks' -r
-complete -c quorate -n "__fish_quorate_using_subcommand restart" -l run-timeout -d 'How long the command may take on one machine' -r
+complete -c quorate -n "__fish_quorate_using_subcommand restart" -l command-timeout -d 'How long the command may take on one machine' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -l timeout -d 'How long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand restart" -s o -l output -d 'Output: table or json' -r -f -a "table\t''
 json\t''"
@@ -739,7 +740,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l to -d 'Output file or directory, instead of the second argument' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l from -d 'Member to save from' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l member -d 'Member to save from' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l encrypt-to -d 'Public key of age, or a file with some' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l timeout -d 'Time limit to start the stream' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l idle -d 'Maximum pause of the stream' -r
@@ -751,7 +752,7 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-members -d 'Save one snapshot per member to DIR'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l force -d 'Rename an existing FILE, then save'
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l rename-existing -d 'Rename an existing FILE, then save'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -856,7 +857,7 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep -d 'Keep the newest N of each cluster' -r
+complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-last -d 'Keep the newest N of each cluster' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-days -d 'Keep those younger than D days' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-hourly -d 'Keep the last one of each of N hours' -r
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from prune" -l keep-daily -d 'Keep the last one of each of N days' -r
@@ -881,6 +882,37 @@ complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_see
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "prune" -d 'Delete old snapshots in a directory or a bucket'
 complete -c quorate -n "__fish_quorate_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l backend -d 'System at --endpoints [default: that of the scheme or the port, else etcd]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l cacert -d 'CA certificates to verify the servers with: PEM, DER, PKCS#12 or JKS' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l cert -d 'Client certificate (PEM or DER), or key store (PKCS#12 or JKS)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l key -d 'Client key, if it is not in the file of --cert' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l keystore-password-file -d 'File that contains the password of --cert or --key, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l truststore-password-file -d 'File that contains the password of --cacert, if that is another' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l server-name -d 'Name to expect in the servers\' certificates, instead of the host' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l user -d 'User name; the password comes from --password-file or $ETCDCTL_PASSWORD' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l password-file -d 'File that contains the password, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l jaas-file -d 'JAAS file with the SASL login of ZooKeeper (DIGEST-MD5)' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l token-file -d 'File that contains the Consul token, or - for stdin' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l context -d 'Context of the kubeconfig [default: its current one]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l member -d 'Member to save from' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l encrypt-to -d 'Public key of age, or a file with some' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l timeout -d 'Time limit to start the stream' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l idle -d 'Maximum pause of the stream' -r
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -s o -l output -d 'Output: table or json' -r -f -a "table\t'For people'
+json\t'For scripts'"
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l to -d 'Output file or directory, instead of the second argument' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all-members -d 'Save one snapshot per member to DIR'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l all -d 'All clusters in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -l rename-existing -d 'Rename an existing FILE, then save'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
+complete -c quorate -n "__fish_quorate_using_subcommand backup" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and not __fish_seen_subcommand_from plan run resume rollback abandon status help" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
@@ -1002,7 +1034,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l run -d 'Run [default: the only unfinished one]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l command -d 'To take over a restart: the command that it got with --run' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from resume" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
@@ -1034,7 +1066,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l run -d 'Run [default: the only unfinished one]' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l command -d 'To take over a restart: the command that it got with --run' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l command -d 'To take over a restart: the command that it got with --command' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l timeout -d 'After defrag, restart or member: how long a member may take to catch up' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-password-file -d 'etcd: file with the password at the time of the backup' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from rollback" -l backup-user -d 'etcd: the user of --backup-password-file [default: that of the usual login]' -r
@@ -1082,7 +1114,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l all -d 'Also list runs of defrag, restart and member that have ended'
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -l with-ended -d 'Also list runs of defrag, restart and member that have ended'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from help" -f -a "plan" -d 'Show what a recovery would do and which data may be lost'
@@ -1117,7 +1149,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l grace -d 'Time between TERM and KILL when the lock is lost' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l wait -d 'Maximum wait for the lock; 0 does not wait [default: no limit]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l max-wait -d 'Maximum wait for the lock; 0 does not wait [default: no limit]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
@@ -1285,7 +1317,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l backend -d 'System: etcd, zookeeper or consul [default: etcd]' -r -f -a "etcd\t''
 zookeeper\t''
 consul\t''"
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l version -d 'Server version [default: first one found]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l server-version -d 'Server version [default: first one found]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l nodes -d 'Number of members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l verify-with -d 'Your own test of the recovered cluster' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l max-outage -d 'Longest outage allowed' -r
@@ -1301,7 +1333,7 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l allow-network -d 'Run `restore` even if its server cannot be isolated'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l tls -d 'Use TLS'
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l keep -d 'Do not remove the lab at the end'
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l keep-lab -d 'Do not remove the lab at the end'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l max-age -d 'Maximum age of the last drill' -r
@@ -1459,7 +1491,8 @@ complete -c quorate -n "__fish_quorate_using_subcommand runbook; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l listen -d 'Address; :PORT is every interface' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-cert -d 'Serve HTTPS with this certificate' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l tls-key -d 'Its key, if it is in another file' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand serve" -l token-file -d 'Require the token in this file' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l require-token-file -d 'Require the token in this file' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand serve" -l allow-host -d 'Also answer to this name, such as that of a proxy' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-requests -d 'Requests at a time; more get 429' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l max-connected -d 'Clusters whose connections stay open' -r
 complete -c quorate -n "__fish_quorate_using_subcommand serve" -l refresh -d 'Longest life of connections to a healthy cluster' -r
@@ -1575,14 +1608,14 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand schema" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand schema" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand completions" -l all -d 'Write the files for all shells to a directory' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand completions" -l to -d 'Write the files for all shells to a directory' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand completions" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand man" -l dir -d 'Write one page for each command to a directory' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand man" -l to -d 'Write one page for each command to a directory' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand man" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand man" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
@@ -1597,33 +1630,34 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "diagnose" -d 'Find why a cluster is slow, grows, or keeps electing'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "restart" -d 'Restart or upgrade one member at a time'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "serve" -d 'Run a Prometheus exporter with a status page'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "baseline" -d 'Record who is a member; show what has changed since'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "merge" -d 'Join the reports of `check --shard` into one'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
-complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "check" -d 'Check clusters; report problems and how to fix them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "diagnose" -d 'Find why a cluster is slow, grows, or keeps electing'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "status" -d 'Show members: role, version, lag, fsync, certificates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "inspect" -d 'Read data directories, logs and snapshots offline'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lab" -d 'Start, break and remove test clusters of real servers'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "probe" -d 'Measure fsync and commit latency; show a listener\'s TLS'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "member" -d 'List, add, remove, promote and replace members safely'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "defrag" -d 'Shrink etcd\'s database files; get out of NOSPACE'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "restart" -d 'Restart or upgrade one member at a time'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "snapshot" -d 'Save, verify, compare and prune snapshots'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "backup" -d 'Save a snapshot to the place in the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "recover" -d 'Recover a cluster that has lost its quorum'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "lock" -d 'Run a command while no other client does'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "elect" -d 'Elect one of several machines to run a job'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "fence" -d 'Make a database refuse writers that have lost their lock'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "drill" -d 'Practise recovery on a test cluster; keep the evidence'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "config" -d 'Write, show and check the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "runbook" -d 'Built-in runbooks for on-call'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "serve" -d 'Run a Prometheus exporter with a status page'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "baseline" -d 'Record who is a member; show what has changed since'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "merge" -d 'Join the reports of `check --shard` into one'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "explain" -d 'Explain a check, its limits, and how to fix its findings'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "size" -d 'Show how many failures a cluster of N voters tolerates'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "schema" -d 'Print the JSON schema of an output, or of the config file'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "completions" -d 'Print shell completions'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "man" -d 'Print a manual page, or write all of them'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "doctor" -d 'Show which servers, tools and limits this machine has'
+complete -c quorate -n "__fish_quorate_using_subcommand help; and not __fish_seen_subcommand_from check diagnose status inspect lab probe member defrag restart snapshot backup recover lock elect fence drill config runbook serve baseline merge explain size schema completions man doctor help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "up" -d 'Start a cluster and wait until every member is ready'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "status" -d 'Show labs and the state of their members'
 complete -c quorate -n "__fish_quorate_using_subcommand help; and __fish_seen_subcommand_from lab" -f -a "kill" -d 'Kill members'

@@ -25,7 +25,7 @@ pub(super) struct IdentityArgs {
 pub(super) struct MomentArgs {
     /// Moment of a repository [default: the newest]
     ///
-    /// A time with its offset, such as 2026-03-01T14:03:00Z, or "10m ago".
+    /// A time with its zone, such as 2026-03-01T14:03:00Z or the output of `date`; @SECONDS; or "10m ago".
     #[arg(long, value_name = "TIME", value_parser = parse_time, hide_short_help = true)]
     to_time: Option<GivenTime>,
     /// With a repository: the last revision, raft index or zxid
@@ -44,8 +44,9 @@ pub(super) enum GivenTime {
 
 /// A time without an offset is refused: the wrong hour would restore the mistake.
 pub(super) fn parse_time(text: &str) -> Result<GivenTime, String> {
+    let text = text.trim();
     let ago = || text.parse().ok().filter(|_| text.ends_with(" ago")).map(GivenTime::Ago);
-    text.parse().ok().map(GivenTime::At).or_else(ago).ok_or_else(|| {
+    super::pasted_time::parse_pasted_time(text).map(GivenTime::At).or_else(ago).ok_or_else(|| {
         "write a time with its offset, such as 2026-03-01T14:03:00Z or 2026-03-01T15:03+01:00, or \"10m ago\"".to_owned()
     })
 }

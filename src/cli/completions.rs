@@ -14,14 +14,14 @@ use std::path::PathBuf;
     quorate completions fish > ~/.config/fish/completions/quorate.fish\n  \
     quorate completions powershell >> $PROFILE\n  \
     quorate completions elvish >> ~/.config/elvish/rc.elv\n  \
-    quorate completions --all completions/\n\n\
+    quorate completions --to completions/\n\n\
     Exit codes: 0 ok · 2 a file cannot be written · 64 usage")]
 pub(super) struct CompletionsArgs {
     /// Shell
     #[arg(value_enum, required_unless_present = "all")]
     shell: Option<Shell>,
     /// Write the files for all shells to a directory
-    #[arg(long, value_name = "DIR", conflicts_with = "shell")]
+    #[arg(long = "to", alias = "all", value_name = "DIR", conflicts_with = "shell")]
     all: Option<PathBuf>,
 }
 

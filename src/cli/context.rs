@@ -49,7 +49,7 @@ impl Context {
             stdout_terminal,
             stderr_terminal: io::stderr().is_terminal(),
             width: if stdout_terminal {
-                Some(stdout_size().map_or(80, |(columns, _)| columns))
+                Some(find_size(io::stdout()).map_or(80, |(columns, _)| columns))
             } else {
                 None
             },
@@ -58,7 +58,7 @@ impl Context {
 
     /// Columns and rows of the terminal as it is now: it may have been resized.
     pub fn terminal_size(&self) -> Option<(usize, usize)> {
-        stdout_size().filter(|_| self.stdout_terminal)
+        find_size(io::stdout()).filter(|_| self.stdout_terminal)
     }
 
     /// A variable that is set and not empty.
@@ -182,7 +182,9 @@ impl Context {
     /// URLs are removed.
     pub fn notify(&self, text: &str) {
         let text = complete_commands(&redact_urls(text), None, self.options.config.as_deref());
-        let _ = writeln!(io::stderr().lock(), "{}", escape_lines(&text));
+        let width = self.stderr_terminal.then(|| Some(find_size(io::stderr())?.0)).flatten();
+        let _ =
+            writeln!(io::stderr().lock(), "{}", super::messages::wrap_message(&escape_lines(&text), width));
     }
 
     /// Advice about a cluster, with its commands as this user has to type them.
@@ -192,8 +194,8 @@ impl Context {
 }
 
 /// Columns and rows; `None` when there is no terminal, or one that does not say.
-fn stdout_size() -> Option<(usize, usize)> {
-    let size = rustix::termios::tcgetwinsize(io::stdout()).ok()?;
+fn find_size(terminal: impl std::os::fd::AsFd) -> Option<(usize, usize)> {
+    let size = rustix::termios::tcgetwinsize(terminal).ok()?;
     Some((usize::from(size.ws_col), usize::from(size.ws_row)))
         .filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }

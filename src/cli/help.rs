@@ -4,14 +4,14 @@ use clap::Command;
 use std::fmt::Write as _;
 
 /// Commands that share the last row.
-pub(super) const OTHERS: &str = "size, merge, doctor, completions, man, schema";
+pub(super) const OTHERS: &str = "fence, size, merge, doctor, completions, man, schema";
 
 pub(super) const JOBS: [(&str, &[&str]); 6] = [
     ("Diagnose", &["check", "diagnose", "status", "inspect", "probe", "explain"]),
     ("Repair", &["recover", "member", "defrag", "restart", "runbook"]),
     ("Watch", &["serve", "baseline"]),
-    ("Prepare", &["snapshot", "drill", "lab"]),
-    ("Run jobs", &["lock", "elect", "fence"]),
+    ("Prepare", &["backup", "snapshot", "drill", "lab"]),
+    ("Run jobs", &["lock", "elect"]),
     ("Set up", &["config"]),
 ];
 
@@ -24,7 +24,7 @@ pub(super) fn group_commands(tree: Command, with_options: bool) -> Command {
             let _ = writeln!(rows, "{:<10}{name:<10}{about}", if at == 0 { job } else { "" });
         }
     }
-    let options = if with_options { "\n{options}" } else { "; --help, --version" };
+    let options = if with_options { "\n{options}" } else { "; --help" };
     let template =
         format!("{{about}}\n{{usage-heading}} {{usage}}\n{rows}{:<10}{OTHERS}{options}{{after-help}}", "");
     tree.help_template(template)

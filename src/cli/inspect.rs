@@ -41,12 +41,12 @@ use std::path::{Path, PathBuf};
     quorate inspect n1/etcd.log* n2/etcd.log* n3/etcd.log*\n  \
     quorate inspect consul.snap -o json | jq '.snapshot.records'\n  \
     quorate inspect /opt/consul/data --log --type register\n  \
-    quorate inspect /var/lib/etcd --log --from 1200 --key /registry/secrets/\n  \
+    quorate inspect /var/lib/etcd --log --from-index 1200 --prefix /registry/\n  \
     quorate inspect /var/lib/etcd --log --type conf-change -o json\n  \
     quorate inspect --survivors n1/etcd n2/etcd\n  \
     quorate inspect /var/lib/zookeeper --wal-dir /mnt/txnlog\n  \
     quorate inspect /etc/zookeeper/conf/zoo.cfg\n  \
-    quorate inspect /var/lib/zookeeper --log --from 0x500000000 --key /kafka/\n\n\
+    quorate inspect /var/lib/zookeeper --log --from-index 0x500000000\n\n\
     Exit codes: 0 read completely and undamaged · 2 damaged, or a log with a cause · 3 not read completely, a log without a known cause, or (with --survivors) \
     unknown number of voters, or only copies of removed members · 64 usage, or unknown kind of file")]
 pub(super) struct InspectArgs {
@@ -62,16 +62,16 @@ pub(super) struct InspectArgs {
     #[arg(long)]
     log: bool,
     /// With --log: first index or zxid
-    #[arg(long, value_name = "INDEX", requires = "log", default_value_t = 0, hide_default_value = true,
+    #[arg(long = "from-index", alias = "from", value_name = "INDEX", requires = "log", default_value_t = 0, hide_default_value = true,
           value_parser = parse_index)]
     from: u64,
     /// With --log: last index or zxid
-    #[arg(long, value_name = "INDEX", requires = "log", value_parser = parse_index)]
+    #[arg(long = "to-index", alias = "to", value_name = "INDEX", requires = "log", value_parser = parse_index)]
     to: Option<u64>,
     /// With --log: only keys with this prefix
     ///
     /// Also shows entries that may write such a key, for example a range deletion.
-    #[arg(long, value_name = "PREFIX", requires = "log")]
+    #[arg(long = "prefix", alias = "key", value_name = "PREFIX", requires = "log")]
     key: Option<String>,
     /// With --log: only entries of these types
     #[arg(
@@ -177,7 +177,7 @@ pub(super) fn run(args: &InspectArgs, context: &Context) -> Result<u8, Failure> 
         return inspect_files(args, path, &backup, context);
     }
     if args.to.is_some_and(|to| to < args.from) {
-        return Err(Failure::usage("--to is below --from"));
+        return Err(Failure::usage("--to-index is below --from-index"));
     }
     let played = match offline::detect_backend(backup.path()) {
         Some(BackendKind::Consul) => consul::play_back_log(args, backup.path(), context),

@@ -91,8 +91,8 @@ struct UpArgs {
     /// Do not require client certificates
     #[arg(long, requires = "tls", hide_short_help = true)]
     no_client_cert_auth: bool,
-    /// Server version [default: first one found]
-    #[arg(long, value_name = "VERSION")]
+    /// Version [default: first one found]
+    #[arg(long = "server-version", alias = "version", value_name = "X.Y.Z")]
     version: Option<String>,
     /// Directory for the lab
     ///
@@ -107,7 +107,7 @@ struct UpArgs {
     /// Runs each member in its own network namespace.
     #[arg(long)]
     isolated: bool,
-    /// Also start a Kubernetes API server that uses this etcd
+    /// Also start a Kubernetes API server on it
     ///
     /// The program kube-apiserver must be on PATH, or named by $QUORATE_KUBE_APISERVER. The lab has a kubeconfig
     /// for kubectl and for `quorate lock exec k8s://`.
@@ -228,7 +228,7 @@ struct DownArgs {
     #[arg(long, value_name = "DIR", conflicts_with = "labs")]
     dir: Option<PathBuf>,
     /// Stop the servers, but keep data and logs
-    #[arg(long)]
+    #[arg(long = "keep-data", alias = "keep")]
     keep: bool,
 }
 

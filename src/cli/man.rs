@@ -13,14 +13,14 @@ use std::path::{Path, PathBuf};
 #[command(after_long_help = "Examples:\n  \
     quorate man | man -l -\n  \
     quorate man check | man -l -\n  \
-    quorate man --dir /usr/local/share/man/man1\n\n\
+    quorate man --to /usr/local/share/man/man1\n\n\
     Exit codes: 0 ok · 2 a file cannot be written · 64 unknown command")]
 pub(super) struct ManArgs {
     /// Command to print the page for [default: quorate itself]
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
     /// Write one page for each command to a directory
-    #[arg(long, value_name = "DIR", conflicts_with = "command")]
+    #[arg(long = "to", alias = "dir", value_name = "DIR", conflicts_with = "command")]
     dir: Option<PathBuf>,
 }
 

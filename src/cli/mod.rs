@@ -22,8 +22,10 @@ mod lock;
 mod man;
 mod member;
 mod merge;
+mod messages;
 
 mod observed;
+mod pasted_time;
 mod plugin;
 mod probe;
 mod recover;
@@ -33,6 +35,7 @@ mod runs;
 mod schema;
 mod serve;
 mod settings;
+mod signposts;
 mod size;
 mod snapshot;
 mod status;
@@ -48,7 +51,7 @@ pub use settings::TargetArgs;
 
 use crate::address::{redact_argument, redact_credentials, redact_urls};
 use crate::failure::{Failure, FailureKind};
-use clap::error::ContextValue;
+use clap::error::{ContextKind, ContextValue};
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use fleet::observe_each_cluster;
 use std::ffi::OsString;
@@ -121,6 +124,7 @@ enum Command {
     /// Save, verify, compare and prune snapshots
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
+    Backup(snapshot::BackupArgs),
     /// Recover a cluster that has lost its quorum
     #[command(subcommand)]
     Recover(recover::RecoverCommand),
@@ -190,7 +194,12 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
             report_clap_error(&error, context);
             return lock::NOT_STARTED;
         }
-        Err(error) => return report_clap_error(&error, context),
+        Err(error) => {
+            return match signposts::find_signpost(&error, &args) {
+                Some(failure) => report_failure(&failure, context),
+                None => report_clap_error(&error, context),
+            };
+        }
     };
     let context = &Context { options: app.global, kubectl, ..context.clone() };
     match dispatch(&app.command, context) {
@@ -283,6 +292,7 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
         Command::Defrag(args) => defrag::run(args, context),
         Command::Restart(args) => restart::run(args, context),
         Command::Snapshot(snapshot) => snapshot::run_snapshot_command(snapshot, context),
+        Command::Backup(args) => snapshot::run_backup(args, context),
         Command::Lock(verb) => lock::run(verb, context),
         Command::Elect(verb) => elect::run(verb, context),
         Command::Fence(verb) => fence::run(verb, context),
@@ -303,6 +313,10 @@ fn dispatch(command: &Command, context: &Context) -> Result<u8, Failure> {
 /// What clap says of wrong arguments. It repeats them, and there may be a password in one.
 fn describe_clap_error(error: &clap::Error) -> String {
     let mut text = error.to_string();
+    if matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(option)) if option.ends_with("<TIME>"))
+    {
+        return redact_urls(&text);
+    }
     for (_, value) in error.context() {
         if let ContextValue::String(argument) = value {
             text = text.replace(argument, &redact_argument(argument));

@@ -37,7 +37,7 @@ const GATE_READINGS: usize = 2;
 #[command(after_long_help = "Examples:\n  \
     quorate restart prod-etcd --dry-run\n  \
     quorate restart prod-zk --members n2\n  \
-    quorate restart prod-etcd --run 'cp /opt/etcd-3.6/etcd /usr/local/bin/'\n\n\
+    quorate restart prod-etcd --command 'cp /opt/etcd-3.6/etcd /usr/local/bin/'\n\n\
     Exit codes: 0 done · 2 failed · 4 refused, or not confirmed · 64 usage or configuration · 75 incomplete: \
     continue with `quorate recover resume`")]
 pub(super) struct RestartArgs {
@@ -48,24 +48,24 @@ pub(super) struct RestartArgs {
     /// For an upgrade, or new certificates. It gets $QUORATE_MEMBER, $QUORATE_CLUSTER and $QUORATE_DATA_DIR, and for a static
     /// pod $QUORATE_MANIFEST. If it fails or is interrupted, `quorate recover resume` runs it again. On etcd 3.5, the check
     /// upgrade-gate first reads the data of each member.
-    #[arg(long, value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long = "command", alias = "run", value_name = "COMMAND", value_parser = NonEmptyStringValueParser::new())]
     run: Option<String>,
     /// Restart only these members [default: all]
     #[arg(long, value_delimiter = ',', value_name = "NAME,…", value_parser = NonEmptyStringValueParser::new())]
     members: Vec<String>,
     /// Go on despite findings of these checks
     ///
-    /// Use it if --run corrects their cause. The quorum is checked regardless.
+    /// Use it if --command corrects their cause. The quorum is checked regardless.
     #[arg(long, value_delimiter = ',', value_name = "CHECK,…", value_parser = parse_check, hide_short_help = true)]
     skip: Vec<String>,
     /// Restart a cluster that has no quorum
     ///
-    /// For a fault of all members that --run corrects, such as expired certificates. Every member must have its data. None is
+    /// For a fault of all members that --command corrects, such as expired certificates. Every member must have its data. None is
     /// waited for until a majority has restarted.
     #[arg(long, requires = "run", conflicts_with_all = ["members", "skip"], hide_short_help = true)]
     without_quorum: bool,
     /// How long the command may take on one machine
-    #[arg(long, default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
+    #[arg(long = "command-timeout", alias = "run-timeout", default_value = "15m", value_parser = duration, value_name = "DURATION", hide_short_help = true)]
     run_timeout: Duration,
     #[command(flatten)]
     how: UpkeepArgs,
@@ -176,7 +176,7 @@ fn check_gate(
         suggest_command(&format!("check {option}"), &subject.target, &[])
     ));
     Err(if is_skippable {
-        failure.hint("if --run corrects this, name the check with --skip")
+        failure.hint("if --command corrects this, name the check with --skip")
     } else {
         failure
     })

@@ -62,7 +62,12 @@ pub(super) fn run(args: &StatusArgs, context: &Context) -> Result<u8, Failure> {
     let settings =
         load_settings(&TargetArgs { search_timeout: args.timeout, ..args.target.clone() }, context)?;
     let backends = settings.open_backends()?;
-    let usual = settings.targets.iter().map(|target| target.extend_timeout(DEFAULT_TIMEOUT)).max();
+    let declared = |name: &String| settings.config.clusters.get(name)?.gate.timeout;
+    let usual = settings
+        .targets
+        .iter()
+        .map(|target| declared(&target.name).unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT)))
+        .max();
     let args = &StatusArgs { timeout: args.timeout.or(usual), target: args.target.clone(), ..*args };
     let style = context.style();
     let Some(interval) = args.watch else {

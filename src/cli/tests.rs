@@ -214,3 +214,28 @@ fn commands_in_texts_can_be_typed() {
         assert!(find_fault(wrong).is_some(), "{wrong}");
     }
 }
+
+#[test]
+fn a_flag_has_one_kind_of_value_everywhere() {
+    let mut kinds = std::collections::BTreeMap::<String, std::collections::BTreeSet<String>>::new();
+    for (_, command) in list_commands() {
+        for (argument, flag) in
+            command.get_arguments().filter_map(|argument| Some((argument, argument.get_long()?)))
+        {
+            let value = argument
+                .get_value_names()
+                .and_then(<[_]>::first)
+                .filter(|_| argument.get_action().takes_values());
+            let kind = match value.map_or("", |name| name.as_str()) {
+                "FILE" | "DIR" | "PATH" | "FILE|DIR" | "REPOSITORY" => "PATH",
+                "LAB" => "NAME",
+                "X.Y.Z" => "VERSION",
+                "etcd|zookeeper|consul" => "BACKEND",
+                other => other.trim_end_matches(",…"),
+            };
+            kinds.entry(flag.to_owned()).or_default().insert(kind.to_owned());
+        }
+    }
+    kinds.retain(|_, kinds| kinds.len() > 1);
+    assert!(kinds.is_empty(), "{kinds:#?}");
+}

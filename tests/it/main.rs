@@ -69,6 +69,7 @@ mod runbook;
 mod secrets;
 mod small_disk;
 mod snapshot;
+mod on_call;
 mod other_user;
 mod tls_servers;
 mod trust;

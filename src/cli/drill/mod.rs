@@ -10,7 +10,7 @@ use super::Context;
 use crate::drill::DrillError;
 use crate::drill::evidence::EvidenceStore;
 use crate::facts::BackendKind;
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureKind};
 use crate::lab::LabError;
 use crate::render;
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -80,6 +80,7 @@ fn formats() -> PossibleValuesParser {
 impl From<DrillError> for Failure {
     fn from(error: DrillError) -> Failure {
         match error {
+            DrillError::Lab(error @ LabError::Server(_)) => Failure { kind: FailureKind::Refused, ..Failure::from(error) },
             DrillError::Lab(error) => {
                 let ended = matches!(error, LabError::NotReady { .. });
                 let failure = Failure::from(error);

@@ -47,11 +47,11 @@ use std::time::Duration;
 #[command(after_long_help = "Examples:\n  \
     quorate drill run stuck-quorum\n  \
     quorate drill run stuck-quorum --backend zookeeper\n  \
-    quorate drill run stuck-quorum --version 3.5.35 --tls --report html=drill.html\n  \
+    quorate drill run stuck-quorum --server-version 3.5.35 --tls --report html=drill.html\n  \
     # the command gets $QUORATE_DRILL_ENDPOINTS and $QUORATE_CONFIG:\n  \
     quorate drill run stuck-quorum --verify-with './smoke-test.sh'\n  \
     quorate drill run restore --cluster prod-etcd   # its newest backup\n  \
-    quorate drill run restore --snapshot /backup/prod-etcd.db --version 3.5.35\n  \
+    quorate drill run restore --snapshot /backup/prod-etcd.db --server-version 3.5.35\n  \
     quorate drill run minority-partition                             # needs root\n  \
     quorate drill run naive-lock --backend consul   # why a lock needs tokens\n\n\
     Exit codes: 0 passed · 2 failed, or interrupted · 3 no result: something could not be measured · 4 \
@@ -82,7 +82,7 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
     backend: Option<String>,
     /// Server version [default: first one found]
-    #[arg(long, value_name = "VERSION")]
+    #[arg(long = "server-version", alias = "version", value_name = "VERSION")]
     version: Option<String>,
     /// Number of members
     ///
@@ -93,7 +93,7 @@ pub(in crate::cli) struct RunArgs {
     #[arg(long)]
     tls: bool,
     /// Do not remove the lab at the end
-    #[arg(long)]
+    #[arg(long = "keep-lab", alias = "keep")]
     keep: bool,
     /// Your own test of the recovered cluster
     ///

@@ -22,7 +22,7 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Work {
     RestartAll,
-    /// With `--run`.
+    /// With `--command`.
     Upgrade,
     Restart(usize),
     Replace(usize),

@@ -45,9 +45,9 @@ use std::time::Duration;
 #[command(mut_arg("command", keep_last))]
 #[command(after_long_help = "Examples:\n  \
     quorate lock exec prod-etcd deploy -- ./migrate.sh\n  \
-    quorate lock exec zk://10.0.0.1:2181 backup --wait 0 \\\n    -- sh -c './backup --fence $FENCE_EPOCH:$FENCE_TOKEN'\n\n\
+    quorate lock exec zk://10.0.0.1:2181 backup --max-wait 0 \\\n    -- sh -c './backup --fence $FENCE_EPOCH:$FENCE_TOKEN'\n\n\
     Exit codes: that of COMMAND (128+N after signal N, 127 not found) · 123 the lock was lost · \
-    124 --wait is over · 125 COMMAND was not started")]
+    124 --max-wait is over · 125 COMMAND was not started")]
 pub(in crate::cli) struct ExecArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -56,7 +56,7 @@ pub(in crate::cli) struct ExecArgs {
     /// Maximum wait for the lock; 0 does not wait [default: no limit]
     ///
     /// If the holder of a Lease seems to have died, quorate waits at least for the duration of that Lease, and then takes it.
-    #[arg(long, value_parser = wait_limit, value_name = "DURATION")]
+    #[arg(long = "max-wait", alias = "wait", value_parser = wait_limit, value_name = "DURATION")]
     wait: Option<Duration>,
     /// Command to run, with its arguments
     #[arg(last = true, required = true, value_name = "COMMAND")]

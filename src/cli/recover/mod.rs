@@ -257,7 +257,7 @@ pub(super) struct ResumeArgs {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// To take over a restart: the command that it got with --run
+    /// To take over a restart: the command that it got with --command
     ///
     /// A command is never taken from another machine.
     #[arg(long, value_name = "COMMAND", hide_short_help = true, value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -309,7 +309,7 @@ pub(super) struct StatusArgs {
     #[arg(value_name = "RUN|CLUSTER")]
     of: Option<String>,
     /// Also list runs of defrag, restart and member that have ended
-    #[arg(long)]
+    #[arg(long = "with-ended", alias = "all")]
     all: bool,
     /// Output format
     #[arg(long, short, value_enum, default_value_t, value_name = "FORMAT")]

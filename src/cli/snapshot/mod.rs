@@ -19,6 +19,7 @@ pub(crate) use list::ListReport;
 pub(crate) use prune::PruneReport;
 pub(crate) use rebuild::RebuildReport;
 pub(crate) use save::SaveReport;
+pub(super) use save::{BackupArgs, run_backup};
 
 use super::Context;
 use crate::failure::Failure;

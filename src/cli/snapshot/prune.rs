@@ -23,15 +23,15 @@ use std::path::PathBuf;
 /// in the manifests. The last snapshot before a fall
 /// is kept: the revision went back, or less than half of the keys or bytes are left.
 ///
-/// --keep and --keep-days also keep the changes that were shipped after a snapshot, so each of their moments can be rebuilt. The
+/// --keep-last and --keep-days also keep the changes that were shipped after a snapshot, so each of their moments can be rebuilt. The
 /// other rules keep only the last snapshot of each period, in UTC; periods without one do not count. Before anything is deleted,
 /// quorate proves that those moments can still be rebuilt, and the changes that `snapshot follow` goes on shipping.
 #[derive(Debug, Args)]
 #[command(override_usage = "quorate snapshot prune [OPTIONS] --keep… <DIR>")]
 #[command(group(clap::ArgGroup::new("rule").required(true).multiple(true)))]
 #[command(after_long_help = "Examples:\n  \
-    quorate snapshot prune /var/backups/etcd --keep 7\n  \
-    quorate snapshot prune /var/backups/etcd --keep 3 --keep-days 14 --yes\n  \
+    quorate snapshot prune /var/backups/etcd --keep-last 7\n  \
+    quorate snapshot prune /var/backups/etcd --keep-last 3 --keep-days 14 --yes\n  \
     quorate snapshot prune s3://backups/prod --keep-days 2 --keep-daily 14 --yes\n\n\
     Exit codes: 0 deleted, or listed without --yes · 2 a file cannot be deleted · 4 refused: a moment that is to be kept would be lost · 64 usage")]
 pub(in crate::cli) struct PruneArgs {
@@ -41,7 +41,7 @@ pub(in crate::cli) struct PruneArgs {
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Keep the newest N of each cluster
-    #[arg(long, value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long = "keep-last", alias = "keep", value_name = "N", group = "rule", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
     /// Keep those younger than D days
     #[arg(long, value_name = "D", group = "rule", value_parser = clap::value_parser!(u32).range(1..=36500))]

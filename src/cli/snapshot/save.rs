@@ -13,6 +13,7 @@ use crate::render::{self, Page};
 use crate::repository::is_bucket;
 use crate::snapshot::save::{SaveOptions, SaveRun, SavedSnapshot};
 use crate::snapshot::{SnapshotDestination, is_snapshot_directory, read_store, remove_abandoned_files};
+use crate::target::Target;
 use crate::value::format_bytes;
 use crate::{interrupt, quorum};
 use clap::Args;
@@ -38,7 +39,7 @@ use std::time::Duration;
     after_long_help = "Examples:\n  \
     quorate snapshot save prod-etcd /var/backups/etcd/\n  \
     quorate snapshot save etcd://10.0.0.1:2379,10.0.0.2:2379 backup.db\n  \
-    quorate snapshot save prod-etcd --from n2 --to before-upgrade.db\n  \
+    quorate snapshot save prod-etcd --member n2 --to before-upgrade.db\n  \
     quorate snapshot save prod-etcd /var/backups/etcd/ --all-members\n  \
     quorate snapshot save prod-zk /var/backups/zookeeper/\n  \
     quorate snapshot save prod-etcd s3://backups/prod-etcd --encrypt-to age1…\n\n\
@@ -62,7 +63,7 @@ pub(in crate::cli) struct SaveArgs {
     /// Member to save from
     ///
     /// Give its name, id or address. Default: the most recent one that is not the leader.
-    #[arg(long, value_name = "MEMBER")]
+    #[arg(long = "member", alias = "from", value_name = "MEMBER")]
     from: Option<String>,
     /// Save one snapshot per member to DIR
     #[arg(long, conflicts_with = "from")]
@@ -72,7 +73,7 @@ pub(in crate::cli) struct SaveArgs {
     /// Rename an existing FILE, then save
     ///
     /// Its manifest is renamed too. Nothing is deleted.
-    #[arg(long)]
+    #[arg(long = "rename-existing", alias = "force")]
     force: bool,
     /// Time limit to start the stream
     #[arg(long, default_value = "5s", value_parser = duration, value_name = "DURATION")]
@@ -83,6 +84,25 @@ pub(in crate::cli) struct SaveArgs {
     /// Output: table or json
     #[arg(long, short, value_enum, default_value_t, hide_possible_values = true, value_name = "FORMAT")]
     output: OutputFormat,
+}
+
+/// Save a snapshot to the place in the config file
+///
+/// The same as `quorate snapshot save`, into `snapshots` of the cluster: a directory or a bucket. It is encrypted if the cluster
+/// has `encrypt_to`.
+#[derive(Debug, Args)]
+#[command(mut_arg("force", hide_argument), mut_arg("to", |option| option.hide(true)))]
+#[command(
+    override_usage = "quorate backup [OPTIONS] [TARGET]",
+    after_long_help = "Examples:\n  \
+    quorate backup prod-etcd\n  \
+    quorate backup prod-etcd --member n2\n\n\
+    Exit codes: 0 saved and verified · 2 failed or interrupted; no file was created · 4 refused: the cluster has a split brain · \
+    64 usage, or the config file names no place"
+)]
+pub(in crate::cli) struct BackupArgs {
+    #[command(flatten)]
+    save: SaveArgs,
 }
 
 /// `snapshot save -o json`.
@@ -98,17 +118,54 @@ pub(crate) struct SaveReport {
 
 pub(super) fn run_save(args: &SaveArgs, context: &Context) -> Result<u8, Failure> {
     let (target, place) = parse_target_and_output(args, context)?;
-    let Settings { targets, .. } = load_settings(&target, context)?;
-    let [target] = targets.as_slice() else {
-        return Err(Failure::usage("snapshot save saves one cluster at a time").hint("name one target"));
+    save_cluster(&load_one_target(&target, context)?, place, args, context)
+}
+
+pub(in crate::cli) fn run_backup(
+    BackupArgs { save: args }: &BackupArgs,
+    context: &Context,
+) -> Result<u8, Failure> {
+    const ELSEWHERE: &str = "`quorate snapshot save` takes any directory or bucket";
+    let (target, given) = parse_target_and_output(args, context)?;
+    if given.is_some() {
+        return Err(Failure::usage("backup takes its place from the config file").hint(ELSEWHERE));
+    }
+    let target = load_one_target(&target, context)?;
+    let Some(place) = &target.snapshots else {
+        return Err(Failure::usage(format!(
+            "the config file names no place for the backups of {}",
+            target.name
+        ))
+        .hint("set `snapshots` of the cluster to a directory or to s3://BUCKET/PREFIX")
+        .hint(ELSEWHERE));
     };
+    // With its last slash, a directory that is missing is not taken for a file.
+    let place = if is_bucket(place) { place.clone() } else { place.join("") };
+    save_cluster(&target, Some(place), args, context)
+}
+
+fn load_one_target(args: &TargetArgs, context: &Context) -> Result<Target, Failure> {
+    let Settings { targets, .. } = load_settings(args, context)?;
+    let [target] = <[Target; 1]>::try_from(targets)
+        .map_err(|_| Failure::usage("snapshot save saves one cluster at a time").hint("name one target"))?;
+    Ok(target)
+}
+
+fn save_cluster(
+    target: &Target,
+    place: Option<PathBuf>,
+    args: &SaveArgs,
+    context: &Context,
+) -> Result<u8, Failure> {
     let backend = backend::open_backend(target)?;
     let Some(api) = backend.snapshots() else {
         return Err(Failure::usage(format!("snapshots of {} are not supported yet", target.backend.name())));
     };
     if let (None, Some(watched)) = (&place, &target.snapshots) {
-        let line =
-            format!("warning: saving to the current directory; `check` looks in {}", watched.display());
+        let line = format!(
+            "warning: saving to the current directory; `check` looks in {}, where `quorate backup` saves",
+            watched.display()
+        );
         context.notify(&render::escape(&line));
     }
     let place = place.unwrap_or_else(|| PathBuf::from("."));
@@ -229,7 +286,7 @@ fn choose_output(place: &Path, cluster: &str, args: &SaveArgs, context: &Context
             _ if recipients.is_empty() => return Ok(Output::Plain(local)),
             SnapshotDestination::File(path) if path.exists() => {
                 return Err(Failure::refused(format!(
-                    "{} exists, and --force renames only for a plain snapshot",
+                    "{} exists, and --rename-existing renames only for a plain snapshot",
                     path.display()
                 ))
                 .hint("give another name, or a directory"));

@@ -9,7 +9,7 @@ use crate::render::escape;
 use crate::snapshot::save::SaveRun;
 use crate::suggest::check_hint;
 
-/// Refuses unless the user has chosen a side, by one endpoint or by `--from`; then it warns.
+/// Refuses unless the user has chosen a side, by one endpoint or by `--member`; then it warns.
 pub(super) fn check_one_cluster(run: &SaveRun<'_>, context: &Context) -> Result<(), Failure> {
     // That is a usage error, which the choice of a member reports.
     if run.facts.common.cluster_ids.len() > 1 {

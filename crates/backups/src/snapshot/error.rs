@@ -77,7 +77,7 @@ impl From<SaveError> for Failure {
         let failure = Failure::failed(error.to_string());
         match error {
             SaveError::Exists(_) => Failure { kind: FailureKind::Refused, ..failure }
-                .hint("give another name, or pass --force to rename the existing file"),
+                .hint("give another name, or pass --rename-existing to keep the old file"),
             SaveError::NewerManifest(..) => {
                 Failure { kind: FailureKind::Refused, ..failure }.hint("give another name")
             }

@@ -40,7 +40,7 @@ pub enum ChooseError {
     /// No member answers. The reason of each, as `endpoint: trouble`.
     #[error("no member answers: {}", .0.join("; "))]
     NoMemberAnswers(Vec<String>),
-    /// The member in `--from` does not answer.
+    /// The member in `--member` does not answer.
     #[error("{wanted} is not a member that answers")]
     NotThere {
         wanted: String,

@@ -26,7 +26,7 @@ pub(super) const CHECK: Check = Check {
         Rule::Etcd {
             judge,
             remedy: "Finish the upgrade: upgrade every member to the newest version in the cluster, one at a time \
-                     (`quorate restart --run COMMAND`).",
+                     (`quorate restart --command COMMAND`).",
         },
         Rule::Zookeeper {
             judge: judge_zookeeper,

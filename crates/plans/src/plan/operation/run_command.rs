@@ -50,7 +50,7 @@ impl Operation for RunCommand {
                 Err(HostError::TimedOut { .. }) => {
                     let limit = humantime::format_duration(limit);
                     return Err(format!(
-                        "the command has not ended on {} after {limit} (--run-timeout)",
+                        "the command has not ended on {} after {limit} (--command-timeout)",
                         self.host
                     ));
                 }
