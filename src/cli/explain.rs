@@ -51,6 +51,8 @@ struct CheckExplanation {
     family: &'static str,
     /// `availability`, `security`, or both.
     groups: &'static [&'static str],
+    /// The verdict that it counts for: `serving`, `data-safety`, `hardening`.
+    concern: &'static str,
     /// The question it answers.
     question: &'static str,
     /// Why it matters.
@@ -128,6 +130,7 @@ fn explain_check(check: &Check, policy: &Policy) -> CheckExplanation {
         check: check.slug,
         family: check.family.name(),
         groups: checks::list_groups(check),
+        concern: checks::find_concern(check).name(),
         question: check.question,
         why: check.why,
         remedy: check.backends().first().map_or("", |backend| check.remedy(*backend)),
@@ -190,7 +193,7 @@ fn write_list(checks: &[CheckExplanation], page: &mut Page) {
         checks.iter().map(|c| vec![c.check.to_owned(), c.family.to_owned(), c.question.to_owned()]).collect();
     page.grid(&["CHECK", "FAMILY", "QUESTION"], &rows, &["QUESTION"]);
     writeln!(page);
-    page.paragraph("--only and --skip of `quorate check` take checks, families, and the groups availability and security.");
+    page.paragraph("--only and --skip of `quorate check` take checks, families, verdicts, and the groups availability and security.");
 }
 
 fn write_checks(checks: &[CheckExplanation], page: &mut Page) {
@@ -199,7 +202,10 @@ fn write_checks(checks: &[CheckExplanation], page: &mut Page) {
             writeln!(page);
         }
         let [groups, backends] = [check.groups, &check.backends].map(|names| names.join(", "));
-        page.paragraph(&format!("{}  {} · {groups} · {backends}", check.check, check.family));
+        page.paragraph(&format!(
+            "{}  {} · {} · {groups} · {backends}",
+            check.check, check.family, check.concern
+        ));
         page.paragraph(check.question);
         writeln!(page);
         write_section("why", &[check.why.to_owned()], page);

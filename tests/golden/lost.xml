@@ -6,6 +6,9 @@
             <property name="backend" value="etcd"/>
             <property name="quorum" value="lost"/>
             <property name="verdict" value="critical"/>
+            <property name="serving" value="critical"/>
+            <property name="data-safety" value="not checked"/>
+            <property name="hardening" value="not checked"/>
         </properties>
         <testcase name="quorum-lost" classname="lost">
             <failure message="1 of 3 voters answers; 2 are needed. No write can succeed." type="critical">1 of 3 voters answers; 2 are needed. No write can succeed.

@@ -6,6 +6,9 @@
             <property name="backend" value="etcd"/>
             <property name="quorum" value="unknown"/>
             <property name="verdict" value="unknown"/>
+            <property name="serving" value="unknown"/>
+            <property name="data-safety" value="not checked"/>
+            <property name="hardening" value="not checked"/>
         </properties>
         <testcase name="quorum-lost" classname="silent">
             <error message="cannot determine: none of the 3 remembered voters can be reached from this machine" type="unknown"/>

@@ -6,6 +6,9 @@
             <property name="backend" value="etcd"/>
             <property name="quorum" value="at-risk"/>
             <property name="verdict" value="ok"/>
+            <property name="serving" value="ok"/>
+            <property name="data-safety" value="not checked"/>
+            <property name="hardening" value="not checked"/>
         </properties>
         <testcase name="quorum-lost" classname="hostile">
             <system-out>Does a majority of the voters serve?</system-out>
