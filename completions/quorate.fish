@@ -245,7 +245,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and not __fish_seen_subcommand_from up status kill pause resume start partition heal down help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l nodes -d 'Number of members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l tls-days -d 'Validity of the certificates in days (not of the CA)' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l server-version -d 'Server version [default: first one found]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l server-version -d 'Version [default: first one found]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l dir -d 'Directory for the lab' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l name -d 'Name of the lab [default: the backend]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l server-arg -d 'Additional argument for every server' -r
@@ -259,7 +259,7 @@ never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l tls -d 'Use TLS, with new certificates'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l no-client-cert-auth -d 'Do not require client certificates'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l isolated -d 'Allow `lab partition` (needs root)'
-complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l with-apiserver -d 'Also start a Kubernetes API server that uses this etcd'
+complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -l with-apiserver -d 'Also start a Kubernetes API server on it'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from up" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c quorate -n "__fish_quorate_using_subcommand lab; and __fish_seen_subcommand_from status" -l dir -d 'Directory of the lab' -r -F
@@ -1309,8 +1309,9 @@ always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l snapshot -d 'Snapshot or repository that `restore` restores; it is only read' -r -F
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l cluster -d 'Restore the newest snapshot of this cluster' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l note -d 'Text for the evidence, such as a ticket' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l snapshot -d 'Backup for `restore`; it is only read' -r -F
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l cluster -d 'With `restore`: as TARGET, but the cluster is not asked' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l identity -d 'File with the private key of an encrypted backup' -r -F
@@ -1320,7 +1321,7 @@ consul\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l server-version -d 'Server version [default: first one found]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l nodes -d 'Number of members' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l verify-with -d 'Your own test of the recovered cluster' -r
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l max-outage -d 'Longest outage allowed' -r
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l max-outage -d 'Longest outage allowed [default: 5m; by hand 30m]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l evidence -d 'Directory of the evidence [default: $QUORATE_EVIDENCE, or in the state directory]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -s o -l output -d 'Output: table, json, …' -r -f -a "table\t'for people'
 json\t'for scripts, as in `quorate schema drill`'
@@ -1331,6 +1332,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l color -d 'When to use colour' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l by-hand -d 'stuck-quorum: you recover it, the drill judges'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l allow-network -d 'Run `restore` even if its server cannot be isolated'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l tls -d 'Use TLS'
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from run" -l keep-lab -d 'Do not remove the lab at the end'
@@ -1345,7 +1347,7 @@ slow-disk\t''
 restore\t''
 singleton-job\t''
 naive-lock\t''"
-complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l backend -d 'Count only drills of this system: etcd, zookeeper or consul' -r -f -a "etcd\t''
+complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l backend -d 'Count only drills of this system' -r -f -a "etcd\t''
 zookeeper\t''
 consul\t''"
 complete -c quorate -n "__fish_quorate_using_subcommand drill; and __fish_seen_subcommand_from due" -l server-version -d 'Count only drills with this server version, such as 3.6 or 3.6.16' -r

@@ -2,7 +2,9 @@
 
 use super::evidence::Evidence;
 use super::oracle::WriteComparison;
-use super::report::{Expectation, ExpectationResult, Measurement, RecoverySummary, RecoveryTimes};
+use super::report::{
+    Expectation, ExpectationResult, Measurement, RecoverySummary, RecoveryTimes, RestoredBackup,
+};
 use super::system::{DrillSystem, KeyValueClient};
 use super::timeline::Timeline;
 use super::{DrillEnvironment, DrillRequest};
@@ -52,6 +54,9 @@ pub trait RecoveryCommand {
     /// reason for the refusal.
     async fn plan_recovery(&self, target: &Target, dead: &[String], runs: &Path) -> Result<Plan, String>;
 
+    /// Whether a `quorate recover` of this user is at work on the lab.
+    fn has_open_run(&self, lab: &str) -> bool;
+
     /// What carries out the steps of a plan.
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String>;
 }
@@ -74,6 +79,7 @@ pub(super) struct ScenarioResults {
     pub(super) recoveries: Vec<RecoverySummary>,
     pub(super) times: RecoveryTimes,
     pub(super) writes: Option<WriteComparison>,
+    pub(super) backup: Option<RestoredBackup>,
     /// Critical findings of `check` before the fault.
     pub(super) critical_before: BTreeSet<String>,
 }

@@ -2,7 +2,9 @@
 
 use super::chain::BrokenEvidence;
 use super::evidence::DrillRecord;
-use super::report::DrillVerdict;
+use super::report::{DrillReport, DrillVerdict, DrilledCluster};
+use super::scenarios::{Requirement, find_scenario};
+use crate::value::version_numbers;
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,6 +44,8 @@ impl DrillState {
 pub struct DueReport {
     /// Name of the scenario.
     pub scenario: String,
+    /// The system whose drills were counted.
+    pub backend: String,
     /// Its state.
     pub standing: DrillState,
     /// The reason, as a sentence.
@@ -59,6 +63,8 @@ pub struct DueQuery<'a> {
     pub backend: &'a str,
     /// Only drills of servers of this version or minor version count.
     pub version: Option<&'a str>,
+    /// Only drills that fit it count.
+    pub cluster: Option<&'a DrilledCluster>,
     pub max_age: Duration,
     pub now: Timestamp,
 }
@@ -67,6 +73,7 @@ pub struct DueQuery<'a> {
 pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[BrokenEvidence]) -> DueReport {
     let answer = |standing, why: String, of: Option<&DrillRecord>| DueReport {
         scenario: question.scenario.to_owned(),
+        backend: question.backend.to_owned(),
         standing,
         why,
         drill: of.map(|record| record.report.id.clone()),
@@ -84,10 +91,15 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
         record.report.scenario == question.scenario
             && record.report.backend == question.backend
             && question.version.is_none_or(|version| matches_version(&record.report.server_version, version))
+            && question.cluster.is_none_or(|cluster| fits_cluster(&record.report, cluster))
             && record.report.verdict != DrillVerdict::Invalid
     };
     let Some(last) = records.iter().rfind(counts) else {
-        return answer(DrillState::Due, "There is no drill of this scenario.".into(), None);
+        let which = question
+            .cluster
+            .map(|cluster| format!(" that fits {}", describe_cluster(cluster)))
+            .unwrap_or_default();
+        return answer(DrillState::Due, format!("There is no drill of this scenario{which}."), None);
     };
     if last.report.verdict == DrillVerdict::Fail {
         return answer(DrillState::Due, "The last drill failed.".into(), Some(last));
@@ -110,6 +122,29 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
     }
 }
 
+/// A restore is about one cluster's backup. Any other drill is about every cluster of its release line, size and TLS.
+fn fits_cluster(report: &DrillReport, cluster: &DrilledCluster) -> bool {
+    let Some(scenario) = find_scenario(&report.scenario) else { return false };
+    if scenario.needs.contains(&Requirement::Snapshot) {
+        return report.cluster.as_ref().is_some_and(|own| own.name == cluster.name);
+    }
+    cluster.version.as_ref().is_some_and(|version| is_same_line(version, &report.server_version))
+        && cluster.voters.is_some_and(|voters| scenario.choose_nodes(voters) as u64 == report.nodes)
+        && (report.tls || !cluster.tls)
+}
+
+/// Whether two versions differ at most in their patch.
+pub fn is_same_line(one: &str, other: &str) -> bool {
+    version_numbers(one).into_iter().take(2).eq(version_numbers(other).into_iter().take(2))
+}
+
+fn describe_cluster(cluster: &DrilledCluster) -> String {
+    let Some((voters, version)) = cluster.voters.zip(cluster.version.as_ref()) else {
+        return cluster.name.clone();
+    };
+    format!("{} ({voters} × {version}{})", cluster.name, if cluster.tls { " with TLS" } else { "" })
+}
+
 /// `3.6` counts every `3.6.x`, `3.6.1` only itself.
 fn matches_version(version: &str, wanted: &str) -> bool {
     version == wanted || version.strip_prefix(wanted).is_some_and(|rest| rest.starts_with('.'))
@@ -127,7 +162,6 @@ fn format_age(seconds: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::drill::report::DrillReport;
 
     const DAY: u64 = 86_400;
     const NOW: i64 = 1_800_000_000;
@@ -152,11 +186,39 @@ mod tests {
             scenario: "stuck-quorum",
             backend: "etcd",
             version,
+            cluster: None,
             max_age: Duration::from_secs(90 * DAY),
             now: Timestamp::from_second(NOW).expect("a time"),
         };
         let report = evaluate_due(question, records, breaks);
         (report.standing, report.drill)
+    }
+
+    #[test]
+    fn a_drill_fits_by_release_line_size_and_tls_and_a_restore_by_name() {
+        let cluster = |version: &str, voters, tls| DrilledCluster {
+            name: "prod".into(),
+            id: None,
+            version: Some(version.into()),
+            voters: Some(voters),
+            tls,
+        };
+        let report = DrillReport::sample("a");
+        let clusters = [
+            cluster("3.6.2", 3, false),
+            cluster("3.6.2", 1, false),
+            cluster("3.5.16", 3, false),
+            cluster("3.6.16", 5, false),
+            cluster("3.6.16", 3, true),
+        ];
+        assert_eq!(
+            clusters.each_ref().map(|cluster| fits_cluster(&report, cluster)),
+            [true, true, false, false, false]
+        );
+        let mut restore = DrillReport { scenario: "restore".into(), ..report };
+        assert!(!fits_cluster(&restore, &clusters[0]));
+        restore.cluster = Some(clusters[3].clone());
+        assert!(fits_cluster(&restore, &clusters[0]));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! recovery that `quorate recover` does, and a verdict with evidence. What happens in a scenario is in `scenarios/`;
 //! what differs between systems is in one file for each ([`system::DrillSystem`]).
 
+mod by_hand;
 pub mod chain;
 mod consul;
 mod context;

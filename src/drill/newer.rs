@@ -93,6 +93,7 @@ mod tests {
             scenario: &sample.scenario,
             backend: "etcd",
             version: None,
+            cluster: None,
             max_age: Duration::from_secs(60),
             now: sample.began_at.parse().expect("a time"),
         })

@@ -173,6 +173,32 @@ pub enum DrillIsolation {
     None,
 }
 
+/// The user's cluster that a drill was about.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DrilledCluster {
+    /// In the config file, or its address.
+    pub name: String,
+    /// Hex id; `null` if it was not asked, or has none.
+    pub id: Option<String>,
+    /// The lowest version of its members; `null` if it was not asked.
+    pub version: Option<String>,
+    /// Number of its voters; `null` if it was not asked.
+    pub voters: Option<u64>,
+    /// Whether its clients use TLS.
+    pub tls: bool,
+}
+
+/// The backup that a drill restored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RestoredBackup {
+    /// Its path or URL.
+    pub name: String,
+    /// Of its plain content; `null` for a directory without a manifest.
+    pub sha256: Option<String>,
+    /// The recovery point: it has every change from before this time, RFC 3339 UTC. `null` without a manifest.
+    pub moment: Option<String>,
+}
+
 /// Result of `quorate drill run`, also stored as evidence.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct DrillReport {
@@ -195,6 +221,21 @@ pub struct DrillReport {
     /// How the server was isolated; absent if the drill used no data of the user, and in older records.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub isolation: Option<DrillIsolation>,
+    /// Absent if none was named.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<DrilledCluster>,
+    /// `USER@MACHINE`; absent in older records.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operator: Option<String>,
+    /// The text of `--note`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
+    /// Whether a person recovered the cluster; absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_hand: bool,
+    /// Only of `restore`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup: Option<RestoredBackup>,
     /// The result.
     pub verdict: DrillVerdict,
     /// When it began, RFC 3339 UTC.
@@ -235,6 +276,11 @@ impl DrillReport {
             nodes: 3,
             tls: false,
             isolation: None,
+            cluster: None,
+            operator: None,
+            note: None,
+            by_hand: false,
+            backup: None,
             verdict: DrillVerdict::Pass,
             began_at: "2026-11-24T12:00:00Z".into(),
             duration_ms: 1,

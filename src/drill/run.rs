@@ -4,7 +4,8 @@ use super::context::{DrillContext, ProgressMessage, RecoveryCommand, ScenarioErr
 use super::evidence::Evidence;
 use super::oracle::ClientWrite;
 use super::report::{
-    DrillIsolation, DrillReport, DrillVerdict, Expectation, ExpectationResult, MachineInfo, SCHEMA,
+    DrillIsolation, DrillReport, DrillVerdict, DrilledCluster, Expectation, ExpectationResult, MachineInfo,
+    SCHEMA,
 };
 use super::scenarios::{Requirement, Scenario};
 use super::timeline::{DrillClock, Timeline};
@@ -46,6 +47,11 @@ pub struct DrillRequest {
     pub rebuilt: Option<crate::repository::RebuiltMoment>,
     /// Restore it even if no sandbox can be created.
     pub allow_network: bool,
+    pub cluster: Option<DrilledCluster>,
+    pub operator: String,
+    pub note: Option<String>,
+    /// Whether a person recovers the cluster.
+    pub by_hand: bool,
     /// Keep the lab.
     pub keep: bool,
     /// A command for `sh -c` that checks the recovered cluster.
@@ -249,6 +255,11 @@ fn build_report(
             Some(Sandbox::Unprivileged) => DrillIsolation::UserNamespace,
             None => DrillIsolation::None,
         }),
+        cluster: request.cluster.clone(),
+        operator: Some(request.operator.clone()),
+        note: request.note.clone(),
+        by_hand: request.by_hand,
+        backup: results.backup,
         verdict: DrillVerdict::from_expectations(&results.expectations),
         began_at: format_rfc3339(began_at),
         duration_ms: timeline.clock().elapsed_ms(),

@@ -147,7 +147,7 @@ impl DrillContext<'_> {
         );
     }
 
-    async fn wait_for_full_size(&self, fault: u64) -> Facts {
+    pub(super) async fn wait_for_full_size(&self, fault: u64) -> Facts {
         let (facts, quorum, whole) =
             self.timeline.time_phase("whole", self.wait_until_healthy(self.request.nodes)).await;
         let what = format!("all {} members are voting and serving again", self.request.nodes);
@@ -160,7 +160,7 @@ impl DrillContext<'_> {
     }
 
     /// Records when clients could write again without a restart.
-    async fn check_write_outage(&self, fault: u64, load: &WriteLoad) {
+    pub(super) async fn check_write_outage(&self, fault: u64, load: &WriteLoad) {
         let now = load.wait_for_acknowledged(Deadline::after(EVENT_TIMEOUT)).await;
         let first = load.first_acknowledged_after(fault).filter(|_| now.is_some());
         let limit = self.request.max_outage.as_millis() as u64;

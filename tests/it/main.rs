@@ -32,6 +32,7 @@ mod elections;
 mod drill_locks;
 mod drill_restore;
 mod drill_sandbox;
+mod drill_target;
 mod etcd_trouble;
 mod file_verdicts;
 mod gate_action;

@@ -1,6 +1,7 @@
 //! `quorate drill list`, `due` and `show`: what the evidence says.
 
 use super::run::find_format;
+use super::target::{DrillTarget, list_other_systems};
 use super::{EvidenceArgs, backends, formats, list_formats};
 use crate::cli::{Context, OutputFormat};
 use crate::drill::chain::BrokenEvidence;
@@ -8,7 +9,7 @@ use crate::drill::due::{self, DrillState, DueQuery, DueReport};
 use crate::drill::evidence::{DrillRecord, StoredDrills};
 use crate::drill::newer::NewerDrill;
 use crate::drill::report::DrillVerdict;
-use crate::drill::scenarios::SCENARIOS;
+use crate::drill::scenarios::{Requirement, SCENARIOS, find_scenario};
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
@@ -38,12 +39,17 @@ pub(in crate::cli) struct ListArgs {
 /// Reads the evidence. A drill does not count if it failed, had no result, or if its evidence was changed.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
-    quorate drill due --max-age 90d\n  \
+    quorate drill due prod-etcd --max-age 90d\n  \
     quorate drill due --backend consul\n  \
     quorate drill due --scenario stuck-quorum,dead-return --fail-on warning\n\n\
     Exit codes: 0 a recent drill passed · 1 due soon, with --fail-on warning · 2 due: the last one is too \
-    old or failed, there is none, or the evidence was changed · 64 usage")]
+    old or failed, there is none, or the evidence was changed · 3 the cluster does not answer · 64 usage")]
 pub(in crate::cli) struct DueArgs {
+    /// Count only drills that fit this cluster
+    ///
+    /// They have its system, its release line and its size, and TLS if it has TLS. A restore fits if it was of this cluster.
+    #[arg(value_name = "TARGET", conflicts_with_all = ["backend", "server_version"])]
+    target: Option<String>,
     /// Maximum age of the last drill
     #[arg(long, default_value = "90d", value_parser = age, value_name = "DURATION")]
     max_age: Duration,
@@ -57,9 +63,11 @@ pub(in crate::cli) struct DueArgs {
         hide_possible_values = true,
     )]
     scenario: Vec<String>,
-    /// Count only drills of this system: etcd, zookeeper or consul
-    #[arg(long, default_value = "etcd", value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
-    backend: String,
+    /// Count only drills of this system
+    ///
+    /// etcd, zookeeper or consul. Default: etcd; if no cluster of the config file is etcd, each of its systems.
+    #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
+    backend: Option<String>,
     /// Count only drills with this server version, such as 3.6 or 3.6.16
     #[arg(long, value_name = "VERSION", hide_short_help = true)]
     server_version: Option<String>,
@@ -193,7 +201,7 @@ pub(crate) struct DrillDueDocument {
     max_age_s: u64,
     /// The worst of the scenarios.
     standing: DrillState,
-    /// One for each requested scenario.
+    /// One for each requested scenario and system.
     scenarios: Vec<DueReport>,
 }
 
@@ -271,17 +279,41 @@ pub(super) fn check_due(args: &DueArgs, context: &Context) -> Result<u8, Failure
     // Only sealed evidence counts: verify every file.
     let shelved = args.evidence.open_evidence(context)?.read_drills(true)?;
     let now = context.now();
-    let ask = |scenario: &String| {
+    let target = args.target.as_deref().map(|name| DrillTarget::observe(name, context)).transpose()?;
+    let needs_shape = args
+        .scenario
+        .iter()
+        .filter_map(|slug| find_scenario(slug))
+        .any(|found| !found.needs.contains(&Requirement::Snapshot));
+    if let Some(target) = target
+        .as_ref()
+        .filter(|target| needs_shape && (target.cluster.version.is_none() || target.cluster.voters.is_none()))
+    {
+        return Err(target
+            .explain_unknown()
+            .hint("without the cluster, give --backend and --server-version"));
+    }
+    let mut backends: Vec<&str> =
+        match args.backend.as_deref().or(target.as_ref().map(|target| target.backend.name())) {
+            Some(backend) => vec![backend],
+            None => list_other_systems(context).into_iter().map(BackendKind::name).collect(),
+        };
+    backends.extend(backends.is_empty().then(|| BackendKind::DEFAULT.name()));
+    let ask = |(backend, scenario): (&str, &String)| {
         let question = DueQuery {
             scenario,
-            backend: &args.backend,
+            backend,
+            cluster: target.as_ref().map(|target| &target.cluster),
             version: args.server_version.as_deref(),
             max_age: args.max_age,
             now,
         };
         shelved.evaluate_due(question)
     };
-    let scenarios: Vec<DueReport> = args.scenario.iter().map(ask).collect();
+    let pairs = backends
+        .into_iter()
+        .flat_map(|backend| args.scenario.iter().map(move |scenario| (backend, scenario)));
+    let scenarios: Vec<DueReport> = pairs.map(ask).collect();
     let worst = scenarios.iter().map(|report| report.standing).max().unwrap_or(DrillState::Due);
     let document = DrillDueDocument {
         schema: "quorate.drill-due/v1",
@@ -292,7 +324,13 @@ pub(super) fn check_due(args: &DueArgs, context: &Context) -> Result<u8, Failure
     };
     context.answer(args.output, &document, |page| {
         for report in &document.scenarios {
-            let line = format!("{}  {}  {}", report.scenario, report.standing.name(), report.why);
+            let line = format!(
+                "{}  {}  {}  {}",
+                report.scenario,
+                report.standing.name(),
+                report.backend,
+                report.why
+            );
             writeln!(page, "{}", escape(&line));
         }
     })?;

@@ -3,6 +3,8 @@
 mod progress;
 mod run;
 mod history;
+mod request;
+mod target;
 
 pub(crate) use history::{DrillDueDocument, DrillListDocument};
 

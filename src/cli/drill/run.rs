@@ -1,21 +1,20 @@
 //! `quorate drill run`.
 
 use super::progress::ProgressDisplay;
+use super::request::{find_snapshot, prepare_drill};
 use super::{EvidenceArgs, backends, formats, list_formats};
-use crate::cli::backup_source::{BackupReader, DeclaredCluster, IdentityArgs, MomentArgs};
-use crate::cli::settings::{find_config_file, load_config, parse_backend, read_target};
+use crate::cli::backup_source::{IdentityArgs, MomentArgs};
+use crate::cli::settings::read_target;
 use crate::cli::{Context, block_on, files, recover};
 use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
 use crate::drill::evidence::{DrillRecord, Evidence};
 use crate::drill::report::{DrillReport, DrillVerdict};
-use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
-use crate::drill::{self, DrillEnvironment, DrillRequest, RecoveryCommand};
-use crate::facts::{BackendKind, Observed, OtherBackup};
+use crate::drill::scenarios::{SCENARIOS, find_scenario};
+use crate::drill::{self, DrillEnvironment, RecoveryCommand};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
-use crate::offline::{ClusterOrigin, read_manifest};
 use crate::plan::Plan;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::Driver;
@@ -23,12 +22,7 @@ use crate::plan::journal::{self, JOURNAL_FILE};
 use crate::plan::runs::RunDirs;
 use crate::recover::planning::{OperatorInput, plan_recovery};
 use crate::render::{self, Page, Style};
-use crate::repository::{
-    ClusterFilter, FetchedBackup, Tolerance, is_bucket, needs_fetching, observe_backups,
-};
-use crate::snapshot::{CHANGES_DIR, identify_backend};
 use crate::target::Target;
-use crate::value::format_hex;
 use crate::{interrupt, quote};
 use async_trait::async_trait;
 use clap::Args;
@@ -45,13 +39,14 @@ use std::time::Duration;
 /// of real systems. That needs root or user namespaces.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
-    quorate drill run stuck-quorum\n  \
+    quorate drill run stuck-quorum prod-etcd --note CHG-4711\n  \
+    quorate drill run stuck-quorum prod-etcd --by-hand\n  \
     quorate drill run stuck-quorum --backend zookeeper\n  \
-    quorate drill run stuck-quorum --server-version 3.5.35 --tls --report html=drill.html\n  \
+    quorate drill run stuck-quorum --server-version 3.5.35 --report html=a.html\n  \
     # the command gets $QUORATE_DRILL_ENDPOINTS and $QUORATE_CONFIG:\n  \
     quorate drill run stuck-quorum --verify-with './smoke-test.sh'\n  \
-    quorate drill run restore --cluster prod-etcd   # its newest backup\n  \
-    quorate drill run restore --snapshot /backup/prod-etcd.db --server-version 3.5.35\n  \
+    quorate drill run restore prod-etcd   # its newest backup\n  \
+    quorate drill run restore --snapshot prod-etcd.db --server-version 3.5.35\n  \
     quorate drill run minority-partition                             # needs root\n  \
     quorate drill run naive-lock --backend consul   # why a lock needs tokens\n\n\
     Exit codes: 0 passed · 2 failed, or interrupted · 3 no result: something could not be measured · 4 \
@@ -60,52 +55,63 @@ pub(in crate::cli) struct RunArgs {
     /// Scenario; `quorate drill list` describes them
     #[arg(value_name = "SCENARIO", value_parser = scenarios(), hide_possible_values = true)]
     scenario: String,
-    /// Snapshot or repository that `restore` restores; it is only read
-    #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
-    snapshot: Option<PathBuf>,
-    /// Restore the newest snapshot of this cluster
+    /// Cluster whose system, version, size and TLS the lab gets
     ///
-    /// From `snapshots` of the config file.
-    #[arg(long, value_name = "NAME")]
-    cluster: Option<String>,
+    /// A name in the config file, or a URL. It is only asked for its members. `restore` takes its newest backup, from `snapshots`
+    /// of the config file.
+    #[arg(value_name = "TARGET", conflicts_with = "cluster")]
+    pub(super) target: Option<String>,
+    /// stuck-quorum: you recover it, the drill judges
+    #[arg(long)]
+    pub(super) by_hand: bool,
+    /// Text for the evidence, such as a ticket
+    #[arg(long, value_name = "TEXT")]
+    pub(super) note: Option<String>,
+    /// Backup for `restore`; it is only read
+    #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
+    pub(super) snapshot: Option<PathBuf>,
+    /// With `restore`: as TARGET, but the cluster is not asked
+    #[arg(long, value_name = "NAME", hide = true)]
+    pub(super) cluster: Option<String>,
     #[command(flatten)]
-    moment: MomentArgs,
+    pub(super) moment: MomentArgs,
     #[command(flatten)]
-    keys: IdentityArgs,
+    pub(super) keys: IdentityArgs,
     /// Run `restore` even if its server cannot be isolated
     ///
     /// A restored Consul connects to its peers and its Vault, and changes them. Use this only on a machine that cannot
     /// reach production. The record of the drill says that it was not isolated.
     #[arg(long, hide_short_help = true)]
-    allow_network: bool,
+    pub(super) allow_network: bool,
     /// System: etcd, zookeeper or consul [default: etcd]
     #[arg(long, value_name = "BACKEND", value_parser = backends(), hide_possible_values = true)]
-    backend: Option<String>,
+    pub(super) backend: Option<String>,
     /// Server version [default: first one found]
-    #[arg(long = "server-version", alias = "version", value_name = "VERSION")]
-    version: Option<String>,
+    #[arg(long = "server-version", alias = "version", value_name = "VERSION", hide_short_help = true)]
+    pub(super) version: Option<String>,
     /// Number of members
     ///
     /// Default: as many as the scenario needs.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(3..=9))]
-    nodes: Option<u8>,
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(3..=9), hide_short_help = true)]
+    pub(super) nodes: Option<u8>,
     /// Use TLS
-    #[arg(long)]
-    tls: bool,
+    #[arg(long, hide_short_help = true)]
+    pub(super) tls: bool,
     /// Do not remove the lab at the end
-    #[arg(long = "keep-lab", alias = "keep")]
-    keep: bool,
+    #[arg(long = "keep-lab", alias = "keep", hide_short_help = true)]
+    pub(super) keep: bool,
     /// Your own test of the recovered cluster
     ///
     /// A shell command (`sh -c`), run before the keys are read back. If its exit code is not 0, the drill
     /// fails.
     #[arg(long, value_name = "COMMAND")]
-    verify_with: Option<String>,
-    /// Longest outage allowed
+    pub(super) verify_with: Option<String>,
+    /// Longest outage allowed [default: 5m; by hand 30m]
     ///
-    /// The drill fails if clients cannot write again this long after the fault, or after the start of the restore.
-    #[arg(long, default_value = "5m", value_parser = duration, value_name = "DURATION")]
-    max_outage: Duration,
+    /// The drill fails if clients cannot write again this long after the fault, or after the start of the restore. By hand,
+    /// it waits twice as long for the whole cluster.
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    pub(super) max_outage: Option<Duration>,
     #[command(flatten)]
     evidence: EvidenceArgs,
     /// Output: table, json, …
@@ -124,6 +130,8 @@ pub(in crate::cli) struct RunArgs {
     report: Vec<String>,
 }
 
+const BY_HAND: &str = "stuck-quorum";
+
 fn scenarios() -> PossibleValuesParser {
     PossibleValuesParser::new(SCENARIOS.iter().map(|s| PossibleValue::new(s.slug).help(s.about)))
 }
@@ -133,6 +141,9 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
         find_scenario(&args.scenario).ok_or_else(|| Failure::usage("there is no such scenario"))?;
     let format = find_format(&args.output)?;
     let reports = parse_reports(args, context)?;
+    if args.by_hand && scenario.slug != BY_HAND {
+        return Err(Failure::usage(format!("--by-hand works only with the scenario `{BY_HAND}`")));
+    }
     let snapshot = find_snapshot(args, scenario, context)?;
     let request = prepare_drill(args, scenario, snapshot.as_ref(), context)?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;
@@ -185,156 +196,6 @@ fn exit_code(verdict: DrillVerdict) -> u8 {
         DrillVerdict::Fail => FailureKind::Failed.exit_code(),
         DrillVerdict::Invalid => FailureKind::Undecided.exit_code(),
     }
-}
-
-struct GivenSnapshot {
-    path: PathBuf,
-    /// Set if `path` is a temporary copy.
-    fetched: Option<FetchedBackup>,
-}
-
-/// A file that needs no key is left to the drill: damage is its result.
-fn fetch_snapshot(
-    path: PathBuf,
-    cluster: ClusterFilter<'_>,
-    args: &RunArgs,
-    context: &Context,
-) -> Result<GivenSnapshot, Failure> {
-    if !args.moment.is_given() && !needs_fetching(&path, context.now()) {
-        return Ok(GivenSnapshot { path, fetched: None });
-    }
-    let mut reader = BackupReader::new(&args.keys, context)?;
-    // A hole is a result of the drill.
-    (reader.cluster, reader.tolerance) = (cluster, Tolerance::Any);
-    let fetched = reader.fetch(&path, args.moment.to_moment(context)?)?;
-    Ok(GivenSnapshot { path: fetched.backup.path().to_owned(), fetched: Some(fetched) })
-}
-
-/// The snapshot to restore; `None` for a scenario that needs none.
-fn find_snapshot(
-    args: &RunArgs,
-    scenario: &Scenario,
-    context: &Context,
-) -> Result<Option<GivenSnapshot>, Failure> {
-    let slug = scenario.slug;
-    if !scenario.needs.contains(&Requirement::Snapshot) {
-        return match args.snapshot.is_some() || args.cluster.is_some() || args.moment.is_given() {
-            true => Err(Failure::usage("--snapshot and --cluster work only with the scenario `restore`")),
-            false => Ok(None),
-        };
-    }
-    if args.nodes.is_some() {
-        return Err(Failure::usage(format!("{slug} uses one member: leave out --nodes")));
-    }
-    if let Some(path) = &args.snapshot {
-        let is_local = !is_bucket(path) && path.as_os_str() != "-";
-        let path = if is_local { context.cwd.join(path) } else { path.clone() };
-        return match std::fs::metadata(&path) {
-            Err(error) if is_local => {
-                Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display())))
-            }
-            _ => fetch_snapshot(path, ClusterFilter::Any, args, context).map(Some),
-        };
-    }
-    let Some(name) = &args.cluster else {
-        return Err(Failure::usage(format!("{slug} needs a snapshot")).hint(
-            "give --snapshot FILE, or --cluster NAME for the newest in the directory of the config file",
-        ));
-    };
-    let config = find_config_file(context).ok_or_else(|| {
-        Failure::usage("--cluster: there is no config file").hint("give --config FILE, or --snapshot FILE")
-    })?;
-    let target = read_target(&config, name, context)?;
-    let cluster = ClusterOrigin::from_target(&target, &context.host_name());
-    let has_moments =
-        |place: &&PathBuf| is_bucket(place) || args.moment.is_given() || place.join(CHANGES_DIR).is_dir();
-    if let Some(place) = target.snapshots.as_ref().filter(has_moments) {
-        let cluster = DeclaredCluster::new(cluster, context)?;
-        return fetch_snapshot(place.clone(), cluster.to_filter(), args, context).map(Some);
-    }
-    let backups = match observe_backups(&target, &cluster, None, &context.repository_access(), context.now())
-    {
-        Some(Observed::Known(backups)) => backups,
-        Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
-        None => {
-            return Err(Failure::usage(format!(
-                "the config file names no directory of snapshots for {name}"
-            ))
-            .hint(format!("add `snapshots = \"/backup/{name}\"` to the cluster, or give --snapshot FILE")));
-        }
-    };
-    let declared = load_config(context)?.clusters;
-    let may_be_own = |other: &OtherBackup| {
-        let manifest = read_manifest(&context.cwd.join(&backups.dir).join(&other.file)).ok().flatten();
-        manifest.is_none_or(|manifest| manifest.cluster == *name || !declared.contains_key(&manifest.cluster))
-    };
-    let other = backups.doubtful.iter().chain(&backups.foreign).find(|other| may_be_own(other)).cloned();
-    let file = match (backups.newest, other) {
-        (Some(newest), _) => newest.file,
-        // The config file of a machine for drills need not have the real endpoints.
-        (None, Some(other)) => {
-            let line = format!(
-                "warning: no snapshot in {} is known to be of {name}; the drill uses {}, which is of {}",
-                backups.dir, other.file, other.cluster
-            );
-            context.notify(&render::escape(&line));
-            other.file
-        }
-        (None, None) => {
-            let list = quote::command_line("quorate snapshot list", &[&backups.dir]);
-            return Err(Failure::failed(format!("there is no snapshot of {name} in {}", backups.dir))
-                .hint(format!("`{list}` names the files that are passed over")));
-        }
-    };
-    fetch_snapshot(context.cwd.join(&backups.dir).join(file), ClusterFilter::Any, args, context).map(Some)
-}
-
-fn prepare_drill(
-    args: &RunArgs,
-    scenario: &'static Scenario,
-    snapshot: Option<&GivenSnapshot>,
-    context: &Context,
-) -> Result<DrillRequest, Failure> {
-    let fetched = snapshot.and_then(|given| given.fetched.as_ref());
-    let snapshot_name = fetched.map(|fetched| fetched.backup.name());
-    let rebuilt = fetched.and_then(|fetched| fetched.rebuilt.clone());
-    let snapshot = snapshot.map(|given| given.path.clone());
-    let given = args.backend.as_deref().map(parse_backend).transpose()?;
-    let saved =
-        snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::DEFAULT));
-    if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
-        let given = given.name();
-        let saved = saved.name();
-        return Err(
-            Failure::usage(format!("the snapshot is of {saved}, not of {given}")).hint("leave out --backend")
-        );
-    }
-    let backend = given.or(saved).unwrap_or(BackendKind::DEFAULT);
-    let nodes = args.nodes.map_or(scenario.nodes, usize::from);
-    if nodes < scenario.nodes {
-        return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));
-    }
-    let mut random = [0u8; 2];
-    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system gives no random bytes"))?;
-    let hex = format_hex(&random);
-    Ok(DrillRequest {
-        id: format!("drill-{}-{hex}", context.now().strftime("%Y%m%dt%H%M%Sz")),
-        lab: format!("drill-{}-{hex}", scenario.slug),
-        scenario,
-        backend,
-        version: args.version.clone(),
-        nodes,
-        // Other users of this machine must not read the restored data.
-        tls: args.tls || snapshot.is_some(),
-        snapshot,
-        snapshot_name,
-        rebuilt,
-        allow_network: args.allow_network,
-        keep: args.keep,
-        verify_with: args.verify_with.clone(),
-        max_outage: args.max_outage,
-        quorate: std::env::current_exe()?,
-    })
 }
 
 /// Writes what people read into the evidence, and seals it.
@@ -394,6 +255,11 @@ impl RecoveryCommand for TypedRecovery<'_> {
         let here = recover::read_surroundings(target, self.context);
         let plan = plan_recovery(target, operator, &places, &here).await;
         plan.map(|planned| planned.plan).map_err(|error| error.to_string())
+    }
+
+    fn has_open_run(&self, lab: &str) -> bool {
+        let runs = RunDirs::in_state_dir(self.context.state_dir()).and_then(|runs| runs.find_unfinished());
+        runs.is_ok_and(|runs| runs.intact.iter().any(|(_, plan)| plan.cluster == lab))
     }
 
     fn open_driver(&self, plan: &Plan, target: &Target) -> Result<Box<dyn Driver>, String> {

@@ -36,6 +36,16 @@ impl Scenario {
         self.unsuited.iter().find(|(system, _)| *system == backend).map(|(_, why)| *why)
     }
 
+    /// Members for a drill about a cluster with so many voters.
+    pub fn choose_nodes(&self, voters: u64) -> usize {
+        const MOST: u64 = 9;
+        if self.needs.contains(&Requirement::Snapshot) {
+            self.nodes
+        } else {
+            self.nodes.max(voters.min(MOST) as usize)
+        }
+    }
+
     /// The systems that it is for.
     pub fn systems(&self) -> impl Iterator<Item = BackendKind> {
         BackendKind::ALL.into_iter().filter(|backend| self.unsuited_reason(*backend).is_none())

@@ -4,6 +4,7 @@
 use super::{Requirement, Scenario};
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
 use crate::drill::oracle::{ClientWrite, WriteOperation};
+use crate::drill::report::RestoredBackup;
 use crate::drill::system::SnapshotKeys;
 use crate::drill::writer::PREFIX;
 use crate::facts::{
@@ -19,8 +20,11 @@ use crate::snapshot::{
     ConsulKeys, EtcdKeys, KeyDifferences, KeySource, OpenError, OpenedBackup, ZookeeperNodes, compare_keys,
 };
 use crate::transport::Deadline;
-use crate::value::format_count;
+use crate::trust;
+use crate::value::{format_count, format_hex, format_rfc3339};
 use jiff::Timestamp;
+use sha2::{Digest, Sha256};
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -36,7 +40,7 @@ const STARTS: &str = "a server starts from the backup";
 
 pub(super) const SCENARIO: Scenario = Scenario {
     slug: "restore",
-    about: "A backup of your own cluster is restored into a temporary one (--snapshot or --cluster). Expected: it has all \
+    about: "A backup of your own cluster is restored into a temporary one (TARGET or --snapshot). Expected: it has all \
             keys of the backup and accepts writes.",
     nodes: 1,
     needs: &[Requirement::Snapshot],
@@ -52,6 +56,7 @@ struct SavedData {
     keys: u64,
     position: u64,
     manifest: Option<SnapshotManifest>,
+    sha256: Option<String>,
 }
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
@@ -77,6 +82,10 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
     let name =
         drill.request.snapshot_name.clone().unwrap_or_else(|| saved.backup.relabel_text(saved.files.path()));
+    let rebuilt = drill.request.rebuilt.as_ref().map(|rebuilt| format_rfc3339(rebuilt.moment.time));
+    let moment = rebuilt.or_else(|| Some(saved.manifest.as_ref()?.taken_at.clone()));
+    drill.results.borrow_mut().backup =
+        Some(RestoredBackup { name: name.clone(), sha256: saved.sha256.clone(), moment });
     let began = drill.timeline.add_event(&format!("the restore of {name} begins"));
     drill.log(&format!("restoring {name} into {}", member.name));
     let restored = drill.system.restore(drill, member, &saved.files);
@@ -102,7 +111,7 @@ fn check_version(files: &FileFacts, server: &str) -> Result<(), ScenarioError> {
         return Ok(());
     }
     Err(ScenarioError(format!(
-        "etcd {server} cannot start from this backup: give --version with one of {}",
+        "etcd {server} cannot start from this backup: give --server-version with one of {}",
         suited.join(", ")
     )))
 }
@@ -136,7 +145,21 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
         return Ok(Err(format!("{name} is damaged or incomplete: see `{shown}`")));
     };
     let manifest = read_manifest(backup.path())?;
-    Ok(Ok(SavedData { files, backup, keys, position, manifest }))
+    let sha256 = match &manifest {
+        Some(manifest) => Some(manifest.content.sha256.clone()),
+        None => backup.path().is_file().then(|| hash_file(backup.path())).transpose()?,
+    };
+    Ok(Ok(SavedData { files, backup, keys, position, manifest, sha256 }))
+}
+
+fn hash_file(path: &Path) -> std::io::Result<String> {
+    let (mut file, mut hash) = (std::io::BufReader::new(trust::open_regular(path)?), Sha256::new());
+    while let chunk @ [_, ..] = file.fill_buf()? {
+        let length = chunk.len();
+        hash.update(chunk);
+        file.consume(length);
+    }
+    Ok(format_hex(&hash.finalize()))
 }
 
 /// Of etcd and Consul one file, of ZooKeeper a copied data directory.

@@ -16,7 +16,12 @@ pub(super) const SCENARIO: Scenario = Scenario {
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
     let members = drill.members_leader_first().await?;
-    let (load, _) = drill.lose_quorum_and_recover(&members).await?;
+    let load = if drill.request.by_hand {
+        let Some(load) = drill.lose_quorum_and_hand_over(&members).await? else { return Ok(()) };
+        load
+    } else {
+        drill.lose_quorum_and_recover(&members).await?.0
+    };
     drill.check_no_new_critical().await;
     drill.check_writes(load, drill.split_majority(&members).1, writes).await
 }

@@ -59,6 +59,10 @@ pub(super) fn write_html(record: &DrillRecord, page: &mut Page) {
     if let Some(scenario) = find_scenario(&report.scenario) {
         writeln!(page, "<p>{}</p>", escape_html(scenario.about));
     }
+    let facts = super::list_audit_facts(record)
+        .into_iter()
+        .map(|(name, text)| format!("<b>{name}:</b> {}", escape_html(&text)));
+    writeln!(page, "<p style=\"overflow-wrap:anywhere\">{}</p>", facts.collect::<Vec<_>>().join("<br>"));
     write_numbers(record, page);
     writeln!(page, "<h2>Timeline</h2>\n<div class=\"scroll\">{}</div>", draw_timeline(report));
     write_legend(record, page);

@@ -1,6 +1,6 @@
 //! A drill for a ticket or an audit: one page.
 
-use super::{describe_servers, format_duration, recovery_times};
+use super::{describe_servers, format_duration, list_audit_facts, recovery_times};
 use crate::drill::evidence::DrillRecord;
 use crate::drill::report::ExpectationResult;
 use crate::render::Page;
@@ -28,6 +28,9 @@ pub(super) fn write_markdown(record: &DrillRecord, page: &mut Page) {
         format_bytes(machine.memory_bytes)
     );
     writeln!(page, "- quorate {}", escape_markdown(&report.quorate));
+    for (name, text) in list_audit_facts(record) {
+        writeln!(page, "- {name}: {}", escape_markdown(&text));
+    }
     for (name, time) in recovery_times(record) {
         writeln!(page, "- {name}: **{time}**");
     }

@@ -8,6 +8,9 @@ mod table;
 use super::Page;
 use crate::drill::evidence::DrillRecord;
 use crate::drill::report::DrillIsolation;
+use crate::value::format_count;
+use jiff::Timestamp;
+use std::time::Duration;
 
 /// One output format of a drill.
 pub struct DrillFormat {
@@ -53,6 +56,49 @@ fn recovery_times(record: &DrillRecord) -> Vec<(&'static str, String)> {
         ("all members serving after", times.whole_ms),
     ];
     named.into_iter().filter_map(|(name, ms)| Some((name, format_duration(ms?)))).collect()
+}
+
+/// What an audit asks for, with its names. Not yet escaped.
+fn list_audit_facts(record: &DrillRecord) -> Vec<(&'static str, String)> {
+    let report = &record.report;
+    let cluster = report.cluster.as_ref().map(|cluster| match &cluster.id {
+        Some(id) => format!("{} ({id})", cluster.name),
+        None => cluster.name.clone(),
+    });
+    let operator = report
+        .operator
+        .as_ref()
+        .map(|name| format!("{name}{}", if report.by_hand { ", who recovered by hand" } else { "" }));
+    let backup = report.backup.as_ref();
+    let facts = [
+        ("cluster", cluster),
+        ("operator", operator),
+        ("note", report.note.clone()),
+        ("backup", backup.map(|backup| backup.name.clone())),
+        ("sha256", backup.and_then(|backup| backup.sha256.clone())),
+        (
+            "recovery time",
+            report.times.service_ms.map(|ms| format!("{} until clients could write", format_duration(ms))),
+        ),
+        ("recovery point", describe_recovery_point(record)),
+    ];
+    facts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect()
+}
+
+fn describe_recovery_point(record: &DrillRecord) -> Option<String> {
+    let report = &record.report;
+    let Some(backup) = &report.backup else {
+        let lost = report.writes.as_ref().filter(|_| report.times.service_ms.is_some())?.lost;
+        return Some(format!("{} lost", format_count(lost, "acknowledged write")));
+    };
+    let Some(moment) = &backup.moment else {
+        return Some("not known: the backup has no manifest".to_owned());
+    };
+    let age = report.began_at.parse::<Timestamp>().ok()?.duration_since(moment.parse().ok()?).as_secs();
+    Some(format!(
+        "{moment}, {} before the drill",
+        humantime::format_duration(Duration::from_secs(age.max(0).unsigned_abs()))
+    ))
 }
 
 /// `3 × etcd 3.6.16 with TLS`.

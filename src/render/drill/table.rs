@@ -1,6 +1,6 @@
 //! A drill on a terminal.
 
-use super::{describe_servers, format_duration, recovery_times};
+use super::{describe_servers, format_duration, list_audit_facts, recovery_times};
 use crate::drill::evidence::DrillRecord;
 use crate::drill::report::{DrillVerdict, ExpectationResult};
 use crate::render::{Page, Style, escape, wrap};
@@ -23,6 +23,9 @@ pub(super) fn write_table(record: &DrillRecord, page: &mut Page) {
         format_duration(report.duration_ms)
     );
     writeln!(page, "{}  began {}", escape(&report.id), escape(&report.began_at));
+    for (name, text) in list_audit_facts(record) {
+        page.item(&format!("  {name:<15}"), &escape(&text));
+    }
     for (name, time) in recovery_times(record) {
         writeln!(page, "  {name:<26} {time:>9}");
     }

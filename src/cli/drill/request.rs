@@ -1,0 +1,220 @@
+//! What `quorate drill run` is to drill: from its options, the user's cluster and its backups.
+
+use super::run::RunArgs;
+use super::target::{DrillTarget, list_other_systems};
+use crate::cli::Context;
+use crate::cli::backup_source::{BackupReader, DeclaredCluster};
+use crate::cli::settings::{find_config_file, load_config, parse_backend, read_target};
+use crate::drill::DrillRequest;
+use crate::drill::report::DrilledCluster;
+use crate::drill::scenarios::{Requirement, Scenario};
+use crate::facts::{BackendKind, Observed, OtherBackup};
+use crate::failure::Failure;
+use crate::offline::{ClusterOrigin, read_manifest};
+use crate::repository::{
+    ClusterFilter, FetchedBackup, Tolerance, is_bucket, needs_fetching, observe_backups,
+};
+use crate::snapshot::{CHANGES_DIR, identify_backend};
+use crate::value::format_hex;
+use crate::{quote, render};
+use std::path::PathBuf;
+use std::time::Duration;
+
+const MAX_OUTAGE: Duration = Duration::from_secs(5 * 60);
+const MAX_OUTAGE_BY_HAND: Duration = Duration::from_secs(30 * 60);
+
+pub(super) struct GivenSnapshot {
+    path: PathBuf,
+    /// Set if `path` is a temporary copy.
+    fetched: Option<FetchedBackup>,
+}
+
+/// A file that needs no key is left to the drill: damage is its result.
+fn fetch_snapshot(
+    path: PathBuf,
+    cluster: ClusterFilter<'_>,
+    args: &RunArgs,
+    context: &Context,
+) -> Result<GivenSnapshot, Failure> {
+    if !args.moment.is_given() && !needs_fetching(&path, context.now()) {
+        return Ok(GivenSnapshot { path, fetched: None });
+    }
+    let mut reader = BackupReader::new(&args.keys, context)?;
+    // A hole is a result of the drill.
+    (reader.cluster, reader.tolerance) = (cluster, Tolerance::Any);
+    let fetched = reader.fetch(&path, args.moment.to_moment(context)?)?;
+    Ok(GivenSnapshot { path: fetched.backup.path().to_owned(), fetched: Some(fetched) })
+}
+
+/// The snapshot to restore; `None` for a scenario that needs none.
+pub(super) fn find_snapshot(
+    args: &RunArgs,
+    scenario: &Scenario,
+    context: &Context,
+) -> Result<Option<GivenSnapshot>, Failure> {
+    let slug = scenario.slug;
+    if !scenario.needs.contains(&Requirement::Snapshot) {
+        return match args.snapshot.is_some() || args.cluster.is_some() || args.moment.is_given() {
+            true => Err(Failure::usage("--snapshot and --cluster work only with the scenario `restore`")
+                .hint("name the cluster after the scenario")),
+            false => Ok(None),
+        };
+    }
+    if args.nodes.is_some() {
+        return Err(Failure::usage(format!("{slug} uses one member: leave out --nodes")));
+    }
+    if let Some(path) = &args.snapshot {
+        let is_local = !is_bucket(path) && path.as_os_str() != "-";
+        let path = if is_local { context.cwd.join(path) } else { path.clone() };
+        return match std::fs::metadata(&path) {
+            Err(error) if is_local => {
+                Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display())))
+            }
+            _ => fetch_snapshot(path, ClusterFilter::Any, args, context).map(Some),
+        };
+    }
+    let Some(name) = args.target.as_ref().or(args.cluster.as_ref()) else {
+        return Err(Failure::usage(format!("{slug} needs a snapshot"))
+            .hint("give --snapshot FILE, or name a cluster of the config file for its newest one"));
+    };
+    let config = find_config_file(context).ok_or_else(|| {
+        Failure::usage("there is no config file that names the place of the backups")
+            .hint("give --config FILE, or --snapshot FILE")
+    })?;
+    let target = read_target(&config, name, context)?;
+    let cluster = ClusterOrigin::from_target(&target, &context.host_name());
+    let has_moments =
+        |place: &&PathBuf| is_bucket(place) || args.moment.is_given() || place.join(CHANGES_DIR).is_dir();
+    if let Some(place) = target.snapshots.as_ref().filter(has_moments) {
+        let cluster = DeclaredCluster::new(cluster, context)?;
+        return fetch_snapshot(place.clone(), cluster.to_filter(), args, context).map(Some);
+    }
+    let backups = match observe_backups(&target, &cluster, None, &context.repository_access(), context.now())
+    {
+        Some(Observed::Known(backups)) => backups,
+        Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
+        None => {
+            return Err(Failure::usage(format!(
+                "the config file names no directory of snapshots for {name}"
+            ))
+            .hint(format!("add `snapshots = \"/backup/{name}\"` to the cluster, or give --snapshot FILE")));
+        }
+    };
+    let declared = load_config(context)?.clusters;
+    let may_be_own = |other: &OtherBackup| {
+        let manifest = read_manifest(&context.cwd.join(&backups.dir).join(&other.file)).ok().flatten();
+        manifest.is_none_or(|manifest| manifest.cluster == *name || !declared.contains_key(&manifest.cluster))
+    };
+    let other = backups.doubtful.iter().chain(&backups.foreign).find(|other| may_be_own(other)).cloned();
+    let file = match (backups.newest, other) {
+        (Some(newest), _) => newest.file,
+        // The config file of a machine for drills need not have the real endpoints.
+        (None, Some(other)) => {
+            let line = format!(
+                "warning: no snapshot in {} is known to be of {name}; the drill uses {}, which is of {}",
+                backups.dir, other.file, other.cluster
+            );
+            context.notify(&render::escape(&line));
+            other.file
+        }
+        (None, None) => {
+            let list = quote::command_line("quorate snapshot list", &[&backups.dir]);
+            return Err(Failure::failed(format!("there is no snapshot of {name} in {}", backups.dir))
+                .hint(format!("`{list}` names the files that are passed over")));
+        }
+    };
+    fetch_snapshot(context.cwd.join(&backups.dir).join(file), ClusterFilter::Any, args, context).map(Some)
+}
+
+/// A machine for restores need not have the cluster's credentials.
+fn observe_target(name: &str, has_backup: bool, context: &Context) -> Result<Option<DrillTarget>, Failure> {
+    match DrillTarget::observe(name, context) {
+        Err(failure) if has_backup => {
+            context.notify(&format!("warning: {name} was not asked for its version: {failure}"));
+            Ok(None)
+        }
+        observed => observed.map(Some),
+    }
+}
+
+pub(super) fn prepare_drill(
+    args: &RunArgs,
+    scenario: &'static Scenario,
+    snapshot: Option<&GivenSnapshot>,
+    context: &Context,
+) -> Result<DrillRequest, Failure> {
+    let fetched = snapshot.and_then(|given| given.fetched.as_ref());
+    let snapshot_name = fetched.map(|fetched| fetched.backup.name());
+    let rebuilt = fetched.and_then(|fetched| fetched.rebuilt.clone());
+    let snapshot = snapshot.map(|given| given.path.clone());
+    let target = args
+        .target
+        .as_deref()
+        .map(|name| observe_target(name, snapshot.is_some(), context))
+        .transpose()?
+        .flatten();
+    let given = args.backend.as_deref().map(parse_backend).transpose()?;
+    if let Some(target) = target.as_ref().filter(|target| given.is_some_and(|given| given != target.backend))
+    {
+        return Err(Failure::usage(format!("{} is {}", target.cluster.name, target.backend.name()))
+            .hint("leave out --backend"));
+    }
+    let given = given.or(target.as_ref().map(|target| target.backend));
+    let saved =
+        snapshot.as_ref().map(|path| identify_backend(path).or(given).unwrap_or(BackendKind::DEFAULT));
+    if let (Some(given), Some(saved)) = (given, saved.filter(|saved| given != Some(*saved))) {
+        let given = given.name();
+        let saved = saved.name();
+        return Err(
+            Failure::usage(format!("the snapshot is of {saved}, not of {given}")).hint("leave out --backend")
+        );
+    }
+    let backend = given.or(saved).unwrap_or(BackendKind::DEFAULT);
+    if given.or(saved).is_none() && !list_other_systems(context).is_empty() {
+        context.notify(&format!("warning: this drills {}, which no cluster of the config file runs: name a cluster after the scenario", backend.name()));
+    }
+    let version = args.version.clone().or_else(|| target.as_ref()?.choose_version(context));
+    let voters = args.nodes.map(u64::from).or_else(|| target.as_ref()?.cluster.voters);
+    if let Some(target) =
+        target.as_ref().filter(|_| snapshot.is_none() && (version.is_none() || voters.is_none()))
+    {
+        return Err(target
+            .explain_unknown()
+            .hint("give both --server-version and --nodes, or try again when it answers"));
+    }
+    let nodes = args.nodes.map_or(scenario.choose_nodes(voters.unwrap_or_default()), usize::from);
+    let named = args
+        .target
+        .clone()
+        .or(args.cluster.clone())
+        .map(|name| DrilledCluster { name, ..DrilledCluster::default() });
+    let cluster = target.map(|target| target.cluster).or(named);
+    if nodes < scenario.nodes {
+        return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));
+    }
+    let mut random = [0u8; 2];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system gives no random bytes"))?;
+    let hex = format_hex(&random);
+    Ok(DrillRequest {
+        id: format!("drill-{}-{hex}", context.now().strftime("%Y%m%dt%H%M%Sz")),
+        lab: format!("drill-{}-{hex}", scenario.slug),
+        scenario,
+        backend,
+        version,
+        nodes,
+        // Other users of this machine must not read the restored data.
+        tls: args.tls || snapshot.is_some() || cluster.as_ref().is_some_and(|cluster| cluster.tls),
+        cluster,
+        operator: context.name_operator(),
+        note: args.note.clone(),
+        by_hand: args.by_hand,
+        snapshot,
+        snapshot_name,
+        rebuilt,
+        allow_network: args.allow_network,
+        keep: args.keep,
+        verify_with: args.verify_with.clone(),
+        max_outage: args.max_outage.unwrap_or(if args.by_hand { MAX_OUTAGE_BY_HAND } else { MAX_OUTAGE }),
+        quorate: std::env::current_exe()?,
+    })
+}

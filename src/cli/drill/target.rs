@@ -1,0 +1,90 @@
+//! The user's cluster that a drill is about. It is only asked for its members.
+
+use crate::backend::{ObserveOptions, open_backend};
+use crate::cli::observed::observe_options;
+use crate::cli::settings::{Settings, load_config, load_settings};
+use crate::cli::{Context, TargetArgs, block_on};
+use crate::drill::due::is_same_line;
+use crate::drill::report::DrilledCluster;
+use crate::facts::BackendKind;
+use crate::failure::{Failure, FailureKind};
+use crate::lab::find_server;
+use crate::lab::servers::ServerSearch;
+use crate::quorum::assess_quorum;
+use crate::value::version_numbers;
+use std::time::Duration;
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) struct DrillTarget {
+    pub(super) backend: BackendKind,
+    pub(super) cluster: DrilledCluster,
+    /// The state of its quorum, as a phrase.
+    state: String,
+}
+
+impl DrillTarget {
+    pub(super) fn observe(name: &str, context: &Context) -> Result<DrillTarget, Failure> {
+        let args = TargetArgs { targets: vec![name.to_owned()], ..TargetArgs::default() };
+        let Settings { targets, config, .. } = load_settings(&args, context)?;
+        let [target] = targets.as_slice() else {
+            return Err(Failure::usage(format!("{name} has several clusters")).hint("name one of them"));
+        };
+        let timeout =
+            config.clusters.get(&target.name).and_then(|cluster| cluster.gate.timeout).unwrap_or(TIMEOUT);
+        let options = ObserveOptions { timeout, ..observe_options(context) };
+        let facts = block_on(open_backend(target)?.observe(&options))?.common;
+        let quorum = assess_quorum(&facts);
+        let versions = facts.reachable_members().filter_map(|member| member.version.known());
+        let mut urls =
+            target.endpoints.iter().chain(facts.members.iter().filter_map(|member| member.endpoint.as_ref()));
+        let cluster = DrilledCluster {
+            name: target.name.clone(),
+            id: facts.cluster_ids.first().cloned(),
+            version: versions.min_by_key(|version| version_numbers(version)).cloned(),
+            voters: Some(quorum.voters as u64).filter(|voters| *voters > 0),
+            tls: urls.any(|url| url.starts_with("https://") || url.contains("+tls://")),
+        };
+        Ok(DrillTarget { backend: target.backend, cluster, state: quorum.why })
+    }
+
+    pub(super) fn explain_unknown(&self) -> Failure {
+        let message =
+            format!("the version and the size of {} are not known: {}", self.cluster.name, self.state);
+        Failure { kind: FailureKind::Undecided, ..Failure::failed(message) }
+    }
+
+    /// Its own, or else the newest one of its release line that is installed.
+    pub(super) fn choose_version(&self, context: &Context) -> Option<String> {
+        let own = self.cluster.version.as_ref()?;
+        let search = ServerSearch { env: &context.env, cwd: &context.cwd };
+        let installed = search
+            .list_candidates(find_server(self.backend).program())
+            .into_iter()
+            .filter_map(|found| found.version.ok());
+        let best = installed
+            .filter(|version| is_same_line(version, own))
+            .max_by_key(|version| (version == own, version_numbers(version)));
+        if let Some(other) = best.as_ref().filter(|best| *best != own) {
+            context.notify(&format!(
+                "warning: {} runs {own}, which is not installed here; the drill uses {other}",
+                self.cluster.name
+            ));
+        }
+        best.or_else(|| Some(own.clone()))
+    }
+}
+
+/// The systems of the config file, if none of its clusters has the default one.
+pub(super) fn list_other_systems(context: &Context) -> Vec<BackendKind> {
+    let config = match load_config(context) {
+        Ok(config) => config,
+        // A drill without a target needs no config file.
+        Err(failure) => {
+            context.notify(&format!("warning: the config file is not used: {failure}"));
+            return Vec::new();
+        }
+    };
+    let is_used = |backend: &BackendKind| config.clusters.values().any(|cluster| cluster.backend == *backend);
+    BackendKind::ALL.into_iter().filter(is_used).filter(|_| !is_used(&BackendKind::DEFAULT)).collect()
+}
