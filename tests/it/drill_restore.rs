@@ -69,7 +69,7 @@ fn a_backup_of_etcd() {
     bytes[at + 3] = b'x';
     std::fs::write(&to, bytes).expect("written");
     home.run(&newest).exits(2).says(&["FAILED: the backup is undamaged", "snapshot verify"]);
-    home.run(&["drill", "run", "restore"]).exits(64).says(&["--snapshot", "--cluster"]);
+    home.run(&["drill", "run", "restore"]).exits(64).says(&["--snapshot", "name a cluster"]);
     home.run(&["drill", "run", "restore", "--snapshot", "no.db"]).exits(64).says(&["no.db", "No such file"]);
     home.run(&["drill", "run", "stuck-quorum", "--snapshot", &to]).exits(64).says(&["scenario `restore`"]);
 }

@@ -16,8 +16,8 @@ fn run_without_servers(line: &str) -> CommandResult {
 
 #[test]
 fn labs_and_drills_name_the_package_or_the_download() {
-    for line in ["lab up etcd", "drill run stuck-quorum"] {
-        run_without_servers(line).exits(2).says(&["apt install etcd-server etcd-client", "QUORATE_ETCD"]);
+    for (line, code) in [("lab up etcd", 2), ("drill run stuck-quorum", 4)] {
+        run_without_servers(line).exits(code).says(&["apt install etcd-server etcd-client", "QUORATE_ETCD"]);
     }
     run_without_servers("lab up consul").exits(2).says(&["releases.hashicorp.com", "QUORATE_CONSUL"]);
 }

@@ -82,11 +82,3 @@ fn a_wrong_time_is_repeated_whole() {
         .exits(64)
         .says(&["'10:30:00'"]);
 }
-
-#[test]
-fn a_drill_without_its_server_is_refused() {
-    Home::new()
-        .run(&["drill", "run", "stuck-quorum", "--server-version=0.0.1"])
-        .exits(4)
-        .says(&["was not found"]);
-}

@@ -146,7 +146,7 @@ fn pages_are_listed_shown_and_filled_in() {
         .says(&["needs --set new_certificate="]);
     home.run(&["runbook", "run", "change-ca", "prod", "--dry-run", "--set", "trust_both=cp ${A} {cluster}"])
         .exits(0)
-        .says(&["[change] 3. Trust both CAs: quorate restart prod --run 'cp ${A} {cluster}'"]);
+        .says(&["[change] 3. Trust both CAs: quorate restart prod --command 'cp ${A} {cluster}'"]);
     let evil = ["runbook", "run", "etcd-replace-member", "--set", "member=x --yes", "prod", "--dry-run"];
     home.run(&evil).exits(0).says(&["quorate member replace prod 'x --yes'"]);
 }

@@ -298,7 +298,7 @@ fn what_is_there_stays() {
     let dir = folder(&cluster.home, "out");
     let file = dir.join("a.db");
     std::fs::write(&file, b"precious").expect("written");
-    save(&cluster, &file, &[]).exits(4).says(&["already exists", "--force"]);
+    save(&cluster, &file, &[]).exits(4).says(&["already exists", "--rename-existing"]);
     assert_eq!(std::fs::read(&file).expect("there"), b"precious");
     let saved = save(&cluster, &file, &["--force"]).exits(0).json();
     let aside = saved["snapshots"][0]["set_aside"].as_str().expect("set aside").to_owned();

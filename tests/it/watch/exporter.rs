@@ -251,7 +251,7 @@ fn a_new_certificate_and_token_are_used_without_a_restart() {
     wait("the new files", || status(&second, "/targets", &["--oauth2-bearer", "second"]) == 200);
     assert_eq!(status(&second, "/targets", &["--oauth2-bearer", "first"]), 401);
     home.file("token", "");
-    wait("the refusal", || exporter.process.text().contains("--token-file token"));
+    wait("the refusal", || exporter.process.text().contains("--require-token-file token"));
     assert_eq!(
         [&[][..], &["--oauth2-bearer", "second"]].map(|login| status(&second, "/targets", login)),
         [401, 200]
