@@ -378,8 +378,9 @@ impl ClusterReport {
         let drill = drills.and_then(|drills| drills.last.as_ref());
         let reports: Vec<FindingReport> =
             findings.iter().map(|finding| finding_report(finding, common)).collect();
+        let quorum = quorum_report(facts);
         ClusterReport {
-            verdicts: Verdicts::from_findings(&reports, fail_on),
+            verdicts: Verdicts::from_findings(&reports, &quorum, fail_on),
             name: facts.cluster.clone(),
             backend: common.backend.name(),
             cluster_id: common.cluster_ids.first().cloned(),
@@ -394,7 +395,7 @@ impl ClusterReport {
             last_drill: drill
                 .map(|last| LastDrillReport { began_at: format_rfc3339(last.began_at), passed: last.passed }),
             declared_at: declared_at.clone(),
-            quorum: quorum_report(facts),
+            quorum,
             members: member_reports(facts),
             unreachable: unreachable_reports(facts),
             findings: reports,

@@ -139,8 +139,11 @@ fn judge_again(mut cluster: ClusterReport, fail_on: Option<FailOn>) -> ClusterRe
         finding.concern = find_check(finding.check).map_or(Concern::Availability, find_concern).name();
     }
     let was_asked = cluster.verdicts != Verdicts::unknown();
-    let verdicts =
-        if was_asked { Verdicts::from_findings(&cluster.findings, fail_on) } else { cluster.verdicts };
+    let verdicts = if was_asked {
+        Verdicts::from_findings(&cluster.findings, &cluster.quorum, fail_on)
+    } else {
+        cluster.verdicts
+    };
     ClusterReport { worst, verdicts, verdict: worst.name(), fail_on: fail_on.name(), ..cluster }
 }
 

@@ -1,7 +1,7 @@
 //! The verdict of each concern, and the one order in which people get findings.
 
 use super::words::{self, Word};
-use super::{ClusterReport, FindingReport};
+use super::{ClusterReport, FindingReport, QuorumReport};
 use crate::checks::{ClusterVerdict, Concern, combine_results};
 use crate::config::values::FailOn;
 use crate::finding::{Severity, Status};
@@ -29,8 +29,20 @@ impl Verdicts {
         Verdicts { serving, data_safety, hardening }
     }
 
-    pub(super) fn from_findings(findings: &[FindingReport], fail_on: FailOn) -> Verdicts {
-        Verdicts::from_fn(|concern| judge_findings(findings, fail_on, |own| own == concern))
+    /// Without a quorum, nobody knows which writes the missing members alone have. A file has no voters.
+    pub(super) fn from_findings(
+        findings: &[FindingReport],
+        quorum: &QuorumReport,
+        fail_on: FailOn,
+    ) -> Verdicts {
+        Verdicts::from_fn(|concern| match judge_findings(findings, fail_on, |own| own == concern)? {
+            ClusterVerdict::Ok
+                if concern == Concern::Data && quorum.voters > 0 && !quorum.state.is_serving() =>
+            {
+                Some(ClusterVerdict::Unknown)
+            }
+            verdict => Some(verdict),
+        })
     }
 
     /// The worst of each.

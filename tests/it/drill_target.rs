@@ -59,9 +59,18 @@ fn a_drill_takes_its_shape_from_the_cluster_and_only_such_a_drill_counts() {
 }
 
 /// `act` gets the config file of the lab. Returns the record.
-fn drill_by_hand(home: &Home, max_outage: &str, act: impl FnOnce(&str)) -> Value {
+fn drill_by_hand(home: &Home, system: &str, max_outage: &str, act: impl FnOnce(&str)) -> Value {
     let mut command = home.quorate();
-    command.args(["drill", "run", "stuck-quorum", "--by-hand", "--max-outage", max_outage]);
+    command.args([
+        "drill",
+        "run",
+        "stuck-quorum",
+        "--by-hand",
+        "--backend",
+        system,
+        "--max-outage",
+        max_outage,
+    ]);
     let mut drill = Running::in_home(home, command);
     drill.says("quorate check --config ");
     act(drill
@@ -75,10 +84,9 @@ fn drill_by_hand(home: &Home, max_outage: &str, act: impl FnOnce(&str)) -> Value
     home.run(&["drill", "show", "-o=json"]).exits(0).json()
 }
 
-#[test]
-fn a_recovery_by_hand_is_judged_and_timed() {
+fn a_recovery_by_hand_is_judged_and_timed(system: &str) {
     let home = Home::new();
-    let record = drill_by_hand(&home, "5m", |config| {
+    let record = drill_by_hand(&home, system, "5m", |config| {
         home.run(&["recover", "run", "--yes", "--config", config]).exits(0);
     });
     assert_eq!(
@@ -89,9 +97,11 @@ fn a_recovery_by_hand_is_judged_and_timed() {
     assert!(record["times"]["service_ms"].as_u64() > record["times"]["detected_ms"].as_u64());
 }
 
+cases!(a_recovery_by_hand_is_judged_and_timed { etcd("etcd") } matrix { zookeeper("zookeeper"), consul("consul") });
+
 #[test]
 fn a_drill_by_hand_fails_if_nobody_acts() {
-    let record = drill_by_hand(&Home::new(), "1s", |_| {});
+    let record = drill_by_hand(&Home::new(), "etcd", "1s", |_| {});
     assert_eq!(record["verdict"], "fail", "{record:#}");
     Home::new().run(&["drill", "run", "dead-return", "--by-hand"]).exits(64);
 }

@@ -130,7 +130,8 @@ pub(in crate::cli) fn run_backup(
     if given.is_some() {
         return Err(Failure::usage("backup takes its place from the config file").hint(ELSEWHERE));
     }
-    let target = load_one_target(&target, context)?;
+    let target = load_one_target(&target, context)
+        .map_err(|failure| failure.hint("backup saves to `snapshots` of a cluster in the config file"))?;
     let Some(place) = &target.snapshots else {
         return Err(Failure::usage(format!(
             "the config file names no place for the backups of {}",
