@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-release test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static lint completions
+.PHONY: demo test test-all test-release test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static site lint completions
 
 host = $(shell rustc -vV | sed -n 's/^host: //p')
 
@@ -69,6 +69,12 @@ dist: static
 static:
 	@scripts/setup build
 	RUSTFLAGS="-C target-feature=+crt-static -C relocation-model=static" cargo build --locked --profile dist --target $(host)
+
+# the manual as a web site, in target/site
+site:
+	@scripts/setup site
+	@scripts/site
+	@echo "open target/site/index.html"
 
 lint:
 	@scripts/setup all

@@ -37,6 +37,12 @@ jobs:
           name: dist
           path: dist/
           if-no-files-found: error
+      - run: make site
+      - uses: actions/upload-artifact@v4
+        with:
+          name: site
+          path: target/site/
+          if-no-files-found: error
 
   # A job of its own: the build runs the code of all dependencies, and must not have the right to write.
   publish:
