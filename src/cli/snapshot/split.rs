@@ -23,7 +23,7 @@ pub(super) fn check_one_cluster(run: &SaveRun<'_>, context: &Context) -> Result<
         if let Some(diverged) = find_failed("revision-divergence") {
             let why = &diverged.summary;
             context.notify(&escape(&format!(
-                    "warning: the members have different data: {why}. Keep the older snapshots, and save each member with --from."
+                    "warning: the members have different data: {why}. Keep the older snapshots, and save each member with --member."
                 )));
         }
         return Ok(());
