@@ -54,10 +54,10 @@ use std::time::Duration;
     quorate check --snapshot /var/lib/etcd\n  \
     quorate check --snapshot consul.snap --fail-on warning\n  \
     quorate check --snapshot /var/lib/zookeeper --wal-dir /mnt/txnlog\n\n\
-    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 not \
-    enough data to decide · 4 refused by --before-restart · 64 usage or configuration\n\
+    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 \
+    unknown · 4 refused by --before-restart · 64 usage or configuration\n\
     With --before-restart, every code but 0 means: do not restart it.\n\
-    With -o nagios: 0 ok · 1 warning · 2 critical · 3 undecided, usage or configuration")]
+    With -o nagios: 0 ok · 1 warning · 2 critical · 3 unknown, usage or configuration")]
 pub(super) struct CheckArgs {
     #[command(flatten)]
     target: TargetArgs,

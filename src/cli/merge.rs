@@ -19,8 +19,8 @@ use std::path::{Path, PathBuf};
     quorate merge shard-*.json\n  \
     quorate merge shard-*.json -o html > status.html\n  \
     kubectl logs -l job-name=quorate-check --tail=-1 | quorate merge -\n\n\
-    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 not \
-    enough data to decide, such as a missing shard · 64 usage, or reports of different runs")]
+    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 \
+    unknown, such as with a missing shard · 64 usage, or reports of different runs")]
 pub(super) struct MergeArgs {
     /// Output of `quorate check -o json`, or - for stdin
     ///

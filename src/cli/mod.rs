@@ -63,7 +63,7 @@ use std::path::PathBuf;
 #[command(after_long_help = "Examples:\n  \
         quorate check etcd://10.0.0.1:2379\n  \
         quorate lab up etcd      # a temporary cluster to try it on\n\n\
-        Exit codes: 0 ok · 1 warning (with --fail-on warning) · 2 critical or failed · 3 undecided · \
+        Exit codes: 0 ok · 1 warning (with --fail-on warning) · 2 critical or failed · 3 unknown · \
         4 refused · 64 usage or configuration · 75 incomplete, can be resumed")]
 pub struct App {
     #[command(flatten)]

@@ -31,8 +31,8 @@ const WINDOWS: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Dur
     quorate diagnose consul://10.0.0.1:8500 --deep --window 30s\n  \
     quorate diagnose prod-etcd --save incident.tar.gz\n  \
     quorate diagnose --from incident.tar.gz -o html > incident.html\n\n\
-    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 not \
-    enough data to decide · 64 usage or configuration")]
+    Exit codes: 0 nothing at or above --fail-on · 1 warning, with --fail-on warning · 2 critical · 3 \
+    unknown · 64 usage or configuration")]
 pub(in crate::cli) struct DiagnoseArgs {
     #[command(flatten)]
     target: TargetArgs,
