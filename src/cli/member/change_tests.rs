@@ -44,6 +44,10 @@ impl Backend for ScriptedCluster {
 
     fn close_connections(&self) {}
 
+    async fn check_recovery_login(&self, _: &str, _: Deadline) -> Result<(), Trouble> {
+        unreachable!("a change of members is no recovery")
+    }
+
     fn marks(&self) -> &dyn crate::backend::upkeep_mark::MarkStore {
         unreachable!("a change of members sets no mark")
     }

@@ -100,6 +100,7 @@ pub(super) const PROFILE: Profile = Profile {
              raft transfer-leader`.",
         membership_login: "give a token with operator:write and agent:write with --token-file",
         leader_stops: "The leader hands over first from Consul 1.15 on; before, writes wait for an election.",
+        recovery_login: "Give the cluster a management token in the config file: `auth = { token_file }`.",
         use_survivor: "Save a snapshot of it: `consul snapshot save -stale FILE`, with its address. Stop it, and recover with that file.",
     },
 };

@@ -98,6 +98,8 @@ pub(super) const PROFILE: Profile = Profile {
              restart` does both.",
         membership_login: "log in as root with --user and --password-file, or give a client certificate with CN=root",
         leader_stops: "The leader hands over first.",
+        recovery_login: "Give the cluster a user with the role root in the config file: `auth = { user, password_file }`, or \
+                         `tls = { cert, key }` with CN=root.",
         use_survivor: "Recover from it: leave out --snapshot.",
     },
 };

@@ -182,6 +182,8 @@ pub struct SystemWords {
     pub membership_login: &'static str,
     /// What happens when a rolling restart comes to the leader.
     pub leader_stops: &'static str,
+    /// The credentials that a recovery needs, as sentences.
+    pub recovery_login: &'static str,
     /// What to do if a backup is given although a server is left.
     pub use_survivor: &'static str,
 }

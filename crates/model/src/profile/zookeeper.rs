@@ -100,6 +100,7 @@ pub(super) const PROFILE: Profile = Profile {
         membership_login: "log in with --user and --password-file as the super user, or as a user with write permission on \
              /zookeeper/config",
         leader_stops: "When the leader stops, all clients wait for an election.",
+        recovery_login: "Give the cluster a login that its servers know in the config file: `auth`.",
         use_survivor: "Recover from it: leave out --snapshot.",
     },
 };

@@ -22,10 +22,11 @@ pub use crate::zookeeper::client as zookeeper;
 pub(crate) use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
 
-use crate::facts::{BackendKind, Facts, Member, Role};
+use crate::facts::{BackendKind, Facts, Member, Role, Trouble};
 use crate::failure::Failure;
 use crate::system::find_system;
 use crate::target::Target;
+use crate::transport::Deadline;
 use crate::transport::tls::TlsFileError;
 use async_trait::async_trait;
 use std::future::Future;
@@ -67,6 +68,9 @@ pub trait Backend: Send {
     /// Whether the target's credentials, if any, are sent to this endpoint. They are withheld from an address that only a member
     /// reports and that does not prove its identity.
     fn sends_credentials_to(&self, endpoint: &str) -> bool;
+
+    /// Whether the credentials have the rights that a recovery needs. It only reads, and needs a quorum.
+    async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble>;
 
     /// Reads the state of the cluster within `options.timeout`, and never writes to it. What cannot be read is in the facts as
     /// unknown, with the reason.

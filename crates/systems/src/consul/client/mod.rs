@@ -48,6 +48,7 @@ use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
 use crate::facts::{BackendKind, Facts, Listener, Trouble};
 use crate::target::Target;
+use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::http::HttpResponse;
 use async_trait::async_trait;
@@ -85,6 +86,10 @@ impl Backend for Consul {
 
     fn sends_credentials_to(&self, endpoint: &str) -> bool {
         self.connection.sends_credentials_to(parse_address(endpoint))
+    }
+
+    async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+        self.require_management_token(endpoint, deadline).await
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {

@@ -87,6 +87,34 @@ impl Consul {
         Ok(found.map_or_else(|| "unknown".to_owned(), |agent| agent.status))
     }
 
+    /// A snapshot needs `acl = "write"`. Without that right, a server hides the secret of a token that is read by its accessor.
+    pub(super) async fn require_management_token(
+        &self,
+        endpoint: &str,
+        deadline: Deadline,
+    ) -> Result<(), Trouble> {
+        #[derive(serde::Deserialize)]
+        struct Token {
+            #[serde(rename = "AccessorID")]
+            accessor: String,
+            #[serde(rename = "SecretID")]
+            secret: String,
+        }
+        let server = ServerConnection::open(self, endpoint)?;
+        let answer = server.api().get("acl/token/self", deadline).await?;
+        if answer.status == 401 && String::from_utf8_lossy(&answer.body).contains("ACL support disabled") {
+            return Ok(());
+        }
+        let own = serde_json::from_slice::<Token>(&require_success(answer)?.body).ok();
+        let own = own.filter(|own| own.accessor.chars().all(|c| c.is_ascii_hexdigit() || c == '-'));
+        let own = own.ok_or_else(|| Trouble::new(TroubleKind::ServerError, "its answer is not a token"))?;
+        let read: Token = server.api().get_json(&format!("acl/token/{}", own.accessor), deadline).await?;
+        if read.secret != own.secret || read.secret == "<hidden>" {
+            return Err(Trouble::new(TroubleKind::PermissionDenied, "the token lacks `acl = \"write\"`"));
+        }
+        Ok(())
+    }
+
     /// Replaces all data of the cluster by that of a snapshot.
     pub async fn restore_snapshot(
         &self,

@@ -43,8 +43,9 @@ use crate::backend::snapshots::{Snapshots, StoreHashes};
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, LOCK_EPOCH_KEY, ObserveOptions, OpenError, RunMemory};
-use crate::facts::{BackendKind, Facts};
+use crate::facts::{BackendKind, Facts, Trouble};
 use crate::target::Target;
+use crate::transport::Deadline;
 use crate::transport::address::Address;
 use async_trait::async_trait;
 use std::sync::Arc;
@@ -104,6 +105,10 @@ impl Backend for Etcd {
 
     fn sends_credentials_to(&self, endpoint: &str) -> bool {
         self.connection.sends_credentials_to(parse_address(endpoint))
+    }
+
+    async fn check_recovery_login(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+        self.require_root_role(endpoint, deadline).await
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {

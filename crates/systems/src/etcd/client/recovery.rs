@@ -219,6 +219,12 @@ impl Etcd {
         Ok(())
     }
 
+    /// With authentication on, only the role `root` may list the users.
+    pub(super) async fn require_root_role(&self, endpoint: &str, deadline: Deadline) -> Result<(), Trouble> {
+        let mut client = self.client_for(endpoint, deadline).await?;
+        await_response(deadline, client.user_list()).await.map(drop)
+    }
+
     /// For calls that need no quorum. A login needs one: it is used only if the server refuses the call without it.
     pub(super) async fn call_without_quorum<T>(
         &self,

@@ -45,8 +45,9 @@ use crate::backend::snapshots::Snapshots;
 use crate::backend::upkeep_mark::MarkStore;
 use crate::backend::usage::UsageSource;
 use crate::backend::{Backend, ObserveOptions, OpenError, RunMemory};
-use crate::facts::{BackendKind, Facts, Listener, Observed, ZookeeperQuorumPort};
+use crate::facts::{BackendKind, Facts, Listener, Observed, Trouble, ZookeeperQuorumPort};
 use crate::target::Target;
+use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::four_letter;
 use async_trait::async_trait;
@@ -99,6 +100,11 @@ impl Backend for Zookeeper {
 
     fn sends_credentials_to(&self, endpoint: &str) -> bool {
         self.connection.sends_credentials_to(self.member_address(endpoint))
+    }
+
+    /// A recovery works on files. The planner compares the login with the settings of the servers.
+    async fn check_recovery_login(&self, _: &str, _: Deadline) -> Result<(), Trouble> {
+        Ok(())
     }
 
     async fn observe(&self, options: &ObserveOptions) -> Facts {
