@@ -38,6 +38,8 @@ pub enum RefusalRule {
     /// Where the survivor's data is, is not known.
     NoSite,
     NoSpace,
+    /// The user on a host may not do what a step does.
+    NoRights,
     /// No tool of the server's version.
     NoTool,
     /// The new cluster will ask for a login, and there is none.

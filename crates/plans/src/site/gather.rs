@@ -10,12 +10,16 @@ mod logs;
 mod installed;
 mod zookeeper_files;
 mod server;
+mod stopped;
+mod rights;
 
 pub use consul::{read_consul_landmarks, read_consul_members};
 pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;
+pub use rights::list_missing_rights;
 pub use server::find_data_dirs;
+pub use stopped::{count_log_files, inspect_as_stopped};
 pub use zookeeper_files::{find_other_histories, read_server_files};
 
 use super::{MemberDisk, Site};

@@ -1,8 +1,8 @@
 //! Services with start, stop and status commands of the user.
 
 use super::{
-    Declared, HoldResult, Launch, Manager, RunStatus, Service, ServiceError, ServiceHistory, ServiceState,
-    ServiceVerb, read_log_file, to_argv, to_words,
+    Declared, HoldResult, Launch, Manager, RunStatus, Service, ServiceError, ServiceHistory, ServiceNeed,
+    ServiceState, ServiceVerb, read_log_file, to_argv, to_words,
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
@@ -79,6 +79,13 @@ impl CommandLines {
 impl Manager for CommandLines {
     fn describe(&self) -> String {
         format!("the service started by `{}`", self.start)
+    }
+
+    /// Only a plain first word is certainly the name of a program.
+    fn list_needs(&self) -> Vec<ServiceNeed> {
+        let is_plain = |word: &&str| word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-+".contains(c));
+        let programs = [&self.start, &self.stop].map(|line| line.split_whitespace().next().filter(is_plain));
+        programs.into_iter().flatten().map(|program| ServiceNeed::Program(program.to_owned())).collect()
     }
 
     fn describe_with(&self, data: &Path) -> String {

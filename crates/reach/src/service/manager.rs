@@ -95,6 +95,14 @@ pub enum Launch {
     Containers(PathBuf, Vec<PodContainer>),
 }
 
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ServiceNeed {
+    Root,
+    WritableDir(PathBuf),
+    /// As a shell finds it.
+    Program(String),
+}
+
 /// One service, by the rules of its kind. [`Service`] adds what holds for all: a running process counts more than any state.
 #[async_trait]
 pub trait Manager: Sync {
@@ -180,6 +188,11 @@ pub trait Manager: Sync {
     /// Whether it has a process of its own now, whatever program that is; `None` if the kind does not tell.
     async fn has_process(&self, _: &dyn Host, _: Deadline) -> Option<bool> {
         None
+    }
+
+    /// What the user on the host needs to stop, hold and start it.
+    fn list_needs(&self) -> Vec<ServiceNeed> {
+        Vec::new()
     }
 
     /// The program that it starts on the host, if it tells.

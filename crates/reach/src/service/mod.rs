@@ -15,7 +15,7 @@ pub use commands::{detached_argv, find_detached_process, find_detached_process_w
 pub use container::MemberContainer;
 pub use history::run_script;
 pub use history::{LogSource, LogTail, ServiceHistory, read_log_file};
-pub use manager::{Declared, Launch, Manager, ServiceVerb};
+pub use manager::{Declared, Launch, Manager, ServiceNeed, ServiceVerb};
 pub use static_pod::{Manifest, moved_manifest_path};
 pub use systemd::{HOLD_LIBRARY, Unit};
 

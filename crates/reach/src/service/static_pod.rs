@@ -12,7 +12,7 @@ mod manifest;
 use super::systemd::is_unit_about_to_start;
 use super::{
     Declared, HoldResult, Launch, Manager, POLL, RunStatus, Service, ServiceError, ServiceHistory,
-    ServiceState, ServiceVerb, to_argv, to_words,
+    ServiceNeed, ServiceState, ServiceVerb, to_argv, to_words,
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
@@ -69,6 +69,12 @@ impl Declared for Manifest {
 impl Manager for Manifest {
     fn describe(&self) -> String {
         format!("the static pod {}", self.0.display())
+    }
+
+    fn list_needs(&self) -> Vec<ServiceNeed> {
+        let watched = parent_dir(&self.0);
+        let dirs = [watched, parent_dir(watched)].map(|dir| ServiceNeed::WritableDir(dir.to_owned()));
+        std::iter::once(ServiceNeed::Root).chain(dirs).collect()
     }
 
     fn describe_with(&self, _: &Path) -> String {

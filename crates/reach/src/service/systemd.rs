@@ -4,7 +4,7 @@ mod history;
 
 use super::{
     Declared, HoldResult, Launch, Manager, POLL, RunStatus, Service, ServiceError, ServiceHistory,
-    ServiceState, ServiceVerb, to_argv, to_words,
+    ServiceNeed, ServiceState, ServiceVerb, to_argv, to_words,
 };
 use crate::consent::Consent;
 use crate::deadline::Deadline;
@@ -59,6 +59,10 @@ impl Unit {
 impl Manager for Unit {
     fn describe(&self) -> String {
         format!("the unit {}", self.0)
+    }
+
+    fn list_needs(&self) -> Vec<ServiceNeed> {
+        vec![ServiceNeed::Root, ServiceNeed::WritableDir("/etc/systemd/system".into())]
     }
 
     async fn status(

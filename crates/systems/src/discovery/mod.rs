@@ -122,7 +122,30 @@ pub async fn find_servers_of(
     all: bool,
     deadline: Deadline,
 ) -> Result<Inventory, HostError> {
-    let mut running = running::find_running_servers(host, systems, deadline).await?;
+    let running = running::find_running_servers(host, systems, deadline).await?;
+    Ok(add_declared_servers(running, systems, host, at, all, deadline).await)
+}
+
+/// The servers that would be found if none of them ran: by their units and manifests.
+pub async fn find_stopped_servers(
+    system: BackendKind,
+    host: &dyn Host,
+    at: &HostSpec,
+    deadline: Deadline,
+) -> Result<Inventory, HostError> {
+    let mut running = running::find_running_servers(host, &[system], deadline).await?;
+    running.servers.clear();
+    Ok(add_declared_servers(running, &[system], host, at, true, deadline).await)
+}
+
+async fn add_declared_servers(
+    mut running: running::RunningServers,
+    systems: &[BackendKind],
+    host: &dyn Host,
+    at: &HostSpec,
+    all: bool,
+    deadline: Deadline,
+) -> Inventory {
     if host.is_local() {
         // A server in a container can have the same ports. It counts only if none listens here: its ports may be published.
         running.servers.sort_by_cached_key(is_in_other_network);
@@ -147,7 +170,7 @@ pub async fn find_servers_of(
     for server in &mut found.servers {
         server.member.host = Some(at.clone());
     }
-    Ok(found)
+    found
 }
 
 fn is_in_other_network(server: &LaunchedServer) -> bool {

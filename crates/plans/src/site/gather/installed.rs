@@ -175,7 +175,7 @@ async fn find_servers(site: &Site, host: &dyn Host, deadline: Deadline) -> Vec<I
 }
 
 /// The server that has the declared data directory, possibly by a link.
-async fn find_server_of_data(
+pub(super) async fn find_server_of_data(
     site: &Site,
     servers: &[InstalledServer],
     host: &dyn Host,

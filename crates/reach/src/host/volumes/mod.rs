@@ -144,6 +144,8 @@ pub struct HoldObstacle {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ObstacleKind {
     OtherRun,
+    /// Something else changes the settings, and is not paused.
+    Owner,
     /// Something else changes the settings, and it cannot be seen whether that is paused.
     UnseenOwner,
     Other,

@@ -169,9 +169,7 @@ impl StatefulSetPods {
         if let Some(missing) = rights? {
             return Ok(std::iter::once(missing).chain(found).collect());
         }
-        if found.is_empty() {
-            found.extend(self.try_hold(set, deadline).await);
-        }
+        found.extend(self.try_hold(set, deadline).await);
         found.extend(self.check_claims(&pods, deadline).await?);
         found.extend(pods.iter().filter_map(|pod| self.check_node(pod)));
         found.extend(self.check_entry_script(set));
@@ -236,7 +234,11 @@ impl StatefulSetPods {
             let why = format!("{} would undo the changes to the StatefulSet", owner.name);
             match object {
                 Some(object) if is_paused(&object) => {}
-                Some(_) => found.push(obstacle(why, format!("{} Undo that afterwards.", owner.pause))),
+                Some(_) => found.push(HoldObstacle {
+                    kind: ObstacleKind::Owner,
+                    why,
+                    instead: format!("{} Undo that afterwards.", owner.pause),
+                }),
                 None => found.push(HoldObstacle {
                     kind: ObstacleKind::UnseenOwner,
                     why,

@@ -1,0 +1,79 @@
+//! Whether the user on a member's machine may stop its service and exchange its data. Nothing is written to find that out.
+
+use super::HOST_TIMEOUT;
+use crate::host::{Host, HostError, Hosts};
+use crate::plan::refusal::{Refusal, RefusalRule};
+use crate::service::ServiceNeed;
+use crate::site::Site;
+use crate::transport::Deadline;
+use futures_util::future::try_join_all;
+use std::ffi::OsString;
+use std::path::Path;
+
+/// Also false on a file system that is mounted read-only.
+const IS_WRITABLE: &str = r#"test -w "$1" && test -x "$1""#;
+/// `command -v` prints a path that exists, whether or not it can be executed.
+const IS_PROGRAM: &str = r#"case $1 in */*) test -f "$1" && test -x "$1" ;; *) command -v -- "$1" ;; esac"#;
+
+/// A helper of a container has the rights of its server.
+pub async fn list_missing_rights(hosts: &Hosts, site: &Site) -> Result<Vec<Refusal>, HostError> {
+    if site.is_container() {
+        return Ok(Vec::new());
+    }
+    let host = hosts.open(&site.spec)?;
+    let deadline = Deadline::after(HOST_TIMEOUT);
+    let user = host.user_id(deadline).await?;
+    let mut needs = site.service.manager.kind().list_needs();
+    if let Some(why) = explain_need_for_root(site, &needs, user) {
+        let instead = "Log in as root: write `host = { ssh = \"root@HOST\" }` for that member in the config file, or run quorate \
+                       as root on its machine. quorate does not call sudo.";
+        let why = format!("quorate is user {user} on {}, but only root may {why}", site.host);
+        return Ok(vec![Refusal::new(RefusalRule::NoRights, why, instead)]);
+    }
+    let log =
+        site.wal_dir.as_deref().and_then(|dir| if site.log_is_mount { Some(dir) } else { dir.parent() });
+    let data = site.data_part();
+    needs.extend(data.parent().into_iter().chain(log).map(|dir| ServiceNeed::WritableDir(dir.to_owned())));
+    let found =
+        try_join_all(needs.iter().map(|need| check_need(need, site, host.as_ref(), deadline))).await?;
+    Ok(found.into_iter().flatten().collect())
+}
+
+fn explain_need_for_root(site: &Site, needs: &[ServiceNeed], user: u32) -> Option<String> {
+    match site.owner() {
+        _ if user == 0 => None,
+        _ if needs.contains(&ServiceNeed::Root) => {
+            Some(format!("stop and disable {}", site.service.describe()))
+        }
+        Some(owner) if owner.uid != user => {
+            Some(format!("give new data to user {}, who runs the server", owner.uid))
+        }
+        Some(_) | None => None,
+    }
+}
+
+async fn check_need(
+    need: &ServiceNeed,
+    site: &Site,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Result<Option<Refusal>, HostError> {
+    let (script, subject, why, instead) = match need {
+        ServiceNeed::Root => return Ok(None),
+        ServiceNeed::WritableDir(dir) => (
+            IS_WRITABLE,
+            dir.as_path(),
+            format!("quorate cannot write to {} on {}", dir.display(), site.host),
+            "A recovery creates and renames files there. Give the user of quorate that right, or mount the file system read-write.",
+        ),
+        ServiceNeed::Program(name) => (
+            IS_PROGRAM,
+            Path::new(name),
+            format!("{} has no program {name} that can be run", site.host),
+            "Install it, or correct `start` and `stop` of `service` in the config file.",
+        ),
+    };
+    let argv: Vec<OsString> = vec!["sh".into(), "-c".into(), script.into(), "sh".into(), subject.into()];
+    let is_met = host.run_read_only(&argv, deadline).await?.code == 0;
+    Ok((!is_met).then(|| Refusal::new(RefusalRule::NoRights, why, instead)))
+}
