@@ -166,7 +166,7 @@ fn observe_subject(args: &BaselineArgs, context: &Context) -> Result<Subject, Fa
     })?;
     let timeout = args.timeout.or(cluster.and_then(|cluster| cluster.gate.timeout));
     let timeout = timeout.unwrap_or(target.extend_timeout(DEFAULT_TIMEOUT));
-    let options = ObserveOptions { timeout, ..observe_options(context) };
+    let options = ObserveOptions { timeout, ..observe_options(target, context) };
     let facts = block_on(settings.open_backend(target)?.observe(&options))?;
     Ok(Subject { facts, path, is_declared: declared.is_some(), check_hint: check_hint(target) })
 }

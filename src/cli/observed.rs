@@ -3,11 +3,11 @@
 use super::settings::{Settings, load_settings};
 use super::{Context, TargetArgs, block_on};
 use crate::backend::{self, Backend, ObserveOptions};
-use crate::discovery::{self, InstalledServer};
+use crate::discovery::{self, InstalledServer, Inventory};
 use crate::facts::{EndpointOrigin, Facts, Member};
 use crate::failure::Failure;
-use crate::host::HostSpec;
 use crate::host::local::LocalHost;
+use crate::host::{HostError, HostSpec};
 use crate::nearest::closest_match;
 use crate::policy::Policy;
 use crate::recover::planning::QUERY_TIMEOUT;
@@ -39,9 +39,7 @@ impl ObservedCluster {
         }
         let Some(target) = targets.pop() else { return Err(Failure::usage("no target")) };
         let backend = backend::open_backend(&target)?;
-        let options =
-            ObserveOptions { timeout: target.extend_timeout(OBSERVE_TIMEOUT), ..observe_options(context) };
-        let facts = block_on(backend.observe(&options))?;
+        let facts = block_on(backend.observe(&observe_options(&target, context)))?;
         let policy = config.find_policy(&target.name).clone();
         Ok(ObservedCluster { target, backend, facts, policy })
     }
@@ -120,9 +118,9 @@ impl ObservedCluster {
     }
 }
 
-pub(super) fn observe_options(context: &Context) -> ObserveOptions {
+pub(super) fn observe_options(target: &Target, context: &Context) -> ObserveOptions {
     ObserveOptions {
-        timeout: OBSERVE_TIMEOUT,
+        timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
         window: None,
@@ -134,6 +132,23 @@ pub(super) fn observe_options(context: &Context) -> ObserveOptions {
 /// Completes what the config file does not say of the member on this machine. Whether the data found there is that
 /// member's is checked when the plan is made.
 pub(super) fn add_local_members(target: &mut Target) -> Result<(), Failure> {
+    let deadline = Deadline::after(QUERY_TIMEOUT);
+    add_found_members(target, discovery::find_servers(&LocalHost, &HostSpec::Local, false, deadline))
+}
+
+/// Only what would also be found after the server has stopped.
+pub(super) fn add_installed_members(target: &mut Target) -> Result<(), Failure> {
+    let (backend, deadline) = (target.backend, Deadline::after(QUERY_TIMEOUT));
+    add_found_members(
+        target,
+        discovery::find_stopped_servers(backend, &LocalHost, &HostSpec::Local, deadline),
+    )
+}
+
+fn add_found_members(
+    target: &mut Target,
+    search: impl Future<Output = Result<Inventory, HostError>>,
+) -> Result<(), Failure> {
     let is_complete = |member: &DeclaredMember| {
         member.host.is_some() && member.data_dir.is_some() && member.service.is_some()
     };
@@ -143,7 +158,6 @@ pub(super) fn add_local_members(target: &mut Target) -> Result<(), Failure> {
     {
         return Ok(());
     }
-    let search = discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(QUERY_TIMEOUT));
     // A machine that cannot be searched has no more to say than the config file.
     let found = block_on(search)?.unwrap_or_default();
     let backend = target.backend;

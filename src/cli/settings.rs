@@ -429,6 +429,7 @@ fn declared_target(name: &str, cluster: &ClusterConfig, args: &TargetArgs) -> Re
         lock_scope: cluster.lock_scope.clone(),
         proxy_login: None,
         kubernetes_prefix: cluster.kubernetes_prefix.clone(),
+        timeout: cluster.gate.timeout,
         snapshots: cluster.snapshots.clone(),
         members: cluster.members.clone(),
         found_here: false,

@@ -79,7 +79,8 @@ pub(super) struct RawCluster {
     /// Severity that makes `check` fail, as with `--fail-on`: `warning`, `critical` (default) or `never`
     #[schemars(with = "Option<String>")]
     pub(super) fail_on: Option<Spanned<String>>,
-    /// Time limit of `check`, as with `--timeout`; default: `"2s"`, or `"5s"` with containers or a tunnel
+    /// Time limit of `check`, as with `--timeout`; default: `"2s"`, or `"5s"` with containers or a tunnel. Other commands wait at
+    /// least as long for the members
     #[schemars(with = "Option<String>")]
     pub(super) timeout: Option<Spanned<String>>,
     /// Thresholds for this cluster, over those of `[policy]`

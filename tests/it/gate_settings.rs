@@ -110,3 +110,16 @@ fn a_missing_file_of_one_cluster_does_not_stop_the_others() {
     check(&["a"]).exits(64);
     check(&["--all", "--token-file=gone"]).exits(64);
 }
+
+#[test]
+fn other_commands_wait_as_long_as_the_config_file_says() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let (home, address) = (Home::new(), silent.local_addr().expect("an address"));
+    home.file(
+        "quorate.toml",
+        &format!("[clusters.slow]\nbackend = 'etcd'\nendpoints = ['http://{address}']\ntimeout = '5s'\n"),
+    );
+    let began = quorate::transport::Deadline::after(std::time::Duration::ZERO);
+    home.run(&["member", "list"]).exits(3);
+    assert!(began.elapsed_ms() >= 4000.0, "it gave up after {} ms", began.elapsed_ms());
+}

@@ -30,6 +30,8 @@ pub struct Target {
     pub lock_scope: LockScope,
     /// Prefix of Kubernetes objects in etcd, `/…/`, if it is not a usual one.
     pub kubernetes_prefix: Option<String>,
+    /// `timeout` of the config file.
+    pub timeout: Option<Duration>,
     /// Directory or bucket of its snapshots, if the config file declares it.
     pub snapshots: Option<PathBuf>,
     /// Members in the config file, or found on this machine, by name.
@@ -153,6 +155,7 @@ impl Target {
             proxy_login: None,
             lock_scope: LockScope::default(),
             kubernetes_prefix: None,
+            timeout: None,
             snapshots: None,
             members: BTreeMap::new(),
             found_here: false,
@@ -164,7 +167,12 @@ impl Target {
     /// A default time limit for a query of all members.
     pub fn extend_timeout(&self, usual: Duration) -> Duration {
         let is_forwarded = self.containers.is_some() || self.members.values().any(|member| member.has_tunnel);
-        if is_forwarded { usual + FORWARDING_ALLOWANCE } else { usual }
+        self.raise_timeout(if is_forwarded { usual + FORWARDING_ALLOWANCE } else { usual })
+    }
+
+    /// The config file never lowers the limit of a command that changes the cluster: a slow member must not be taken for a lost one.
+    pub fn raise_timeout(&self, usual: Duration) -> Duration {
+        self.timeout.map_or(usual, |declared| declared.max(usual))
     }
 
     /// Those of this machine.

@@ -47,7 +47,7 @@ async fn find_lasting_finding(
     let answering = subject.facts.common.reachable_members().count();
     while !deadline.remaining().is_zero() {
         diagnostic::pause(RETRY_INTERVAL).await;
-        let facts = subject.backend.observe(&observe_options(context)).await;
+        let facts = subject.backend.observe(&observe_options(&subject.target, context)).await;
         // A finding also disappears when the member that showed it does not answer.
         if facts.common.reachable_members().count() >= answering {
             finding = guards::find_forbidding_finding(&facts, &subject.policy, changes)?;

@@ -70,7 +70,7 @@ pub(super) fn run(args: &CommitArgs, context: &Context) -> Result<u8, Failure> {
     };
     let plan = CommitPlan { writes: args.count, each: args.timeout };
     let options = ObserveOptions {
-        timeout: OBSERVE_TIMEOUT,
+        timeout: target.extend_timeout(OBSERVE_TIMEOUT),
         deep: false,
         for_checks: false,
         window: None,

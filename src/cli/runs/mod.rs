@@ -51,8 +51,9 @@ pub(super) fn open_driver(
 ) -> Result<LiveDriver, Failure> {
     let is_recovery = plan.purpose.is_recovery();
     let mut look = planning::observe_options(context.state_dir(), context.now());
+    look.timeout = target.raise_timeout(look.timeout);
     if !is_recovery {
-        look = observe_options(context);
+        look = observe_options(target, context);
         look.for_checks = plan.purpose == crate::plan::Purpose::Restart;
     }
     let driver =

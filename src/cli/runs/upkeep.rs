@@ -281,7 +281,7 @@ impl<'a> UpkeepRun<'a> {
             shared: None,
         };
         let (journal, ended) = self.execute(&session, &consent)?;
-        let after = block_on(subject.backend.observe(&observe_options(context)))?;
+        let after = block_on(subject.backend.observe(&observe_options(&subject.target, context)))?;
         report.add_result(&after, plan, journal.lines());
         ended.and_then(|_| check_still_listed(plan, &after))
     }

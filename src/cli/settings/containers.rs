@@ -108,8 +108,8 @@ impl<'a> ContainerSearch<'a> {
         for (name, member) in &mut target.members {
             member.zone = declared.members.get(name).and_then(|own| own.zone.clone());
         }
-        let Target { name, lock_scope, kubernetes_prefix, snapshots, .. } = declared;
-        Ok(Target { name, lock_scope, kubernetes_prefix, snapshots, ..target })
+        let Target { name, lock_scope, kubernetes_prefix, timeout, snapshots, .. } = declared;
+        Ok(Target { name, lock_scope, kubernetes_prefix, timeout, snapshots, ..target })
     }
 
     /// Variables such as `CONSUL_HTTP_TOKEN` are for the cluster of `CONSUL_HTTP_ADDR`: they are not sent to whatever a search finds.

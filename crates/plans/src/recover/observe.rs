@@ -4,7 +4,7 @@ use super::earlier_runs::find_earlier_runs;
 use super::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
 use super::situation::{ConsulSituation, EtcdSituation, Situation, ZookeeperSituation};
 use crate::backend::consul::{Consul, LockUse};
-use crate::backend::open_backend;
+use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::{BackendKind, Facts, Observed};
 use crate::failure::Failure;
 use crate::host::local::LocalHost;
@@ -34,7 +34,10 @@ pub(super) async fn observe_situation(
 ) -> Result<Situation, Failure> {
     let backend = open_backend(target)?;
     let now = (here.clock)();
-    let ask = observe_options(here.state_dir.clone(), now);
+    let ask = ObserveOptions {
+        timeout: target.raise_timeout(QUERY_TIMEOUT),
+        ..observe_options(here.state_dir.clone(), now)
+    };
     let reads_data = |facts: &Facts| !operator.replaces_data && may_need_recovery(facts);
     let mut scratch = None;
     let (mut facts, mut sites) = if has_remote_hosts(target) {
