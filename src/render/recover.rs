@@ -51,8 +51,10 @@ pub fn write_plan(plan: &Plan, page: &mut Page) {
     if let Some(sentence) = &plan.rollback_limit {
         write_line(page, "", sentence);
     }
-    let time =
-        plan.expected_s.map(|seconds| format!(" in about {}", format_estimate(seconds))).unwrap_or_default();
+    let time = plan
+        .expected_s
+        .map(|seconds| format!(" in about {}", crate::recover::format_estimate(seconds)))
+        .unwrap_or_default();
     let more = if page.style.verbose {
         format!("Run {}.", plan.run_id)
     } else {
@@ -74,14 +76,6 @@ fn write_kept_entries(plan: &Plan, page: &mut Page) {
     }
     if shown > 0 {
         page.more_rows(plan.kept.len() - shown, "kept");
-    }
-}
-
-/// Rounded up, so that it does not look like a measurement.
-fn format_estimate(seconds: u64) -> String {
-    match seconds {
-        0..=50 => format!("{} s", seconds.div_ceil(10).max(1) * 10),
-        _ => format!("{} min", seconds.div_ceil(60)),
     }
 }
 

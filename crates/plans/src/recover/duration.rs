@@ -43,3 +43,11 @@ impl Situation {
         rooms.min().unwrap_or(0)
     }
 }
+
+/// Rounded up, so that it does not look like a measurement.
+pub fn format_estimate(seconds: u64) -> String {
+    match seconds {
+        0..=50 => format!("{} s", seconds.div_ceil(10).max(1) * 10),
+        _ => format!("{} min", seconds.div_ceil(60)),
+    }
+}

@@ -22,6 +22,7 @@ pub mod newer_backup;
 pub mod planning;
 mod position_guards;
 mod present_data;
+pub mod readiness;
 pub mod reseed;
 pub mod situation;
 pub mod old_members;
@@ -36,4 +37,5 @@ mod testing;
 mod token_risk;
 pub mod trial;
 
+pub use duration::format_estimate;
 pub use planner::plan_recovery;

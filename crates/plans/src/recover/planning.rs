@@ -167,14 +167,18 @@ pub fn leave_to_distribution(
     planned: Result<RecoveryPlan, PlanningError>,
     target: &Target,
 ) -> Result<RecoveryPlan, PlanningError> {
-    let mut data_dirs = target.members.values().filter_map(|member| member.data_dir.as_deref());
-    let Some(dir) = data_dirs.find(|dir| dir.ends_with("server/db/etcd")) else { return planned };
     if matches!(&planned, Err(PlanningError::Refused(refusal)) if refusal.rule == RefusalRule::HasQuorum) {
         return planned;
     }
+    refuse_distribution(target).map_or(planned, |refusal| Err(PlanningError::Refused(refusal)))
+}
+
+pub(super) fn refuse_distribution(target: &Target) -> Option<Refusal> {
+    let mut data_dirs = target.members.values().filter_map(|member| member.data_dir.as_deref());
+    let dir = data_dirs.find(|dir| dir.ends_with("server/db/etcd"))?;
     let name = if dir.iter().any(|part| part == "rke2") { "rke2" } else { "k3s" };
     let unit = if name == "rke2" { "rke2-server" } else { name };
-    Err(PlanningError::Refused(Refusal::new(
+    Some(Refusal::new(
         RefusalRule::Unsupported,
         format!("this etcd belongs to {name}, which has its own way to recover it"),
         format!(
@@ -188,5 +192,5 @@ pub fn leave_to_distribution(
             upper = name.to_uppercase(),
             db = dir.parent().unwrap_or(dir).display()
         ),
-    )))
+    ))
 }

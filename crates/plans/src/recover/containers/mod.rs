@@ -89,15 +89,10 @@ pub(super) async fn observe_containers(
         return Err(PlanningError::Refused(refusal));
     }
 
-    let mut target = target.clone();
-    let configs = gather::declare_containers(&mut target, containers).await;
-    let hosts = Hosts::new(HOST_TIMEOUT).with_volumes(Some(containers.volumes.clone()));
     let scratch = run_dirs.create_scratch_dir()?;
     let reading = if operator.replaces_data { FileReading::Local } else { FileReading::All(scratch.path()) };
-    let mut sites = gather::inspect_sites(&hosts, target.backend, &target.members, reading).await;
-    for (name, config) in configs {
-        sites.entry(name).and_modify(|site| site.zookeeper.config = crate::facts::Observed::Known(config));
-    }
+    let mut target = target.clone();
+    let (hosts, mut sites) = inspect_containers(&mut target, containers, reading).await;
     check_sites(&target, &sites).map_err(PlanningError::Refused)?;
     // Without copies no member is given up: the plan for machines stops them all.
     let mut copies =
@@ -150,7 +145,22 @@ pub(super) async fn observe_containers(
     ))
 }
 
-fn to_refusal(obstacle: &HoldObstacle) -> Refusal {
+/// Gives each member of the target its container, and reads its volumes through a helper.
+pub(super) async fn inspect_containers(
+    target: &mut Target,
+    containers: &Containers,
+    reading: FileReading<'_>,
+) -> (Hosts, BTreeMap<String, Site>) {
+    let configs = gather::declare_containers(target, containers).await;
+    let hosts = Hosts::new(HOST_TIMEOUT).with_volumes(Some(containers.volumes.clone()));
+    let mut sites = gather::inspect_sites(&hosts, target.backend, &target.members, reading).await;
+    for (name, config) in configs {
+        sites.entry(name).and_modify(|site| site.zookeeper.config = crate::facts::Observed::Known(config));
+    }
+    (hosts, sites)
+}
+
+pub(super) fn to_refusal(obstacle: &HoldObstacle) -> Refusal {
     let rule = if obstacle.kind == ObstacleKind::OtherRun {
         RefusalRule::Unfinished
     } else {
@@ -161,23 +171,24 @@ fn to_refusal(obstacle: &HoldObstacle) -> Refusal {
 
 /// No container is left out: its platform would start it with old data, or with none.
 fn check_sites(target: &Target, sites: &BTreeMap<String, Site>) -> Result<(), Refusal> {
-    target.members.keys().try_for_each(|name| {
-        let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
-            Some(None) => return Ok(()),
-            Some(Some(why)) if why.contains("exceeded quota") => {
-                (why, "Raise the quota: each member needs one more pod and one ConfigMap.")
-            }
-            Some(Some(why)) => (
-                why,
-                "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.",
-            ),
-            None => (
-                "its data directory is not known",
-                "Set `data_dir` of that member in the config file, to the path in its container.",
-            ),
-        };
-        Err(Refusal::new(RefusalRule::NoSite, format!("the data of {name} cannot be read: {why}"), instead))
-    })
+    target.members.keys().try_for_each(|name| check_site(name, sites))
+}
+
+pub(super) fn check_site(name: &str, sites: &BTreeMap<String, Site>) -> Result<(), Refusal> {
+    let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
+        Some(None) => return Ok(()),
+        Some(Some(why)) if why.contains("exceeded quota") => {
+            (why, "Raise the quota: each member needs one more pod and one ConfigMap.")
+        }
+        Some(Some(why)) => {
+            (why, "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.")
+        }
+        None => (
+            "its data directory is not known",
+            "Set `data_dir` of that member in the config file, to the path in its container.",
+        ),
+    };
+    Err(Refusal::new(RefusalRule::NoSite, format!("the data of {name} cannot be read: {why}"), instead))
 }
 
 /// A ZooKeeper server that refuses the leader of empty members answers nothing, and its files tell all.

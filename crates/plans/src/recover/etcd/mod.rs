@@ -6,6 +6,7 @@ mod step_parts;
 mod membership;
 mod preflight;
 mod restart;
+mod unapplied;
 mod several_clusters;
 mod survivor;
 mod steps;
@@ -15,6 +16,7 @@ mod summary;
 
 pub(super) use choose::find_highest_revision;
 pub use given_snapshot::GivenSnapshot;
+pub(super) use unapplied::check_replay;
 
 use super::lost_members::{check_hosts_answer, describe_assumed_dead};
 use super::situation::Situation;

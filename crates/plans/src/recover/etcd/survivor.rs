@@ -167,6 +167,15 @@ impl<'a> Survivor<'a> {
                 "{name} is removed from the cluster by an entry that it has not applied yet"
             )));
         }
+        Ok(SnapshotMethod::Replay { last, program: self.find_replay_program(site, here)? })
+    }
+
+    pub(super) fn find_replay_program(
+        &self,
+        site: &Site,
+        here: &Observed<(PathBuf, String)>,
+    ) -> Result<PathBuf, Refusal> {
+        let name = self.member.label();
         let (program, hint) = match site.spec {
             HostSpec::Local | HostSpec::Container(_) => {
                 (&site.program, program_source(site).unwrap_or_else(|| "Set `program` of that member in the config file to its etcd.".into()))
@@ -179,7 +188,7 @@ impl<'a> Survivor<'a> {
             ),
         };
         match program.known() {
-            Some((program, _)) => Ok(SnapshotMethod::Replay { last, program: program.clone() }),
+            Some((program, _)) => Ok(program.clone()),
             None => Err(Refusal::new(
                 RefusalRule::NoTool,
                 format!(

@@ -46,7 +46,7 @@ pub struct Trial<'a> {
 #[derive(Debug, Default)]
 pub struct TrialReport {
     /// They are shown with the loss, and again at the confirmation.
-    warnings: Vec<String>,
+    pub(super) warnings: Vec<String>,
     changes: Vec<String>,
     pub notes: Vec<String>,
     statements: Vec<&'static str>,

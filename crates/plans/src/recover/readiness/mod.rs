@@ -1,0 +1,257 @@
+//! Could this serving cluster be recovered now? The real planner gets the situation after each disaster: one voter survives, or none.
+//! No member is changed, and no data of a member is read.
+
+mod suppose;
+mod survey;
+#[cfg(test)]
+mod tests;
+
+use super::given_backup::ReadBackup;
+use super::planning::{QUERY_TIMEOUT, Surroundings, check_credentials, refuse_distribution};
+use super::situation::Situation;
+use super::trial::Trial;
+use crate::consent::Consent;
+use crate::facts::Member;
+use crate::failure::Failure;
+use crate::host::HostSpec;
+use crate::lab::servers::ServerSearch;
+use crate::plan::driver::free_space_near;
+use crate::plan::refusal::Refusal;
+use crate::plan::runs::RunDirs;
+use crate::plan::{AnyCondition, DataLoss, LOCAL_HOST, Plan};
+use crate::quorum::have_quorum;
+use crate::target::Target;
+use crate::transport::Deadline;
+use crate::value::format_bytes;
+use std::collections::BTreeMap;
+use std::path::Path;
+use suppose::suppose_loss;
+use survey::{Survey, survey_cluster};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Obstacle {
+    /// A phrase.
+    pub why: String,
+    /// Sentences.
+    pub fix: String,
+}
+
+impl Obstacle {
+    fn list(refusal: &Refusal) -> Vec<Obstacle> {
+        refusal
+            .list_reasons()
+            .map(|one| Obstacle { why: one.why.clone(), fix: one.instead.clone() })
+            .collect()
+    }
+}
+
+impl From<Failure> for Obstacle {
+    fn from(failure: Failure) -> Obstacle {
+        let sentences: Vec<String> = failure.hints.iter().map(|hint| to_sentence(hint)).collect();
+        Obstacle { why: failure.message, fix: sentences.join(" ") }
+    }
+}
+
+fn to_sentence(hint: &str) -> String {
+    let mut letters = hint.trim_end_matches('.').chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Standing {
+    /// With what was found, as a phrase.
+    Met(String),
+    Blocked(Vec<Obstacle>),
+    /// With the reason, as a phrase.
+    Unknown(String),
+}
+
+#[derive(Debug, Clone)]
+pub struct Precondition {
+    /// A sentence without its full stop.
+    pub what: String,
+    pub standing: Standing,
+    /// Of a recovery that could be planned.
+    pub expected_s: Option<u64>,
+}
+
+impl Precondition {
+    fn new(what: String, found: String, obstacles: Vec<Obstacle>) -> Precondition {
+        let standing = if obstacles.is_empty() { Standing::Met(found) } else { Standing::Blocked(obstacles) };
+        Precondition { what, standing, expected_s: None }
+    }
+
+    fn unknown(what: String, why: String) -> Precondition {
+        Precondition { what, standing: Standing::Unknown(why), expected_s: None }
+    }
+}
+
+pub struct Readiness {
+    /// Those that every recovery has.
+    pub common: Vec<Precondition>,
+    /// One for each disaster. They hold only together with the common ones.
+    pub recoveries: Vec<Precondition>,
+    pub notes: Vec<String>,
+    pub facts: crate::facts::CommonFacts,
+}
+
+pub struct ReadinessRequest<'a> {
+    pub target: &'a Target,
+    /// A backup without encryption, or why there is none.
+    pub backup: Result<&'a Path, Obstacle>,
+    pub run_dirs: &'a RunDirs,
+    pub here: &'a Surroundings<'a>,
+    // These are for the trial of the backup.
+    pub search: ServerSearch<'a>,
+    pub quorate: &'a Path,
+    pub scratch: &'a Path,
+    pub consent: &'a Consent,
+}
+
+/// Fails if the cluster does not serve, or if only its distribution can recover it.
+pub async fn assess_readiness(request: &ReadinessRequest<'_>) -> Result<Readiness, Failure> {
+    if let Some(refusal) = refuse_distribution(request.target) {
+        return Err(Failure::refused(refusal.why).hint(refusal.instead));
+    }
+    let survey = survey_cluster(request.target, request.run_dirs, request.here).await?;
+    let facts = &survey.situation.facts;
+    Refusal::refuse_keeper(facts).map_err(|refusal| Failure::refused(refusal.why).hint(refusal.instead))?;
+    let mut recoveries = Vec::new();
+    // A voter that is a quorum by itself needs no recovery.
+    for survivor in facts.common.voters().filter(|voter| !have_quorum(&facts.common, [*voter].into_iter())) {
+        recoveries.push(survey.assess_survivor(survivor, request.target).await);
+    }
+    let mut notes = survey.notes.clone();
+    recoveries.push(survey.assess_backup(request, &mut notes).await);
+    Ok(Readiness { common: survey.preconditions, recoveries, notes, facts: survey.situation.facts.common })
+}
+
+impl Survey {
+    async fn assess_survivor(&self, survivor: &Member, target: &Target) -> Precondition {
+        let name = survivor.label();
+        let what = format!("the cluster can be recovered from {name} alone");
+        let Some(usable) = self.usable.get(&survivor.name) else {
+            return Precondition { what, standing: Standing::Blocked(Vec::new()), expected_s: None };
+        };
+        if !survivor.reachable {
+            return Precondition::unknown(what, format!("{name} does not answer this machine"));
+        }
+        let situation = suppose_loss(&self.situation, &self.usable, Some(survivor));
+        let mut obstacles = Vec::new();
+        let plan = self.plan(&situation, target, &mut obstacles).await;
+        let replay = super::etcd::check_replay(&situation, survivor, usable.log_files);
+        obstacles.extend(replay.err().iter().flat_map(Obstacle::list));
+        let loss = match plan.as_ref().and_then(|plan| plan.loss.as_ref()) {
+            Some(DataLoss::Lossless { .. }) => "loses no write".to_owned(),
+            Some(DataLoss::AtRisk { .. }) | None => {
+                format!("loses only the last writes that {name} has not received")
+            }
+        };
+        describe_recovery(what, plan.as_ref(), &loss, obstacles)
+    }
+
+    async fn assess_backup(&self, request: &ReadinessRequest<'_>, notes: &mut Vec<String>) -> Precondition {
+        let what = "the cluster can be recovered from its backup alone".to_owned();
+        let read = request
+            .backup
+            .clone()
+            .and_then(|path| Ok(ReadBackup::read(path, request.target.backend, false, request.here)?));
+        let mut situation = match read {
+            Ok(backup) => backup.add_to(suppose_loss(&self.situation, &self.usable, None)),
+            Err(obstacle) => return Precondition::new(what, String::new(), vec![obstacle]),
+        };
+        let mut obstacles = Vec::new();
+        let mut plan = self.plan(&situation, request.target, &mut obstacles).await;
+        let trial = Trial {
+            situation: &situation,
+            target: request.target,
+            backup_login: None,
+            is_skipped: false,
+            search: request.search,
+            quorate: request.quorate,
+            scratch: request.scratch,
+            consent: request.consent,
+        };
+        let report = match trial.run().await {
+            Ok(report) => report,
+            Err(failure) => {
+                let Obstacle { why, fix } = failure.into();
+                let why = why.trim_end_matches(". Nothing was stopped").to_owned();
+                let fix = format!(
+                    "Save a new backup: `quorate backup`. With this one, `quorate recover` would advise: {fix}"
+                );
+                obstacles.push(Obstacle { why, fix });
+                return Precondition::new(what, String::new(), obstacles);
+            }
+        };
+        if let Some(compacted) = report.compacted.as_ref().filter(|_| obstacles.is_empty()) {
+            situation = situation.with_compacted(Some(&compacted.files));
+            plan = self.plan(&situation, request.target, &mut obstacles).await;
+        }
+        notes.extend(report.notes);
+        if obstacles.is_empty() && !report.warnings.is_empty() {
+            return Precondition::unknown(what, report.warnings.join(" "));
+        }
+        describe_recovery(what, plan.as_ref(), "loses every write after the recovery point", obstacles)
+    }
+
+    /// `None` if the planner refuses.
+    async fn plan(
+        &self,
+        situation: &Situation,
+        target: &Target,
+        obstacles: &mut Vec<Obstacle>,
+    ) -> Option<Plan> {
+        let plan = super::plan_recovery(situation)
+            .map_err(|refusal| obstacles.extend(Obstacle::list(&refusal)))
+            .ok()?;
+        obstacles.extend(check_credentials(&plan, target).err().map(Obstacle::from));
+        for ((host, path), bytes) in list_needed_space(&plan) {
+            let spec = if host == LOCAL_HOST { Some(&HostSpec::Local) } else { plan.hosts.get(host) };
+            let free = match spec.map(|spec| self.hosts.open(spec)) {
+                Some(Ok(opened)) => {
+                    free_space_near(opened.as_ref(), path, Deadline::after(QUERY_TIMEOUT)).await
+                }
+                Some(Err(error)) => Err(error.to_string()),
+                None => Err("the plan does not have this host".to_owned()),
+            };
+            let place = format!("{} on {host}", path.display());
+            let why = match free {
+                Ok(free) if free >= bytes => continue,
+                Ok(free) => format!(
+                    "{} are free for {place}, but {} are required",
+                    format_bytes(free),
+                    format_bytes(bytes)
+                ),
+                Err(why) => format!("the free space for {place} is not known: {why}"),
+            };
+            let fix = "Free disk space: a recovery deletes nothing, so it needs space for the old and the new data.";
+            obstacles.push(Obstacle { why, fix: fix.to_owned() });
+        }
+        Some(plan)
+    }
+}
+
+/// The most bytes that a step requires, by host and path.
+fn list_needed_space(plan: &Plan) -> BTreeMap<(&str, &Path), u64> {
+    let mut needed = BTreeMap::new();
+    for condition in plan.steps.iter().flat_map(|step| &step.pre) {
+        if let AnyCondition::FreeSpace(space) = condition {
+            let most: &mut u64 = needed.entry((space.host.as_str(), space.path.as_path())).or_default();
+            *most = space.bytes.max(*most);
+        }
+    }
+    needed
+}
+
+fn describe_recovery(
+    what: String,
+    plan: Option<&Plan>,
+    loss: &str,
+    obstacles: Vec<Obstacle>,
+) -> Precondition {
+    let expected_s = plan.and_then(|plan| plan.expected_s);
+    let time = super::format_estimate(expected_s.unwrap_or_default());
+    let found = format!("takes about {time}, and {loss}");
+    Precondition { expected_s, ..Precondition::new(what, found, obstacles) }
+}

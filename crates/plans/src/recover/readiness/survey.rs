@@ -1,0 +1,227 @@
+//! One look at a serving cluster and its hosts, with the obstacles that every recovery would meet.
+
+use super::suppose::UsableMember;
+use super::{Obstacle, Precondition};
+use crate::backend::{Backend, ObserveOptions, open_backend};
+use crate::facts::{CommonFacts, Facts, Member, TroubleKind};
+use crate::failure::{Failure, FailureKind};
+use crate::host::volumes::ObstacleKind;
+use crate::host::{HOST_TIMEOUT, Hosts};
+use crate::plan::runs::RunDirs;
+use crate::profile::LogFormat;
+use crate::quorum::{assess_quorum, list_serving_voters};
+use crate::recover::containers::{check_site, inspect_containers, to_refusal};
+use crate::recover::observe::{SeenCluster, complete_situation};
+use crate::recover::planning::{OperatorInput, QUERY_TIMEOUT, Surroundings, observe_options};
+use crate::recover::situation::Situation;
+use crate::service::ServiceManager;
+use crate::site::Site;
+use crate::site::declarations::check_declarations;
+use crate::site::gather::{self, FileReading};
+use crate::target::{Containers, Target};
+use crate::transport::Deadline;
+use futures_util::future::join_all;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+pub(super) struct Survey {
+    pub(super) situation: Situation,
+    pub(super) hosts: Hosts,
+    /// By name.
+    pub(super) usable: BTreeMap<String, UsableMember>,
+    pub(super) preconditions: Vec<Precondition>,
+    /// What the operator has to do before a recovery, and not earlier.
+    pub(super) notes: Vec<String>,
+}
+
+pub(super) async fn survey_cluster(
+    target: &Target,
+    run_dirs: &RunDirs,
+    here: &Surroundings<'_>,
+) -> Result<Survey, Failure> {
+    let now = (here.clock)();
+    let backend = open_backend(target)?;
+    let timeout = target.extend_timeout(QUERY_TIMEOUT);
+    let ask = ObserveOptions { timeout, ..observe_options(here.state_dir.clone(), now) };
+    let facts = backend.observe(&ask).await;
+    require_quorum(&facts)?;
+    let mut preconditions = vec![check_login(backend.as_ref(), &facts.common, timeout).await];
+    let mut notes = Vec::new();
+    let mut target = target.clone();
+    let (hosts, mut sites) = match target.containers.clone() {
+        Some(containers) => {
+            preconditions.push(check_platform(&containers, &mut notes).await);
+            inspect_containers(&mut target, &containers, FileReading::None).await
+        }
+        None => {
+            let hosts = Hosts::new(HOST_TIMEOUT);
+            let sites =
+                gather::inspect_sites(&hosts, target.backend, &target.members, FileReading::None).await;
+            (hosts, sites)
+        }
+    };
+    if target.backend.profile().files.log == LogFormat::Wal {
+        gather::find_data_dirs(&hosts, &mut sites, &facts.common.members).await;
+        gather::find_logs(&hosts, &mut sites, &facts.common.members, None).await;
+    }
+    let seen = SeenCluster { now, facts, sites, copies: BTreeMap::new() };
+    // With this, no data is read.
+    let operator = OperatorInput { replaces_data: true, ..OperatorInput::default() };
+    let situation = complete_situation(seen, &target, operator, (&hosts, None), run_dirs, here).await?;
+    let situation = Situation { replaces_data: false, ..situation };
+    let members = &situation.facts.common.members;
+    let looks =
+        join_all(members.iter().map(|member| survey_member(member, &situation, &target, &hosts))).await;
+    let mut usable = BTreeMap::new();
+    for (member, (found, obstacles)) in members.iter().zip(looks) {
+        let what = format!("quorate can stop {} and give it new data", member.label());
+        let site = situation.sites.get(&member.name);
+        let place = site.map(describe_place);
+        preconditions.push(Precondition::new(what, place.unwrap_or_default(), obstacles));
+        usable.extend(found.map(|found| (member.name.clone(), found)));
+    }
+    Ok(Survey { situation, hosts, usable, preconditions, notes })
+}
+
+fn require_quorum(facts: &Facts) -> Result<(), Failure> {
+    let quorum = assess_quorum(&facts.common);
+    if quorum.state.is_serving() {
+        return Ok(());
+    }
+    let failure = Failure::failed(format!("this drill needs a cluster that serves: {}", quorum.why));
+    Err(Failure { kind: FailureKind::Undecided, ..failure }.hint(
+        "`quorate check` shows why; if the quorum is lost, `quorate recover plan` shows the real recovery",
+    ))
+}
+
+async fn check_login(backend: &dyn Backend, common: &CommonFacts, timeout: Duration) -> Precondition {
+    let endpoint =
+        list_serving_voters(common).filter(|voter| voter.reachable).find_map(|voter| voter.endpoint.as_ref());
+    let what = "the credentials may recover the cluster".to_owned();
+    let Some(endpoint) = endpoint else {
+        return Precondition::unknown(what, "no voter answers this machine".to_owned());
+    };
+    match backend.check_recovery_login(endpoint, Deadline::after(timeout)).await {
+        Ok(()) => Precondition::new(what, "no right is missing".to_owned(), Vec::new()),
+        Err(trouble)
+            if matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied) =>
+        {
+            let fix = common.backend.profile().words.recovery_login.to_owned();
+            Precondition::new(what, String::new(), vec![Obstacle { why: trouble.to_string(), fix }])
+        }
+        Err(trouble) => Precondition::unknown(what, trouble.to_string()),
+    }
+}
+
+/// An owner of the StatefulSet is paused only for the recovery itself.
+async fn check_platform(containers: &Containers, notes: &mut Vec<String>) -> Precondition {
+    let runtime = &containers.volumes.runtime;
+    let what = "quorate can keep the containers stopped".to_owned();
+    let check = match runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await {
+        Ok(check) => check,
+        Err(why) => return Precondition::unknown(what, why),
+    };
+    let (owners, others): (Vec<_>, Vec<_>) = check
+        .obstacles
+        .iter()
+        .partition(|one| matches!(one.kind, ObstacleKind::Owner | ObstacleKind::UnseenOwner));
+    notes.extend(owners.iter().map(|owner| format!("During a recovery, {}. {}", owner.why, owner.instead)));
+    Precondition::new(
+        what,
+        runtime.place(),
+        others.into_iter().flat_map(|one| Obstacle::list(&to_refusal(one))).collect(),
+    )
+}
+
+async fn survey_member(
+    member: &Member,
+    situation: &Situation,
+    target: &Target,
+    hosts: &Hosts,
+) -> (Option<UsableMember>, Vec<Obstacle>) {
+    let name = &member.name;
+    if target.containers.is_some()
+        && let Err(refusal) = check_site(name, &situation.sites)
+    {
+        return (None, Obstacle::list(&refusal));
+    }
+    let Some((site, declared)) = situation.sites.get(name).zip(target.members.get(name)) else {
+        let fix = "Add `host`, `data_dir` and `service` of each member to the config file. On the machine of a member, \
+                   `quorate config init --ssh root` finds them.";
+        return (None, vec![Obstacle { why: situation.explain_no_site(name), fix: fix.to_owned() }]);
+    };
+    if let Some(why) = site.running.reason() {
+        return (None, vec![explain_unusable_host(site, why)]);
+    }
+    if member.reachable && site.running.known() == Some(&false) {
+        let why = format!("it answers, but {} is reported as stopped", site.service.describe());
+        return (
+            None,
+            vec![Obstacle {
+                why,
+                fix: "Correct `host` and `service` of that member in the config file.".to_owned(),
+            }],
+        );
+    }
+    let (rights, log_files, stopped) = tokio::join!(
+        gather::list_missing_rights(hosts, site),
+        gather::count_log_files(hosts, site),
+        gather::inspect_as_stopped(hosts, declared, site)
+    );
+    let missing = match rights {
+        Ok(missing) => missing,
+        Err(error) => return (None, vec![explain_unusable_host(site, &error.to_string())]),
+    };
+    let mut obstacles: Vec<Obstacle> = missing.iter().flat_map(Obstacle::list).collect();
+    obstacles.extend(find_outdated_gossip_key(site));
+    let own = BTreeMap::from([(name.clone(), site.clone())]);
+    if let Err(refusal) = check_declarations(&own, &situation.facts.common) {
+        return (None, [obstacles, Obstacle::list(&refusal)].concat());
+    }
+    let unread = match (site.disk.reason(), log_files) {
+        (None, Ok(log_files)) => return (Some(UsableMember { stopped, log_files }), obstacles),
+        (Some(why), _) => why.to_owned(),
+        (None, Err(why)) => why,
+    };
+    // Missing rights explain it.
+    if obstacles.is_empty() {
+        let fix = "Correct `data_dir` and `wal_dir` of that member in the config file, or the mounts and rights of these directories.";
+        obstacles.push(Obstacle { why: format!("its data cannot be used: {unread}"), fix: fix.to_owned() });
+    }
+    (None, obstacles)
+}
+
+fn describe_place(site: &Site) -> String {
+    match &site.service.manager {
+        _ if site.is_container() => format!("a helper can use the volumes of {}", site.host),
+        ServiceManager::Commands(_) => format!("by its commands on {}, which were not run", site.host),
+        _ => format!("{} on {}", site.service.describe(), site.host),
+    }
+}
+
+/// After a rotation, only the keyring has the key of the cluster, and the keyring is lost with the disk.
+fn find_outdated_gossip_key(site: &Site) -> Option<Obstacle> {
+    let (keyring, setup) = site.consul.keyring.as_ref().zip(site.consul.setup.as_ref())?;
+    setup.gossip_key.as_slice().first().is_none_or(|key| !keyring.contains(key)).then(|| Obstacle {
+        why: "its configuration has another gossip key than its keyring: it could not join with a new disk"
+            .to_owned(),
+        fix: format!(
+            "On {}, set `encrypt` in its configuration to the key that `consul keyring -list-primary` shows.",
+            site.host
+        ),
+    })
+}
+
+fn explain_unusable_host(site: &Site, why: &str) -> Obstacle {
+    let login = match site.is_over_ssh() {
+        true => format!(
+            "`{}` must work without a prompt. ",
+            crate::quote::command_line("ssh", &[&site.host, "true"])
+        ),
+        false => String::new(),
+    };
+    Obstacle {
+        why: why.to_owned(),
+        fix: format!("{login}Check `host` and `service` of that member in the config file."),
+    }
+}
