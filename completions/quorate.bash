@@ -1853,7 +1853,7 @@ _quorate() {
                     return 0
                     ;;
                 --scenario)
-                    COMPREPLY=($(compgen -W "stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock" -- "${cur}"))
                     return 0
                     ;;
                 --backend)
@@ -2014,7 +2014,7 @@ _quorate() {
             return 0
             ;;
         quorate__subcmd__drill__subcmd__run)
-            opts="-o -v -h --by-hand --note --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
+            opts="-o -v -h --by-hand --note --snapshot --cluster --to-time --to-revision --identity --allow-network --backend --server-version --nodes --tls --keep-lab --verify-with --max-outage --evidence --output --report --config --color --verbose --help stuck-quorum readiness dead-return corrupt-survivor minority-partition slow-disk restore singleton-job naive-lock"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

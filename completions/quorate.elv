@@ -1472,7 +1472,7 @@ set edit:completion:arg-completer[quorate] = {|@words|
         }
         &'quorate;drill;run'= {
             cand --note 'Text for the evidence, such as a ticket'
-            cand --snapshot 'Backup for `restore`; it is only read'
+            cand --snapshot 'Backup for `restore` or `readiness`; only read'
             cand --cluster 'With `restore`: as TARGET, but the cluster is not asked'
             cand --to-time 'Moment of a repository [default: the newest]'
             cand --to-revision 'With a repository: the last revision, raft index or zxid'

@@ -115,7 +115,12 @@ impl DrillContext<'_> {
             ExpectationResult::Unseen => "NOT CHECKED",
         };
         self.log(&format!("{word}: {what} ({found})"));
-        self.results.borrow_mut().expectations.push(Expectation { what: what.to_owned(), held, found });
+        self.results.borrow_mut().expectations.push(Expectation {
+            what: what.to_owned(),
+            held,
+            found,
+            fix: None,
+        });
     }
 
     /// Records an expectation that could be checked.

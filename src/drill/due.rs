@@ -3,7 +3,7 @@
 use super::chain::BrokenEvidence;
 use super::evidence::DrillRecord;
 use super::report::{DrillReport, DrillVerdict, DrilledCluster};
-use super::scenarios::{Requirement, find_scenario};
+use super::scenarios::find_scenario;
 use crate::value::version_numbers;
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -122,10 +122,10 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
     }
 }
 
-/// A restore is about one cluster's backup. Any other drill is about every cluster of its release line, size and TLS.
+/// A restore and a readiness drill are about one cluster. Any other drill is about every cluster of its release line, size and TLS.
 fn fits_cluster(report: &DrillReport, cluster: &DrilledCluster) -> bool {
     let Some(scenario) = find_scenario(&report.scenario) else { return false };
-    if scenario.needs.contains(&Requirement::Snapshot) {
+    if scenario.is_about_one_cluster() {
         return report.cluster.as_ref().is_some_and(|own| own.name == cluster.name);
     }
     cluster.version.as_ref().is_some_and(|version| is_same_line(version, &report.server_version))

@@ -2,6 +2,7 @@
 //! recovery that `quorate recover` does, and a verdict with evidence. What happens in a scenario is in `scenarios/`;
 //! what differs between systems is in one file for each ([`system::DrillSystem`]).
 
+pub mod backup;
 mod by_hand;
 pub mod chain;
 mod consul;
@@ -14,6 +15,7 @@ pub mod newer;
 pub mod oracle;
 mod paused_client;
 pub mod proxy;
+pub mod readiness;
 mod recovery;
 mod replicas;
 pub mod report;

@@ -62,6 +62,9 @@ pub struct Expectation {
     pub held: ExpectationResult,
     /// The observed result, as a phrase.
     pub found: String,
+    /// How to remove the obstacle, as sentences; only `readiness` has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fix: Option<String>,
 }
 
 /// A phase of the drill.
@@ -188,7 +191,7 @@ pub struct DrilledCluster {
     pub tls: bool,
 }
 
-/// The backup that a drill restored.
+/// The backup that a drill restored, or tried.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RestoredBackup {
     /// Its path or URL.
@@ -233,7 +236,10 @@ pub struct DrillReport {
     /// Whether a person recovered the cluster; absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
-    /// Only of `restore`.
+    /// What else an operator must know, as sentences; absent if there is nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// Only of `restore` and `readiness`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<RestoredBackup>,
     /// The result.
@@ -281,6 +287,7 @@ impl DrillReport {
             note: None,
             by_hand: false,
             backup: None,
+            notes: Vec::new(),
             verdict: DrillVerdict::Pass,
             began_at: "2026-11-24T12:00:00Z".into(),
             duration_ms: 1,
@@ -308,6 +315,7 @@ mod tests {
                 what: String::new(),
                 held: *held,
                 found: String::new(),
+                fix: None,
             };
             DrillVerdict::from_expectations(&held.iter().map(one).collect::<Vec<_>>())
         };

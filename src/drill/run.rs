@@ -97,6 +97,8 @@ pub async fn run(
     stop: impl Future<Output = ()>,
 ) -> Result<DrillOutcome, DrillError> {
     let system = system::find_system(request.backend);
+    let (scenario, why) = (request.scenario.slug, "it has no lab");
+    let run_scenario = request.scenario.run.ok_or(DrillError::Unsuited { scenario, system: "a lab", why })?;
     check_requirements(request, environment)?;
     let sandbox = choose_sandbox(request, environment)?;
     let began_at = (environment.now)();
@@ -119,7 +121,7 @@ pub async fn run(
             timeline: &timeline,
             results: &results,
         };
-        (request.scenario.run)(&drill, &mut writes).await
+        run_scenario(&drill, &mut writes).await
     };
     let ended = tokio::select! {
         ended = scenario => Some(ended),
@@ -131,6 +133,7 @@ pub async fn run(
             what: "the drill completes".into(),
             held: ExpectationResult::Unseen,
             found: why.clone(),
+            fix: None,
         });
     }
     let lab = Lab::read_current(&entry)?.unwrap_or(lab);
@@ -260,6 +263,7 @@ fn build_report(
         note: request.note.clone(),
         by_hand: request.by_hand,
         backup: results.backup,
+        notes: Vec::new(),
         verdict: DrillVerdict::from_expectations(&results.expectations),
         began_at: format_rfc3339(began_at),
         duration_ms: timeline.clock().elapsed_ms(),
@@ -275,7 +279,7 @@ fn build_report(
     }
 }
 
-fn describe_machine() -> MachineInfo {
+pub(super) fn describe_machine() -> MachineInfo {
     let name = rustix::system::uname();
     let text = |part: &CStr| part.to_string_lossy().into_owned();
     MachineInfo {

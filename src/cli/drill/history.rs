@@ -9,7 +9,7 @@ use crate::drill::due::{self, DrillState, DueQuery, DueReport};
 use crate::drill::evidence::{DrillRecord, StoredDrills};
 use crate::drill::newer::NewerDrill;
 use crate::drill::report::DrillVerdict;
-use crate::drill::scenarios::{Requirement, SCENARIOS, find_scenario};
+use crate::drill::scenarios::{SCENARIOS, find_scenario};
 use crate::facts::BackendKind;
 use crate::failure::{Failure, FailureKind};
 use crate::render::{Page, escape};
@@ -284,7 +284,7 @@ pub(super) fn check_due(args: &DueArgs, context: &Context) -> Result<u8, Failure
         .scenario
         .iter()
         .filter_map(|slug| find_scenario(slug))
-        .any(|found| !found.needs.contains(&Requirement::Snapshot));
+        .any(|found| !found.is_about_one_cluster());
     if let Some(target) = target
         .as_ref()
         .filter(|target| needs_shape && (target.cluster.version.is_none() || target.cluster.voters.is_none()))

@@ -3,6 +3,7 @@
 mod progress;
 mod run;
 mod history;
+mod readiness;
 mod request;
 mod target;
 

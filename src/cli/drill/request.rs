@@ -15,18 +15,19 @@ use crate::repository::{
     ClusterFilter, FetchedBackup, Tolerance, is_bucket, needs_fetching, observe_backups,
 };
 use crate::snapshot::{CHANGES_DIR, identify_backend};
+use crate::target::Target;
 use crate::value::format_hex;
 use crate::{quote, render};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const MAX_OUTAGE: Duration = Duration::from_secs(5 * 60);
 const MAX_OUTAGE_BY_HAND: Duration = Duration::from_secs(30 * 60);
 
 pub(super) struct GivenSnapshot {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     /// Set if `path` is a temporary copy.
-    fetched: Option<FetchedBackup>,
+    pub(super) fetched: Option<FetchedBackup>,
 }
 
 /// A file that needs no key is left to the drill: damage is its result.
@@ -64,14 +65,7 @@ pub(super) fn find_snapshot(
         return Err(Failure::usage(format!("{slug} uses one member: leave out --nodes")));
     }
     if let Some(path) = &args.snapshot {
-        let is_local = !is_bucket(path) && path.as_os_str() != "-";
-        let path = if is_local { context.cwd.join(path) } else { path.clone() };
-        return match std::fs::metadata(&path) {
-            Err(error) if is_local => {
-                Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display())))
-            }
-            _ => fetch_snapshot(path, ClusterFilter::Any, args, context).map(Some),
-        };
+        return open_given_snapshot(path, args, context).map(Some);
     }
     let Some(name) = args.target.as_ref().or(args.cluster.as_ref()) else {
         return Err(Failure::usage(format!("{slug} needs a snapshot"))
@@ -81,16 +75,38 @@ pub(super) fn find_snapshot(
         Failure::usage("there is no config file that names the place of the backups")
             .hint("give --config FILE, or --snapshot FILE")
     })?;
-    let target = read_target(&config, name, context)?;
-    let cluster = ClusterOrigin::from_target(&target, &context.host_name());
+    find_newest_backup(&read_target(&config, name, context)?, args, context).map(Some)
+}
+
+pub(super) fn open_given_snapshot(
+    path: &Path,
+    args: &RunArgs,
+    context: &Context,
+) -> Result<GivenSnapshot, Failure> {
+    let is_local = !is_bucket(path) && path.as_os_str() != "-";
+    let path = if is_local { context.cwd.join(path) } else { path.to_owned() };
+    match std::fs::metadata(&path) {
+        Err(error) if is_local => {
+            Err(Failure::usage(format!("--snapshot: cannot read {}: {error}", path.display())))
+        }
+        _ => fetch_snapshot(path, ClusterFilter::Any, args, context),
+    }
+}
+
+pub(super) fn find_newest_backup(
+    target: &Target,
+    args: &RunArgs,
+    context: &Context,
+) -> Result<GivenSnapshot, Failure> {
+    let name = &target.name;
+    let cluster = ClusterOrigin::from_target(target, &context.host_name());
     let has_moments =
         |place: &&PathBuf| is_bucket(place) || args.moment.is_given() || place.join(CHANGES_DIR).is_dir();
     if let Some(place) = target.snapshots.as_ref().filter(has_moments) {
         let cluster = DeclaredCluster::new(cluster, context)?;
-        return fetch_snapshot(place.clone(), cluster.to_filter(), args, context).map(Some);
+        return fetch_snapshot(place.clone(), cluster.to_filter(), args, context);
     }
-    let backups = match observe_backups(&target, &cluster, None, &context.repository_access(), context.now())
-    {
+    let backups = match observe_backups(target, &cluster, None, &context.repository_access(), context.now()) {
         Some(Observed::Known(backups)) => backups,
         Some(Observed::Unknown(why)) => return Err(Failure::failed(why)),
         None => {
@@ -123,7 +139,7 @@ pub(super) fn find_snapshot(
                 .hint(format!("`{list}` names the files that are passed over")));
         }
     };
-    fetch_snapshot(context.cwd.join(&backups.dir).join(file), ClusterFilter::Any, args, context).map(Some)
+    fetch_snapshot(context.cwd.join(&backups.dir).join(file), ClusterFilter::Any, args, context)
 }
 
 /// A machine for restores need not have the cluster's credentials.
@@ -192,11 +208,9 @@ pub(super) fn prepare_drill(
     if nodes < scenario.nodes {
         return Err(Failure::usage(format!("{} needs {} members", scenario.slug, scenario.nodes)));
     }
-    let mut random = [0u8; 2];
-    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system gives no random bytes"))?;
-    let hex = format_hex(&random);
+    let (id, hex) = name_drill(context)?;
     Ok(DrillRequest {
-        id: format!("drill-{}-{hex}", context.now().strftime("%Y%m%dt%H%M%Sz")),
+        id,
         lab: format!("drill-{}-{hex}", scenario.slug),
         scenario,
         backend,
@@ -217,4 +231,12 @@ pub(super) fn prepare_drill(
         max_outage: args.max_outage.unwrap_or(if args.by_hand { MAX_OUTAGE_BY_HAND } else { MAX_OUTAGE }),
         quorate: std::env::current_exe()?,
     })
+}
+
+/// Its id, and the random end of that.
+pub(super) fn name_drill(context: &Context) -> Result<(String, String), Failure> {
+    let mut random = [0u8; 2];
+    aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::failed("the system gives no random bytes"))?;
+    let hex = format_hex(&random);
+    Ok((format!("drill-{}-{hex}", context.now().strftime("%Y%m%dt%H%M%Sz")), hex))
 }

@@ -1,6 +1,7 @@
 //! `quorate drill run`.
 
 use super::progress::ProgressDisplay;
+use super::readiness::run_readiness;
 use super::request::{find_snapshot, prepare_drill};
 use super::{EvidenceArgs, backends, formats, list_formats};
 use crate::cli::backup_source::{IdentityArgs, MomentArgs};
@@ -10,8 +11,8 @@ use crate::config::values::duration;
 use crate::consent::{Consent, ConsentRequest};
 use crate::drill::evidence::{DrillRecord, Evidence};
 use crate::drill::report::{DrillReport, DrillVerdict};
-use crate::drill::scenarios::{SCENARIOS, find_scenario};
-use crate::drill::{self, DrillEnvironment, RecoveryCommand};
+use crate::drill::scenarios::{Requirement, SCENARIOS, Scenario, find_scenario};
+use crate::drill::{self, DrillEnvironment, DrillOutcome, RecoveryCommand};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::state::Lab;
 use crate::lab::{LabError, LabHome};
@@ -35,11 +36,15 @@ use std::time::Duration;
 /// Starts a lab of real servers, writes to it, breaks it, recovers it with the same code as `quorate recover`,
 /// reads all keys back, and keeps the evidence. It uses only the lab, and removes it at the end.
 ///
+/// `readiness` starts no lab. It changes nothing, plans the recovery of your own cluster from each member and from its newest
+/// backup, and lists every obstacle.
+///
 /// `restore` runs its server in a network namespace without a route out, because a backup has addresses and secrets
 /// of real systems. That needs root or user namespaces.
 #[derive(Debug, Args)]
 #[command(after_long_help = "Examples:\n  \
     quorate drill run stuck-quorum prod-etcd --note CHG-4711\n  \
+    quorate drill run readiness prod-etcd   # could it be recovered tonight?\n  \
     quorate drill run stuck-quorum prod-etcd --by-hand\n  \
     quorate drill run stuck-quorum --backend zookeeper\n  \
     quorate drill run stuck-quorum --server-version 3.5.35 --report html=a.html\n  \
@@ -57,8 +62,8 @@ pub(in crate::cli) struct RunArgs {
     scenario: String,
     /// Cluster whose system, version, size and TLS the lab gets
     ///
-    /// A name in the config file, or a URL. It is only asked for its members. `restore` takes its newest backup, from `snapshots`
-    /// of the config file.
+    /// A name in the config file, or a URL. It is never changed. `restore` and `readiness` take its newest backup, from
+    /// `snapshots` of the config file.
     #[arg(value_name = "TARGET", conflicts_with = "cluster")]
     pub(super) target: Option<String>,
     /// stuck-quorum: you recover it, the drill judges
@@ -67,7 +72,7 @@ pub(in crate::cli) struct RunArgs {
     /// Text for the evidence, such as a ticket
     #[arg(long, value_name = "TEXT")]
     pub(super) note: Option<String>,
-    /// Backup for `restore`; it is only read
+    /// Backup for `restore` or `readiness`; only read
     #[arg(long, value_name = "FILE", conflicts_with = "cluster")]
     pub(super) snapshot: Option<PathBuf>,
     /// With `restore`: as TARGET, but the cluster is not asked
@@ -109,7 +114,7 @@ pub(in crate::cli) struct RunArgs {
     /// Longest outage allowed [default: 5m; by hand 30m]
     ///
     /// The drill fails if clients cannot write again this long after the fault, or after the start of the restore. By hand,
-    /// it waits twice as long for the whole cluster.
+    /// it waits twice as long for the whole cluster. `readiness` compares it with the expected time, and has no default.
     #[arg(long, value_parser = duration, value_name = "DURATION")]
     pub(super) max_outage: Option<Duration>,
     #[command(flatten)]
@@ -144,6 +149,37 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     if args.by_hand && scenario.slug != BY_HAND {
         return Err(Failure::usage(format!("--by-hand works only with the scenario `{BY_HAND}`")));
     }
+    let (evidence, outcome) = match scenario.needs.contains(&Requirement::Cluster) {
+        true => {
+            let store = args.evidence.open_evidence(context)?;
+            let report = run_readiness(args, context)?;
+            (store.create_evidence(&report.id)?, DrillOutcome { report, lab: None })
+        }
+        false => run_in_lab(args, scenario, context)?,
+    };
+    let record = seal_evidence(&evidence, &outcome.report, context)?;
+    context.print_page(|page| (format.write)(&record, page))?;
+    for (format, path) in &reports {
+        let bytes = Page::draw(Style::FILE, |page| (format.write)(&record, page))?;
+        files::replace_file(path, &bytes, context)
+            .map_err(|error| Failure::usage(format!("--report: cannot write {}: {error}", path.display())))?;
+    }
+    context.notify(&format!("evidence: {}", evidence.dir().display()));
+    if let Some(lab) = &outcome.lab {
+        context.notify(&format!(
+            "the lab is kept: {}; `{}` removes it",
+            lab.config.display(),
+            quote::command_line("quorate lab down", &[&lab.name])
+        ));
+    }
+    Ok(exit_code(record.report.verdict))
+}
+
+fn run_in_lab(
+    args: &RunArgs,
+    scenario: &'static Scenario,
+    context: &Context,
+) -> Result<(Evidence, DrillOutcome), Failure> {
     let snapshot = find_snapshot(args, scenario, context)?;
     let request = prepare_drill(args, scenario, snapshot.as_ref(), context)?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;
@@ -165,29 +201,13 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
     let tasks = tokio::task::LocalSet::new();
     let outcome = block_on(tasks.run_until(drill::run(&request, &environment, &evidence, stop)))?;
     progress.finish();
-    let outcome = match outcome {
-        Ok(outcome) => outcome,
+    match outcome {
+        Ok(outcome) => Ok((evidence, outcome)),
         Err(error) => {
             evidence.discard_if_empty();
-            return Err(error.into());
+            Err(error.into())
         }
-    };
-    let record = seal_evidence(&evidence, &outcome.report, context)?;
-    context.print_page(|page| (format.write)(&record, page))?;
-    for (format, path) in &reports {
-        let bytes = Page::draw(Style::FILE, |page| (format.write)(&record, page))?;
-        files::replace_file(path, &bytes, context)
-            .map_err(|error| Failure::usage(format!("--report: cannot write {}: {error}", path.display())))?;
     }
-    context.notify(&format!("evidence: {}", evidence.dir().display()));
-    if let Some(lab) = &outcome.lab {
-        context.notify(&format!(
-            "the lab is kept: {}; `{}` removes it",
-            lab.config.display(),
-            quote::command_line("quorate lab down", &[&lab.name])
-        ));
-    }
-    Ok(exit_code(record.report.verdict))
 }
 
 fn exit_code(verdict: DrillVerdict) -> u8 {

@@ -6,11 +6,12 @@ use crate::cli::settings::{Settings, load_config, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::drill::due::is_same_line;
 use crate::drill::report::DrilledCluster;
-use crate::facts::BackendKind;
+use crate::facts::{BackendKind, CommonFacts};
 use crate::failure::{Failure, FailureKind};
 use crate::lab::find_server;
 use crate::lab::servers::ServerSearch;
 use crate::quorum::assess_quorum;
+use crate::target::Target;
 use crate::value::version_numbers;
 use std::time::Duration;
 
@@ -25,27 +26,16 @@ pub(super) struct DrillTarget {
 
 impl DrillTarget {
     pub(super) fn observe(name: &str, context: &Context) -> Result<DrillTarget, Failure> {
-        let args = TargetArgs { targets: vec![name.to_owned()], ..TargetArgs::default() };
-        let Settings { targets, config, .. } = load_settings(&args, context)?;
-        let [target] = targets.as_slice() else {
-            return Err(Failure::usage(format!("{name} has several clusters")).hint("name one of them"));
-        };
-        let timeout =
-            config.clusters.get(&target.name).and_then(|cluster| cluster.gate.timeout).unwrap_or(TIMEOUT);
-        let options = ObserveOptions { timeout, ..observe_options(context) };
-        let facts = block_on(open_backend(target)?.observe(&options))?.common;
+        let target = load_target(Some(name), context)?;
+        let options =
+            ObserveOptions { timeout: target.extend_timeout(TIMEOUT), ..observe_options(&target, context) };
+        let facts = block_on(open_backend(&target)?.observe(&options))?.common;
         let quorum = assess_quorum(&facts);
-        let versions = facts.reachable_members().filter_map(|member| member.version.known());
-        let mut urls =
-            target.endpoints.iter().chain(facts.members.iter().filter_map(|member| member.endpoint.as_ref()));
-        let cluster = DrilledCluster {
-            name: target.name.clone(),
-            id: facts.cluster_ids.first().cloned(),
-            version: versions.min_by_key(|version| version_numbers(version)).cloned(),
-            voters: Some(quorum.voters as u64).filter(|voters| *voters > 0),
-            tls: urls.any(|url| url.starts_with("https://") || url.contains("+tls://")),
-        };
-        Ok(DrillTarget { backend: target.backend, cluster, state: quorum.why })
+        Ok(DrillTarget {
+            backend: target.backend,
+            cluster: describe_cluster(&target, &facts),
+            state: quorum.why,
+        })
     }
 
     pub(super) fn explain_unknown(&self) -> Failure {
@@ -72,6 +62,28 @@ impl DrillTarget {
             ));
         }
         best.or_else(|| Some(own.clone()))
+    }
+}
+
+pub(super) fn load_target(name: Option<&str>, context: &Context) -> Result<Target, Failure> {
+    let args = TargetArgs { targets: name.map(str::to_owned).into_iter().collect(), ..TargetArgs::default() };
+    let Settings { targets, .. } = load_settings(&args, context)?;
+    let Ok([target]) = <[Target; 1]>::try_from(targets) else {
+        return Err(Failure::usage("a drill is about one cluster").hint("name one after the scenario"));
+    };
+    Ok(target)
+}
+
+pub(super) fn describe_cluster(target: &Target, facts: &CommonFacts) -> DrilledCluster {
+    let versions = facts.reachable_members().filter_map(|member| member.version.known());
+    let mut urls =
+        target.endpoints.iter().chain(facts.members.iter().filter_map(|member| member.endpoint.as_ref()));
+    DrilledCluster {
+        name: target.name.clone(),
+        id: facts.cluster_ids.first().cloned(),
+        version: versions.min_by_key(|version| version_numbers(version)).cloned(),
+        voters: Some(assess_quorum(facts).voters as u64).filter(|voters| *voters > 0),
+        tls: urls.any(|url| url.starts_with("https://") || url.contains("+tls://")),
     }
 }
 

@@ -29,6 +29,7 @@ use clap::{Args, Subcommand, ValueEnum};
 pub(super) use commands::build_etcdctl_call;
 use planning::PlanPurpose;
 pub(super) use planning::read_surroundings;
+pub(super) use trial::create_trial_dir;
 
 pub(super) use status::RunsReport;
 use std::path::PathBuf;

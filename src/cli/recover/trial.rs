@@ -104,9 +104,6 @@ pub(super) fn try_backup(
     if context.stderr_terminal && !args.skip_trial {
         context.notify("trying the backup");
     }
-    // A compacted copy stays there until its run has ended.
-    let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));
-    dir.iter().try_for_each(|dir| private::create_private_dir(dir))?;
     // A trial changes only its own server.
     let consent = Consent::obtain(ConsentRequest { what: "", word: "", yes: true }, |_| Ok(None))?;
     let trial = Trial {
@@ -116,7 +113,7 @@ pub(super) fn try_backup(
         is_skipped: args.skip_trial,
         search: ServerSearch { env: &context.env, cwd: &context.cwd },
         quorate: &std::env::current_exe()?,
-        scratch: &dir.unwrap_or_else(std::env::temp_dir),
+        scratch: &create_trial_dir(target, context)?,
         consent: &consent,
     };
     let mut report = block_on(trial.run())??;
@@ -130,4 +127,11 @@ pub(super) fn try_backup(
         problems.map(|one| format!("Finding about the backup ({}): {}", one.check.slug, one.summary)),
     );
     Ok(report)
+}
+
+/// A compacted copy stays there until its run has ended.
+pub(in crate::cli) fn create_trial_dir(target: &Target, context: &Context) -> Result<PathBuf, Failure> {
+    let dir = find_copies_dir(target, context).filter(|_| !has_unfinished_run(target, context));
+    dir.iter().try_for_each(|dir| private::create_private_dir(dir))?;
+    Ok(dir.unwrap_or_else(std::env::temp_dir))
 }

@@ -21,7 +21,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
         BackendKind::Consul,
         "its recovery reads no files of the survivors: their servers send the data themselves",
     )],
-    run: |drill, writes| Box::pin(run(drill, writes)),
+    run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {

@@ -27,13 +27,19 @@ pub struct Scenario {
     pub needs: &'static [Requirement],
     /// Systems for which it means nothing, each with the reason as a sentence fragment.
     pub unsuited: &'static [(BackendKind, &'static str)],
-    pub(super) run: RunScenario,
+    /// `None` if it has no lab.
+    pub(super) run: Option<RunScenario>,
 }
 
 impl Scenario {
     /// Why it means nothing for this system; `None` if it does.
     pub fn unsuited_reason(&self, backend: BackendKind) -> Option<&'static str> {
         self.unsuited.iter().find(|(system, _)| *system == backend).map(|(_, why)| *why)
+    }
+
+    /// Whether a drill of it proves something only for the cluster that it names.
+    pub fn is_about_one_cluster(&self) -> bool {
+        self.needs.iter().any(|need| matches!(need, Requirement::Snapshot | Requirement::Cluster))
     }
 
     /// Members for a drill about a cluster with so many voters.
@@ -67,6 +73,8 @@ pub enum Requirement {
     Strace,
     /// A snapshot of the user.
     Snapshot,
+    /// A cluster of the user that serves.
+    Cluster,
     /// PostgreSQL, for drills of locks: the resource that a lock protects.
     Postgres,
     /// Redis or Valkey.
@@ -80,6 +88,7 @@ impl Requirement {
             Requirement::Namespaces => "root, iproute2",
             Requirement::Strace => "strace",
             Requirement::Snapshot => "a snapshot",
+            Requirement::Cluster => "your cluster",
             Requirement::Postgres => "postgresql",
             Requirement::Redis => "redis-server",
         }
@@ -89,7 +98,7 @@ impl Requirement {
     pub(super) fn find_programs(self, path: Option<&str>) -> Result<(), String> {
         match self {
             // The lab looks for iproute2, and the command for the snapshot.
-            Requirement::Namespaces | Requirement::Snapshot => Ok(()),
+            Requirement::Namespaces | Requirement::Snapshot | Requirement::Cluster => Ok(()),
             Requirement::Strace => slow_disk::find_strace(path).map(drop),
             Requirement::Postgres => postgres::find_programs(path).map(drop),
             Requirement::Redis => redis::find_server(path).map(drop),
@@ -100,6 +109,7 @@ impl Requirement {
 /// All scenarios, the most important first.
 pub const SCENARIOS: &[Scenario] = &[
     stuck_quorum::SCENARIO,
+    super::readiness::SCENARIO,
     dead_return::SCENARIO,
     corrupt_survivor::SCENARIO,
     minority_partition::SCENARIO,

@@ -40,7 +40,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     nodes: 1,
     needs: &[Requirement::Redis, Requirement::Postgres],
     unsuited: &[],
-    run: |drill, _| Box::pin(run(drill)),
+    run: Some(|drill, _| Box::pin(run(drill))),
 };
 
 async fn run(drill: &DrillContext<'_>) -> Result<(), ScenarioError> {

@@ -2,9 +2,9 @@
 //! only read.
 
 use super::{Requirement, Scenario};
+use crate::drill::backup::describe_backup;
 use crate::drill::context::{DrillContext, EVENT_TIMEOUT, ScenarioError};
 use crate::drill::oracle::{ClientWrite, WriteOperation};
-use crate::drill::report::RestoredBackup;
 use crate::drill::system::SnapshotKeys;
 use crate::drill::writer::PREFIX;
 use crate::facts::{
@@ -20,11 +20,8 @@ use crate::snapshot::{
     ConsulKeys, EtcdKeys, KeyDifferences, KeySource, OpenError, OpenedBackup, ZookeeperNodes, compare_keys,
 };
 use crate::transport::Deadline;
-use crate::trust;
-use crate::value::{format_count, format_hex, format_rfc3339};
+use crate::value::format_count;
 use jiff::Timestamp;
-use sha2::{Digest, Sha256};
-use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -45,7 +42,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     nodes: 1,
     needs: &[Requirement::Snapshot],
     unsuited: &[],
-    run: |drill, writes| Box::pin(run(drill, writes)),
+    run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
 /// What was read of the file before anything was started from it.
@@ -56,7 +53,6 @@ struct SavedData {
     keys: u64,
     position: u64,
     manifest: Option<SnapshotManifest>,
-    sha256: Option<String>,
 }
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {
@@ -82,10 +78,8 @@ async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<
     let member = lab.members.first().ok_or_else(|| ScenarioError("the lab has no member".into()))?;
     let name =
         drill.request.snapshot_name.clone().unwrap_or_else(|| saved.backup.relabel_text(saved.files.path()));
-    let rebuilt = drill.request.rebuilt.as_ref().map(|rebuilt| format_rfc3339(rebuilt.moment.time));
-    let moment = rebuilt.or_else(|| Some(saved.manifest.as_ref()?.taken_at.clone()));
-    drill.results.borrow_mut().backup =
-        Some(RestoredBackup { name: name.clone(), sha256: saved.sha256.clone(), moment });
+    let described = describe_backup(name.clone(), saved.backup.path(), drill.request.rebuilt.as_ref());
+    drill.results.borrow_mut().backup = Some(described.map_err(|failure| ScenarioError(failure.message))?);
     let began = drill.timeline.add_event(&format!("the restore of {name} begins"));
     drill.log(&format!("restoring {name} into {}", member.name));
     let restored = drill.system.restore(drill, member, &saved.files);
@@ -145,21 +139,7 @@ fn read_saved_data(path: &Path, now: Timestamp) -> Result<Result<SavedData, Stri
         return Ok(Err(format!("{name} is damaged or incomplete: see `{shown}`")));
     };
     let manifest = read_manifest(backup.path())?;
-    let sha256 = match &manifest {
-        Some(manifest) => Some(manifest.content.sha256.clone()),
-        None => backup.path().is_file().then(|| hash_file(backup.path())).transpose()?,
-    };
-    Ok(Ok(SavedData { files, backup, keys, position, manifest, sha256 }))
-}
-
-fn hash_file(path: &Path) -> std::io::Result<String> {
-    let (mut file, mut hash) = (std::io::BufReader::new(trust::open_regular(path)?), Sha256::new());
-    while let chunk @ [_, ..] = file.fill_buf()? {
-        let length = chunk.len();
-        hash.update(chunk);
-        file.consume(length);
-    }
-    Ok(format_hex(&hash.finalize()))
+    Ok(Ok(SavedData { files, backup, keys, position, manifest }))
 }
 
 /// Of etcd and Consul one file, of ZooKeeper a copied data directory.

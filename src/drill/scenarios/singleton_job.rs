@@ -41,7 +41,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     nodes: 3,
     needs: &[Requirement::Postgres],
     unsuited: &[],
-    run: |drill, writes| Box::pin(run(drill, writes)),
+    run: Some(|drill, writes| Box::pin(run(drill, writes))),
 };
 
 async fn run(drill: &DrillContext<'_>, writes: &mut Vec<ClientWrite>) -> Result<(), ScenarioError> {

@@ -3,6 +3,7 @@
 use super::timeline::{draw_timeline, escape_html};
 use super::{describe_servers, format_duration, recovery_times};
 use crate::drill::evidence::DrillRecord;
+use crate::drill::readiness;
 use crate::drill::report::{DrillVerdict, Expectation, ExpectationResult};
 use crate::drill::scenarios::find_scenario;
 use crate::render::Page;
@@ -64,13 +65,18 @@ pub(super) fn write_html(record: &DrillRecord, page: &mut Page) {
         .map(|(name, text)| format!("<b>{name}:</b> {}", escape_html(&text)));
     writeln!(page, "<p style=\"overflow-wrap:anywhere\">{}</p>", facts.collect::<Vec<_>>().join("<br>"));
     write_numbers(record, page);
-    writeln!(page, "<h2>Timeline</h2>\n<div class=\"scroll\">{}</div>", draw_timeline(report));
-    write_legend(record, page);
+    if report.scenario != readiness::SCENARIO.slug {
+        writeln!(page, "<h2>Timeline</h2>\n<div class=\"scroll\">{}</div>", draw_timeline(report));
+        write_legend(record, page);
+    }
     writeln!(page, "<h2>Expectations</h2>\n<table>");
     for expectation in &report.expectations {
         write_expectation(expectation, page);
     }
     writeln!(page, "</table>");
+    for note in &report.notes {
+        writeln!(page, "<p>{}</p>", escape_html(note));
+    }
     write_wrong_keys(record, page);
     write_recoveries(record, page);
     write_evidence(record, page);
@@ -140,7 +146,7 @@ fn write_expectation(expectation: &Expectation, page: &mut Page) {
         page,
         "<tr><td class=\"{class}\">{word}</td><td>{}</td><td class=\"soft\">{}</td></tr>",
         escape_html(&expectation.what),
-        escape_html(&expectation.found)
+        escape_html(&super::describe_result(expectation))
     )
 }
 

@@ -69,10 +69,13 @@ pub(super) fn write_markdown(record: &DrillRecord, page: &mut Page) {
             page,
             "| {held} | {} | {} |",
             escape_markdown(&expectation.what),
-            escape_markdown(&expectation.found)
+            escape_markdown(&super::describe_result(expectation))
         );
     }
-    for sentence in report.writes.iter().flat_map(|writes| &writes.wrong) {
+    if !report.notes.is_empty() {
+        writeln!(page);
+    }
+    for sentence in report.writes.iter().flat_map(|writes| &writes.wrong).chain(&report.notes) {
         writeln!(page, "- {}", escape_markdown(sentence));
     }
     writeln!(page, "\n| phase | from | took |\n|---|---|---|");

@@ -7,7 +7,7 @@ mod table;
 
 use super::Page;
 use crate::drill::evidence::DrillRecord;
-use crate::drill::report::DrillIsolation;
+use crate::drill::report::{DrillIsolation, Expectation};
 use crate::value::format_count;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -99,6 +99,13 @@ fn describe_recovery_point(record: &DrillRecord) -> Option<String> {
         "{moment}, {} before the drill",
         humantime::format_duration(Duration::from_secs(age.max(0).unsigned_abs()))
     ))
+}
+
+fn describe_result(expectation: &Expectation) -> String {
+    match &expectation.fix {
+        Some(fix) => format!("{}. Fix: {fix}", expectation.found),
+        None => expectation.found.clone(),
+    }
 }
 
 /// `3 × etcd 3.6.16 with TLS`.

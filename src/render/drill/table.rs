@@ -24,7 +24,9 @@ pub(super) fn write_table(record: &DrillRecord, page: &mut Page) {
     );
     writeln!(page, "{}  began {}", escape(&report.id), escape(&report.began_at));
     for (name, text) in list_audit_facts(record) {
-        page.item(&format!("  {name:<15}"), &escape(&text));
+        // A digest has to fit on a line of 80 columns.
+        let label = if name == "sha256" { format!("    {name} ") } else { format!("  {name:<15}") };
+        page.item(&label, &escape(&text));
     }
     for (name, time) in recovery_times(record) {
         writeln!(page, "  {name:<26} {time:>9}");
@@ -52,6 +54,12 @@ pub(super) fn write_table(record: &DrillRecord, page: &mut Page) {
             let mark = if at == 0 { color_text(mark, color, page.style) } else { "    ".to_owned() };
             writeln!(page, "{mark}{line}");
         }
+        if let Some(fix) = &expectation.fix {
+            page.item("    fix: ", &escape(fix));
+        }
+    }
+    for note in &report.notes {
+        page.item("-   ", &escape(note));
     }
     for sentence in report.writes.iter().flat_map(|writes| &writes.wrong) {
         writeln!(page, "      {}", escape(sentence));

@@ -1,0 +1,136 @@
+//! `quorate drill run readiness`.
+
+use super::request::{GivenSnapshot, find_newest_backup, name_drill, open_given_snapshot};
+use super::run::RunArgs;
+use super::target::{describe_cluster, load_target};
+use crate::cli::observed::add_installed_members;
+use crate::cli::runs::{HelperGuard, refuse_unfinished_recovery};
+use crate::cli::{Context, block_on, recover};
+use crate::consent::{Consent, ConsentRequest};
+use crate::drill::DrillError;
+use crate::drill::backup::describe_backup;
+use crate::drill::readiness::{ReadinessDrill, build_report};
+use crate::drill::report::{DrillReport, RestoredBackup};
+use crate::drill::timeline::{DrillClock, Timeline};
+use crate::failure::Failure;
+use crate::interrupt;
+use crate::lab::servers::ServerSearch;
+use crate::plan::runs::RunDirs;
+use crate::recover::readiness::{Obstacle, Readiness, ReadinessRequest, Standing, assess_readiness};
+use crate::snapshot::OpenedBackup;
+use crate::target::Target;
+
+pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillReport, Failure> {
+    refuse_lab_options(args)?;
+    let mut target = load_target(args.target.as_deref(), context)?;
+    add_installed_members(&mut target)?;
+    let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
+    refuse_unfinished_recovery(&run_dirs, &target, None, false)?;
+    let (began_at, timeline) = (context.now(), Timeline::new(DrillClock::start()));
+    let snapshot = match &args.snapshot {
+        Some(path) => Ok(open_given_snapshot(path, args, context)?),
+        None => find_backup(&target, args, context),
+    };
+    let backup =
+        snapshot.as_ref().map_err(Obstacle::clone).and_then(|snapshot| Ok(describe_snapshot(snapshot)?));
+    timeline.end_phase("backup", 0);
+    // The trial of the backup changes only its own server.
+    let consent = Consent::obtain(ConsentRequest { what: "", word: "", yes: true }, |_| Ok(None))?;
+    let request = ReadinessRequest {
+        target: &target,
+        backup: backup
+            .clone()
+            .and(snapshot.as_ref().map(|snapshot| snapshot.path.as_path()).map_err(Obstacle::clone)),
+        run_dirs: &run_dirs,
+        here: &recover::read_surroundings(&target, context),
+        search: ServerSearch { env: &context.env, cwd: &context.cwd },
+        quorate: &std::env::current_exe()?,
+        scratch: &recover::create_trial_dir(&target, context)?,
+        consent: &consent,
+    };
+    let _helpers = HelperGuard::new(&target);
+    let mut readiness = block_on(async {
+        tokio::select! {
+            readiness = timeline.time_phase("plan", assess_readiness(&request)) => readiness,
+            () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed(DrillError::Interrupted.to_string())),
+        }
+    })??;
+    complete_words(&mut readiness, snapshot.as_ref().ok(), &target, context);
+    let drill = ReadinessDrill {
+        id: name_drill(context)?.0,
+        began_at,
+        operator: context.name_operator(),
+        note: args.note.clone(),
+        cluster: describe_cluster(&target, &readiness.facts),
+        backup: backup.ok(),
+        max_outage: args.max_outage,
+    };
+    Ok(build_report(drill, readiness, &timeline))
+}
+
+fn refuse_lab_options(args: &RunArgs) -> Result<(), Failure> {
+    let given = [
+        ("--backend", args.backend.is_some()),
+        ("--server-version", args.version.is_some()),
+        ("--nodes", args.nodes.is_some()),
+        ("--tls", args.tls),
+        ("--keep-lab", args.keep),
+        ("--verify-with", args.verify_with.is_some()),
+        ("--allow-network", args.allow_network),
+        ("--cluster", args.cluster.is_some()),
+    ];
+    let Some((option, _)) = given.iter().find(|(_, is_given)| *is_given) else { return Ok(()) };
+    Err(Failure::usage(format!("readiness starts no lab, so it takes no {option}"))
+        .hint("name your cluster after the scenario"))
+}
+
+fn find_backup(target: &Target, args: &RunArgs, context: &Context) -> Result<GivenSnapshot, Obstacle> {
+    if target.snapshots.is_none() {
+        return Err(Obstacle {
+            why: "the config file names no place for its backups".to_owned(),
+            fix: "Set `snapshots` of the cluster in the config file, and run `quorate backup` on a schedule. Or name a backup with \
+                  --snapshot FILE."
+                .to_owned(),
+        });
+    }
+    find_newest_backup(target, args, context).map_err(|failure| {
+        let obstacle = Obstacle::from(failure);
+        let first = if obstacle.fix.is_empty() { String::new() } else { format!("{} ", obstacle.fix) };
+        Obstacle { fix: format!("{first}`quorate backup` saves a new backup."), ..obstacle }
+    })
+}
+
+/// A recovery refuses a repository that cannot give back its newest moment.
+fn describe_snapshot(snapshot: &GivenSnapshot) -> Result<RestoredBackup, Failure> {
+    let Some(fetched) = &snapshot.fetched else {
+        let opened = OpenedBackup::open(&snapshot.path)?;
+        return describe_backup(snapshot.path.display().to_string(), opened.path(), None);
+    };
+    let rebuilt = fetched.rebuilt.as_ref();
+    if let Some(rebuilt) = rebuilt.filter(|rebuilt| !rebuilt.exact || rebuilt.fall.is_some()) {
+        return Err(Failure::refused(rebuilt.list_warnings().join("; "))
+            .hint("`quorate snapshot list` shows what can be rebuilt")
+            .hint("`quorate backup` saves a new backup"));
+    }
+    describe_backup(fetched.backup.name(), &snapshot.path, rebuilt)
+}
+
+/// Commands as this user has to type them, and the backup by its name instead of its temporary copy.
+fn complete_words(
+    readiness: &mut Readiness,
+    snapshot: Option<&GivenSnapshot>,
+    target: &Target,
+    context: &Context,
+) {
+    let fetched = snapshot.and_then(|snapshot| snapshot.fetched.as_ref());
+    for precondition in readiness.common.iter_mut().chain(&mut readiness.recoveries) {
+        let Standing::Blocked(obstacles) = &mut precondition.standing else { continue };
+        for obstacle in obstacles {
+            context.complete_advice(&mut obstacle.fix, target);
+            if let Some(fetched) = fetched {
+                obstacle.why = fetched.backup.relabel_text(&obstacle.why);
+                obstacle.fix = fetched.backup.relabel_text(&obstacle.fix);
+            }
+        }
+    }
+}
