@@ -88,6 +88,8 @@ class EachSystem:
     def test_from_a_backup(self):
         keys = self.write()()
         saved = self.keep_snapshot()
+        self.run_here(f"quorate drill run readiness {self.target} --snapshot {saved}")
+        self.assert_untouched()
         self.lose(0, 1, 2)
         self.wait_until_healthy()
         end = self.write()
@@ -221,6 +223,19 @@ class Traps(Recovery):
         self.assert_untouched()
         self.recover("run", f"--yes --assume-paused --kubeconfig {configs['recover']}")
         self.assert_recovered(end())
+
+    def test_readiness_names_missing_rights_a_quota_and_the_owner(self):
+        self.start("etcd")
+        drill = f"quorate drill run readiness {self.target} --snapshot {self.keep_snapshot()}"
+        self.kubectl("apply -f -", stdin=(ROOT / "packaging/kubernetes/roles.yaml").read_text())
+        self.kubectl("label statefulset etcd helm.toolkit.fluxcd.io/name=shop helm.toolkit.fluxcd.io/namespace=flux")
+        self.assertIn("patch helmrelease shop", self.run_here(f"KUBECONFIG={self.make_account('recover')} {drill}").stdout)
+        self.assertIn("create pods", self.run_here(f"KUBECONFIG={self.make_account('operate')} {drill}", codes=[2]).stdout)
+        self.assert_untouched()
+        self.kubectl("create quota three --hard=pods=3")
+        wait("the quota counts", lambda: self.kubectl("get quota three -o 'jsonpath={.status.used.pods}'") == "3")
+        self.assertIn("Raise the quota", self.run_here(drill, codes=[2]).stdout)
+        self.assert_untouched()
 
     def test_a_run_whose_journal_is_lost(self):
         self.start("etcd")

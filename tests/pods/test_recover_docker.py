@@ -43,6 +43,7 @@ class Recovery(Project):
         # Consul takes no snapshot while its last entry is a change of members.
         keys |= self.start_writer("docker1", system, self.list_addresses()[2])()
         saved = self.keep_snapshot()
+        self.run_here(f"quorate drill run readiness {self.target} --snapshot {saved}")
         self.lose(3, "create")
         self.recover(keys, f"--snapshot {saved}")
         self.recover(keys, f"--snapshot {saved} --replace-data")

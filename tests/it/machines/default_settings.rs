@@ -63,10 +63,33 @@ fn lose_two_machines(machines: &Machines, reaction: &str) {
     });
 }
 
+/// The mistakes that a recovery refuses are found while the cluster is healthy.
+fn assert_readiness(machines: &Machines, system: &System) {
+    let drill = |config: &str| {
+        machines.run(
+            "m1",
+            &format!("quorate drill run readiness --snapshot /root/backup --config /etc/{config}.toml"),
+        )
+    };
+    machines.run("m1", "quorate snapshot save --to /root/backup --config /etc/prepared.toml").exits(0);
+    drill("prepared").exits(0);
+    for [file, change, refusal] in system.mistakes {
+        machines.run("m3", &format!("sed -i.right '{change}' {file}")).exits(0);
+        drill("prepared").exits(2).prints(&[refusal]);
+        machines.run("m3", &format!("mv {file}.right {file}")).exits(0);
+    }
+    machines.run("m3", "useradd --create-home --password '*' operator1").exits(0);
+    machines
+        .run("m1", "sed 's/root@10.78.0.23/operator1@10.78.0.23/' /etc/prepared.toml >/etc/weak.toml")
+        .exits(0);
+    drill("weak").exits(2).prints(&["only root may"]);
+}
+
 fn recover_twice(machines: &Machines, system: &System) {
     start_cluster(machines, system);
     let init = "quorate config init --ssh root --to - >/etc/prepared.toml; grep -c '^endpoint =\\|^service' /etc/prepared.toml";
     wait("all members are found", || machines.run("m1", init).stdout.trim() == "6");
+    assert_readiness(machines, system);
     lose_two_machines(machines, &format!("systemctl restart {}", system.unit));
     NAMES[1..].iter().for_each(|name| install_machine(machines, name));
     machines.run("m1", "ip neighbour flush all").exits(0);

@@ -42,6 +42,7 @@ mod own_keys;
 mod packed;
 mod present_data;
 mod reach;
+mod readiness;
 mod refused;
 mod replaced;
 pub(crate) mod reseed;
