@@ -67,3 +67,9 @@ lose_members() { # NAME MEMBER ...
         mv ~/"$1/$member/data" "$(mktemp -d ~/.lost.XXXX)"
     done
 }
+
+# A job of `&` alone ends with its block, when the terminal hangs up. This one ends with the page.
+start_in_background() { # COMMAND ...
+    trap '' HUP
+    (setsid setpriv --pdeathsig KILL "$@" </dev/null || true) &
+}

@@ -13,6 +13,7 @@ fn run_script(name: &str, options: &[&str]) {
         .arg(env!("CARGO_BIN_EXE_quorate"))
         .args(options)
         .envs(variables)
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .expect("python3 runs");
     CommandResult::new(format!("scripts/{name}"), &output).exits(0);
@@ -26,4 +27,40 @@ fn the_generated_pages_are_fresh() {
 #[test]
 fn the_commands_of_the_pages_work() {
     run_script("test-docs", &[]);
+}
+
+#[test]
+fn the_tutorial_leads_to_its_result() {
+    run_script("test-guides", &["docs/tutorial.md"]);
+}
+
+#[test]
+fn the_readme_shows_real_output() {
+    run_script("test-guides", &["README.md"]);
+}
+
+fn a_guide_leads_to_its_result(name: &str) {
+    run_script("test-guides", &[&format!("docs/guides/{name}.md")]);
+}
+
+cases!(a_guide_leads_to_its_result {
+    backups("backups"),
+    cluster_down("cluster-down"),
+    gate_a_deploy("gate-a-deploy"),
+    member_down("member-down"),
+    monitor("monitor"),
+    point_in_time("point-in-time"),
+    quarterly_drill("quarterly-drill"),
+    single_job("single-job"),
+    slow_cluster("slow-cluster"),
+    upkeep("upkeep"),
+});
+
+#[test]
+fn each_guide_has_a_test() {
+    let guides = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides").read_dir().expect("readable");
+    for page in guides.map(|entry| entry.expect("readable").path()) {
+        let name = page.file_stem().expect("a name").display();
+        assert!(include_str!("manual.rs").contains(&format!("(\"{name}\"),")), "{name} has no test");
+    }
 }
