@@ -52,7 +52,8 @@ pub(super) fn inspect_machines(
     let mut answers = BTreeMap::new();
     for (name, host) in hosts {
         let Some(at) = machines.iter().position(|machine| *machine == host) else { continue };
-        let mut answer = pick_server(found[at].as_ref(), name, target.backend, hosts);
+        let endpoint = target.members.get(name).and_then(|declared| declared.endpoint.as_deref());
+        let mut answer = pick_server(found[at].as_ref(), name, endpoint, target.backend, hosts);
         if let (Ok(server), Some(declared)) = (&mut answer, target.members.get(name))
             && server.member.service.is_none()
         {
@@ -81,13 +82,18 @@ async fn inspect_machine(at: &HostSpec) -> Result<Inventory, String> {
 fn pick_server(
     found: Result<&Inventory, &String>,
     name: &str,
+    endpoint: Option<&str>,
     backend: BackendKind,
     members: &BTreeMap<String, HostSpec>,
 ) -> MachineAnswer {
     let found = found.map_err(Clone::clone)?;
     let of_system: Vec<&InstalledServer> =
         found.servers.iter().filter(|server| server.backend == backend).collect();
-    let by_name = of_system.iter().find(|server| server.name == name);
+    // Two clusters on one machine can have the same names, but not the same ports.
+    let has_other_port = |server: &&&InstalledServer| {
+        endpoint.is_some_and(|url| url.rsplit(':').next() != server.endpoint.rsplit(':').next())
+    };
+    let by_name = of_system.iter().filter(|server| server.name == name).min_by_key(has_other_port);
     match (by_name, of_system.as_slice()) {
         (Some(server), _) => Ok((*server).clone()),
         (None, [only]) if members.contains_key(&only.name) => {
@@ -157,10 +163,16 @@ mod tests {
             consul: None,
             found_as: String::new(),
         };
+        let at =
+            |port: &str| InstalledServer { endpoint: format!("http://127.0.0.1:{port}"), ..server.clone() };
+        let twins = Inventory { servers: vec![at("2379"), at("3379")], unused: Vec::new() };
+        let own =
+            pick_server(Ok(&twins), "n1", Some("http://10.0.0.1:3379"), BackendKind::Etcd, &BTreeMap::new());
+        assert_eq!(own.map(|server| server.endpoint), Ok(at("3379").endpoint));
         let found = Inventory { servers: vec![server], unused: Vec::new() };
         let pick = |names: &[&str]| {
             let members = names.iter().map(|name| ((*name).to_owned(), HostSpec::Local)).collect();
-            pick_server(Ok(&found), "n2", BackendKind::Etcd, &members).map(|server| server.name)
+            pick_server(Ok(&found), "n2", None, BackendKind::Etcd, &members).map(|server| server.name)
         };
         assert_eq!(pick(&["n1", "n2"]), Err("only the server of n1 was found there".to_owned()));
         assert_eq!(pick(&["n2"]), Ok("n1".to_owned()));

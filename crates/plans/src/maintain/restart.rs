@@ -63,7 +63,13 @@ pub fn plan_restart(
 ) -> Result<Plan, Refusal> {
     let members = choose_members(upkeep, options)?;
     let turns = find_turns(&members, sites)?;
-    check_declarations(sites, &upkeep.facts.common)?;
+    // A restart does not touch the log of a server that runs.
+    let mut declared = sites.clone();
+    declared
+        .values_mut()
+        .filter(|site| site.running.known() == Some(&true))
+        .for_each(|site| site.other_wal_dir = None);
+    check_declarations(&declared, &upkeep.facts.common)?;
     turns.iter().try_for_each(|(member, site)| check_service_is_own(upkeep.target, member, site))?;
     turns.iter().try_for_each(|(member, site)| check_start(upkeep, options, member, site))?;
     let mut list = RestartSteps {

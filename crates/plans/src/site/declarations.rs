@@ -165,15 +165,7 @@ pub(crate) fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal
             format!("Write for that member in the config file: `{}`", data_dir_line(own)),
         ));
     }
-    if let Some(own) = &site.other_wal_dir {
-        return Err(refuse(
-            format!(
-                "the server of {name} has its log in {}, which is not the `wal_dir` in the config file",
-                own.display()
-            ),
-            format!("Write for that member in the config file: `wal_dir = {:?}`", own.display().to_string()),
-        ));
-    }
+    check_wal_dir(member, site)?;
     if let Some(found) = &site.foreign_entry {
         let (key, flag) = match found.parent() == Some(&site.data_dir) {
             true => ("data_dir", "--data-dir"),
@@ -193,6 +185,20 @@ pub(crate) fn check_data_dir(member: &Member, site: &Site) -> Result<(), Refusal
             format!("{name} answers, but no server uses the data in {dir}, which the config file has for it"),
             "If it has just stopped or restarted, make the plan again. Otherwise, correct `data_dir` of that member in the \
              config file: it is the --data-dir of its server.",
+        ));
+    }
+    Ok(())
+}
+
+fn check_wal_dir(member: &Member, site: &Site) -> Result<(), Refusal> {
+    let name = member.label();
+    if let Some(own) = &site.other_wal_dir {
+        return Err(refuse(
+            format!(
+                "the server of {name} has its log in {}, which is not the `wal_dir` in the config file",
+                own.display()
+            ),
+            format!("Write for that member in the config file: `wal_dir = {:?}`", own.display().to_string()),
         ));
     }
     Ok(())

@@ -227,11 +227,11 @@ async fn inspect_host(site: &mut Site, member: &DeclaredMember, host: &dyn Host,
     site.about_to_start_s = boot::seconds_since_boot(site, host, deadline).await;
     site.etcd.quota = dirs.quota;
     site.etcd.client_cert_auth = dirs.client_cert_auth;
+    if let Some(declared) = &member.wal_dir {
+        server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
+    }
     let wal_dir = match &member.wal_dir {
-        Some(declared) if process.is_none() => {
-            server::compare_wal_dir(site, declared, &dirs, host, deadline).await;
-            Observed::Known(Some(declared.clone()))
-        }
+        Some(declared) if process.is_none() => Observed::Known(Some(declared.clone())),
         _ => dirs.wal_dir,
     };
     site.wal_unknown = wal_dir.reason().map(str::to_owned);

@@ -34,6 +34,7 @@ pub(super) async fn inspect_server(site: &mut Site, member: &DeclaredMember, hos
         Some(found) => {
             site.service_mismatch = find_other_unit(site, found);
             site.consul.setup = found.consul.clone();
+            site.other_wal_dir = find_other_log_dir(site, member, found, host, deadline).await;
         }
         None => site.other_data_dir = find_other_data_dir(site, member, &servers, host, deadline).await,
     }
@@ -188,6 +189,19 @@ pub(super) async fn find_server_of_data(
         }
     }
     None
+}
+
+/// Where the server has its logs, if the config file declares another directory. Without them, its data would look old.
+async fn find_other_log_dir(
+    site: &Site,
+    member: &DeclaredMember,
+    found: &InstalledServer,
+    host: &dyn Host,
+    deadline: Deadline,
+) -> Option<PathBuf> {
+    let own = found.member.wal_dir.as_ref().unwrap_or(&site.data_dir);
+    let is_same = server::is_same_dir(host, member.wal_dir.as_ref()?, own, deadline).await.ok()?;
+    (!is_same).then(|| own.clone())
 }
 
 /// The unit that starts the server, if the config file has another one.

@@ -14,7 +14,6 @@ use crate::service::{Launch, Service, ServiceManager};
 use crate::site::{ServiceMismatch, Site};
 use crate::transport::Deadline;
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 const SHELLS: [&str; 3] = ["sh", "bash", "dash"];
@@ -76,7 +75,7 @@ async fn compare_data_dir(site: &mut Site, started: &ServerDirs, host: &dyn Host
     }
 }
 
-/// The same of the log, of a server that does not run.
+/// The same of the log.
 pub(super) async fn compare_wal_dir(
     site: &mut Site,
     declared: &Path,
@@ -143,20 +142,22 @@ pub async fn find_data_dirs(hosts: &Hosts, sites: &mut BTreeMap<String, Site>, m
             continue;
         };
         let urls: Vec<&String> = member.client_urls.iter().chain(&member.peer_urls).collect();
-        let is_given = |word: &OsString| urls.iter().any(|url| word.to_string_lossy().contains(url.as_str()));
         let server = all.iter().find(|process| {
             (process.uid == 0 || process.uid == user)
                 && site.service.trace.is_program_of(process)
-                && process
-                    .argv
-                    .iter()
-                    .chain(process.env.iter().flatten().map(|(_, value)| value))
-                    .any(is_given)
+                && has_own_url(&LaunchCommand::from_process(process), &urls)
         });
         let Some(server) = server else { continue };
         let own = launch::dirs_of_process(server, host.as_ref(), deadline).await.data_dir;
         site.other_data_dir = own.known().cloned().filter(|own| *own != site.data_dir);
     }
+}
+
+/// `--initial-cluster` has the URLs of the other members too.
+fn has_own_url(command: &LaunchCommand, urls: &[&String]) -> bool {
+    let given =
+        ["advertise-client-urls", "initial-advertise-peer-urls"].map(|flag| command.etcd_setting(flag));
+    given.into_iter().flatten().flat_map(|list| list.split(',')).any(|own| urls.iter().any(|url| *url == own))
 }
 
 /// A service that did not start the server does not stop it either.
