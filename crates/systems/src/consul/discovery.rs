@@ -23,6 +23,8 @@ const SOCKET_TABLE_LIMIT: u64 = 64 << 20;
 pub struct ConsulSetup {
     /// Whether it makes a cluster of its own.
     pub bootstraps_alone: bool,
+    /// Whether it has no address of another server: `retry_join`, or its older forms.
+    pub joins_nobody: bool,
     pub datacenter: String,
     /// It is used instead of the file `node-id`.
     pub node_id: Option<String>,
@@ -176,6 +178,8 @@ fn read_setup(server: &LaunchedServer, settings: &Settings) -> ConsulSetup {
             .map(Secret::new),
         is_secondary: primary.is_some_and(|primary| primary.to_lowercase() != datacenter),
         bootstraps_alone: bootstraps_alone(&server.command, settings),
+        joins_nobody: find(&["retry_join[]", "retry_join", "start_join[]"]).is_none()
+            && ["retry-join", "join"].iter().all(|flag| server.command.flags(flag).is_empty()),
         datacenter,
         node_id: value("node-id", "node_id"),
         gossip_key: value("encrypt", "encrypt").map(Secret::new),

@@ -20,6 +20,7 @@ pub(super) fn check_servers(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> R
         && let Some(snapshot) = &files.snapshot
     {
         chosen.joiners.iter().try_for_each(|(member, site)| check_record_types(member, site, snapshot))?;
+        check_servers_meet(chosen)?;
     }
     Ok(())
 }
@@ -47,6 +48,22 @@ fn check_bootstrap(chosen: &ReseedChoice<'_>, facts: &ConsulFacts) -> Result<(),
              plan again.",
             chosen.voters, site.host
         ),
+    ))
+}
+
+/// Servers that start from a backup elect a leader by their raft addresses, but forward requests only to a leader that gossip knows.
+fn check_servers_meet(chosen: &ReseedChoice<'_>) -> Result<(), Refusal> {
+    let joins_nobody = |site: &Site| site.consul.setup.as_ref().is_some_and(|setup| setup.joins_nobody);
+    let alone = chosen.joiners.iter().filter(|(_, site)| joins_nobody(site));
+    let names: Vec<String> = alone.map(|(member, _)| member.label()).collect();
+    // The others can join one such server.
+    if names.len() < 2 {
+        return Ok(());
+    }
+    Err(Refusal::new(
+        RefusalRule::CannotStart,
+        format!("{} have no `retry_join`: with new data, they would not find each other", names.join(", ")),
+        "Add `retry_join` with the addresses of all servers to the configuration of each server.",
     ))
 }
 
