@@ -51,6 +51,9 @@ fn list_departed(last: &LastRun, run: &LastRun, now: Timestamp) -> Vec<DepartedS
     known.into_iter().filter(is_missed).skip(successors).collect()
 }
 
+/// An election waits for a timeout of a second or more. A term that grows faster was raised by a recovery, by ten for each second.
+const MOST_ELECTIONS_PER_SECOND: f64 = 5.0;
+
 /// The shortest window first.
 pub(super) fn list_term_growth(
     last: &LastRun,
@@ -59,7 +62,9 @@ pub(super) fn list_term_growth(
 ) -> Vec<TermGrowth> {
     let grow = |taken_at: Option<Timestamp>, term: Option<u64>, window: fn(f64) -> Window| {
         let seconds = run.taken_at?.duration_since(taken_at?).as_secs_f64();
-        Some(TermGrowth { terms: run.term?.checked_sub(term?)?, window: window(seconds) })
+        let terms = run.term?.checked_sub(term?)?;
+        (terms as f64 <= MOST_ELECTIONS_PER_SECOND * seconds.max(10.0))
+            .then(|| TermGrowth { terms, window: window(seconds) })
     };
     let earlier = beginnings.iter().flatten();
     let earlier = earlier.filter_map(|sample| {
