@@ -268,7 +268,7 @@ impl DrillContext<'_> {
         self.expect(
             "it has exactly the keys of the backup, with the same values",
             different.is_empty(),
-            describe_differences(&different, count),
+            describe_differences(&different),
         );
         Ok(())
     }
@@ -279,9 +279,9 @@ fn asks_for_login(trouble: &Trouble) -> bool {
     matches!(trouble.kind, TroubleKind::Unauthenticated | TroubleKind::PermissionDenied)
 }
 
-fn describe_differences(different: &KeyDifferences, keys: u64) -> String {
+fn describe_differences(different: &KeyDifferences) -> String {
     if different.is_empty() {
-        return format!("{} compared", format_count(keys, "key"));
+        return format!("{} compared", format_count(different.equal, "key"));
     }
     let examples: Vec<&str> = different.examples.iter().map(|example| example.key.as_str()).collect();
     format!(

@@ -40,6 +40,8 @@ pub struct KeyDifferences {
     pub changed: u64,
     /// The same by prefix.
     pub prefixes: BTreeMap<String, PrefixDifferences>,
+    #[serde(skip)]
+    pub equal: u64,
     /// Some of these keys. Never a value.
     pub examples: Vec<DifferentKey>,
 }
@@ -120,6 +122,7 @@ pub fn compare_keys(
         of_a.retain(|key, state| match of_b.get(key) {
             Some(other) if other == state => {
                 of_b.remove(key);
+                difference.equal += 1;
                 false
             }
             _ => true,

@@ -150,7 +150,7 @@ fn describe_record(record: &LogRecord) -> String {
 pub(super) fn add_log_notes(read: &ReadLog, reading: &mut FileReader) {
     let facts = &read.facts;
     if let Some(at) = facts.torn_at {
-        let what = "this is normal after a crash; the transaction was never acknowledged";
+        let what = "this is normal after a crash, and loses no acknowledged transaction unless the file was cut later";
         reading.add_note(format!("{} ends in an incomplete record, offset {at}: {what}", facts.file));
     }
     if facts.longest_bytes > MAX_SERVER_RECORD_BYTES {

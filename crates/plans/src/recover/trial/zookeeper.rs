@@ -56,8 +56,10 @@ impl Trial<'_> {
         }
         let tree = read.tree.as_ref();
         let compared = self.compare_zookeeper(files, dir, tree, report).await;
-        let contents = tree
-            .map_or_else(|| "an unknown number of nodes".to_owned(), |tree| format_count(tree.nodes, "node"));
+        let contents = tree.map_or_else(
+            || "an unknown number of nodes".to_owned(),
+            |tree| format!("{} before its logs", format_count(tree.nodes, "node")),
+        );
         self.add_changes(compared, &contents, report);
         Ok(())
     }
