@@ -27,6 +27,7 @@ use crate::plan::rehearse;
 use crate::render;
 use clap::{Args, Subcommand, ValueEnum};
 pub(super) use commands::build_etcdctl_call;
+pub(super) use fetched::find_unlisted_backup;
 use planning::PlanPurpose;
 pub(super) use planning::read_surroundings;
 pub(super) use trial::create_trial_dir;

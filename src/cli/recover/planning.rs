@@ -1,5 +1,6 @@
 //! From the options of a command to a plan, with the questions to the operator.
 
+use super::fetched::find_unlisted_backup;
 use super::newer_backup::find_newer_backup;
 use super::trial::try_backup;
 use super::{PlanningArgs, commands};
@@ -10,9 +11,9 @@ use crate::cli::settings::{Settings, load_settings};
 use crate::cli::{Context, TargetArgs, block_on};
 use crate::facts::BackendKind;
 use crate::failure::Failure;
-use crate::plan::Plan;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
+use crate::plan::{DataLoss, Plan};
 use crate::profile::RecoveryMethod;
 use crate::recover::planning::{
     self, OperatorInput, PlanningError, RecoveryPlan, Surroundings, leave_to_distribution, plan_recovery,
@@ -98,8 +99,23 @@ pub(super) fn make_plan(
             Err(failure) => newer.pass_over(&mut plan, failure, planner.refusal.as_ref())?,
         }
     }
+    if args.snapshot.as_ref().is_some_and(|given| given.is_dir()) && !args.moment.is_given() {
+        warn_about_unlisted_backup(&mut plan, args.snapshot.as_deref(), &target, context);
+    }
     let plan = commands::complete_commands_to_add(plan, &target, context);
     Ok(PlannedRecovery { plan: plan.with_hash(), target, fetched, backup_login })
+}
+
+fn warn_about_unlisted_backup(plan: &mut Plan, given: Option<&Path>, target: &Target, context: &Context) {
+    let resolve = |path: Option<&Path>| path?.canonicalize().ok();
+    let newer = find_unlisted_backup(target, context).filter(|file| resolve(file.parent()) == resolve(given));
+    if let (Some(file), Some(DataLoss::AtRisk { entries, .. })) = (newer, &mut plan.loss) {
+        let option = quote::command_line("--snapshot", &[&file.display().to_string()]);
+        entries.insert(
+            0,
+            format!("WARNING: A newer backup of another program is not used. To use it, give `{option}`."),
+        );
+    }
 }
 
 struct Planner<'a> {
@@ -144,11 +160,10 @@ impl Planner<'_> {
             Err(PlanningError::Failed(failure)) => failure,
             Err(PlanningError::Refused(refusal)) => {
                 self.refusal = Some(refusal.clone());
-                let place = target
-                    .snapshots
-                    .as_ref()
-                    .filter(|_| backup.is_none() && refusal.rule == RefusalRule::NoSurvivor);
-                let hint = |place: &PathBuf| {
+                let place = (backup.is_none() && refusal.rule == RefusalRule::NoSurvivor)
+                    .then(|| find_unlisted_backup(target, context).or(target.snapshots.clone()))
+                    .flatten();
+                let hint = |place: PathBuf| {
                     format!(
                         "to use the backups of this cluster, add `--snapshot {}`",
                         quote::shell_join(&[place.display().to_string()])
