@@ -22,6 +22,10 @@ impl DrillContext<'_> {
         let (dead, left) = self.split_majority(members);
         let load = self.start_writers(&left[..1]).await?;
         let fault = self.lose_quorum(dead).await?;
+        // A person could move them back, and recover nothing.
+        for member in self.read_lab()?.members.iter().filter(|member| dead.contains(&member.name)) {
+            std::fs::remove_dir_all(super::context::lost_data_dir(&member.data_dir))?;
+        }
         let patience = self.request.max_outage.saturating_mul(PATIENCE_FACTOR);
         self.brief_operator(patience)?;
         if let Err(why) =

@@ -92,9 +92,9 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
             && record.report.backend == question.backend
             && question.version.is_none_or(|version| matches_version(&record.report.server_version, version))
             && question.cluster.is_none_or(|cluster| fits_cluster(&record.report, cluster))
-            && record.report.verdict != DrillVerdict::Invalid
     };
-    let Some(last) = records.iter().rfind(counts) else {
+    let has_result = |record: &&DrillRecord| record.report.verdict != DrillVerdict::Invalid;
+    let Some(last) = records.iter().filter(counts).rfind(has_result) else {
         let which = question
             .cluster
             .map(|cluster| format!(" that fits {}", describe_cluster(cluster)))
@@ -109,7 +109,9 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
     };
     let age = question.now.duration_since(began).as_secs_f64();
     let limit = question.max_age.as_secs_f64();
-    let why = format!("Passed {} ago (limit {}).", format_age(age), format_age(limit));
+    let is_newest = records.iter().rfind(counts).is_some_and(|newest| has_result(&newest));
+    let later = if is_newest { "" } else { " A later drill had no result." };
+    let why = format!("Passed {} ago (limit {}).{later}", format_age(age), format_age(limit));
     match age {
         age if age < 0.0 => answer(
             DrillState::Due,
@@ -126,7 +128,9 @@ pub fn evaluate_due(question: DueQuery<'_>, records: &[DrillRecord], breaks: &[B
 fn fits_cluster(report: &DrillReport, cluster: &DrilledCluster) -> bool {
     let Some(scenario) = find_scenario(&report.scenario) else { return false };
     if scenario.is_about_one_cluster() {
-        return report.cluster.as_ref().is_some_and(|own| own.name == cluster.name);
+        let has_other_id =
+            |own: &DrilledCluster| own.id.is_some() && cluster.id.is_some() && own.id != cluster.id;
+        return report.cluster.as_ref().is_some_and(|own| own.name == cluster.name && !has_other_id(own));
     }
     cluster.version.as_ref().is_some_and(|version| is_same_line(version, &report.server_version))
         && cluster.voters.is_some_and(|voters| scenario.choose_nodes(voters) as u64 == report.nodes)
@@ -219,6 +223,9 @@ mod tests {
         assert!(!fits_cluster(&restore, &clusters[0]));
         restore.cluster = Some(clusters[3].clone());
         assert!(fits_cluster(&restore, &clusters[0]));
+        let with_id = |id: &str| DrilledCluster { id: Some(id.into()), ..clusters[0].clone() };
+        restore.cluster = Some(with_id("a1"));
+        assert!(fits_cluster(&restore, &with_id("a1")) && !fits_cluster(&restore, &with_id("b2")));
     }
 
     #[test]

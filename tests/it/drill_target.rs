@@ -87,6 +87,11 @@ fn drill_by_hand(home: &Home, system: &str, max_outage: &str, act: impl FnOnce(&
 fn a_recovery_by_hand_is_judged_and_timed(system: &str) {
     let home = Home::new();
     let record = drill_by_hand(&home, system, "5m", |config| {
+        let kept = crate::recover::oracle::files(std::path::Path::new(config).parent().expect("the lab"));
+        assert!(
+            kept.iter().all(|(path, _)| !path.to_string_lossy().contains(".lost")),
+            "lost data could be moved back"
+        );
         home.run(&["recover", "run", "--yes", "--config", config]).exits(0);
     });
     assert_eq!(
