@@ -5,6 +5,7 @@ use super::run::RunArgs;
 use super::target::{describe_cluster, load_target};
 use crate::cli::observed::add_installed_members;
 use crate::cli::runs::{HelperGuard, refuse_unfinished_recovery};
+use crate::cli::settings::load_config;
 use crate::cli::{Context, block_on, recover};
 use crate::consent::{Consent, ConsentRequest};
 use crate::drill::DrillError;
@@ -13,12 +14,14 @@ use crate::drill::readiness::{ReadinessDrill, build_report};
 use crate::drill::report::{DrillReport, RestoredBackup};
 use crate::drill::timeline::{DrillClock, Timeline};
 use crate::failure::Failure;
-use crate::interrupt;
 use crate::lab::servers::ServerSearch;
 use crate::plan::runs::RunDirs;
 use crate::recover::readiness::{Obstacle, Readiness, ReadinessRequest, Standing, assess_readiness};
+use crate::repository::is_bucket;
 use crate::snapshot::OpenedBackup;
 use crate::target::Target;
+use crate::{checks, interrupt, quote};
+use jiff::SignedDuration;
 
 pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillReport, Failure> {
     refuse_lab_options(args)?;
@@ -41,6 +44,7 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
         backup: backup
             .clone()
             .and(snapshot.as_ref().map(|snapshot| snapshot.path.as_path()).map_err(Obstacle::clone)),
+        max_backup_age: find_max_backup_age(&target, context)?,
         run_dirs: &run_dirs,
         here: &recover::read_surroundings(&target, context),
         search: ServerSearch { env: &context.env, cwd: &context.cwd },
@@ -55,6 +59,7 @@ pub(super) fn run_readiness(args: &RunArgs, context: &Context) -> Result<DrillRe
             () = interrupt::wait_for_ctrl_c_or_term() => Err(Failure::failed(DrillError::Interrupted.to_string())),
         }
     })??;
+    readiness.notes.extend(list_backup_notes(&target, args, context));
     complete_words(&mut readiness, snapshot.as_ref().ok(), &target, context);
     let drill = ReadinessDrill {
         id: name_drill(context)?.0,
@@ -84,20 +89,38 @@ fn refuse_lab_options(args: &RunArgs) -> Result<(), Failure> {
         .hint("name your cluster after the scenario"))
 }
 
+fn find_max_backup_age(target: &Target, context: &Context) -> Result<SignedDuration, Failure> {
+    let days = load_config(context)?.find_policy(&target.name).value(&checks::SNAPSHOT_AGE_CRITICAL);
+    Ok(SignedDuration::try_from_secs_f64(days * 86_400.0).unwrap_or(SignedDuration::MAX))
+}
+
 fn find_backup(target: &Target, args: &RunArgs, context: &Context) -> Result<GivenSnapshot, Obstacle> {
-    if target.snapshots.is_none() {
+    let Some(place) = &target.snapshots else {
         return Err(Obstacle {
             why: "the config file names no place for its backups".to_owned(),
-            fix: "Set `snapshots` of the cluster in the config file, and run `quorate backup` on a schedule. Or name a backup with \
-                  --snapshot FILE."
-                .to_owned(),
+            fix: "Create a directory or a bucket, and name it in `snapshots` of the cluster.".to_owned(),
+        });
+    };
+    if !is_bucket(place) && !place.exists() {
+        let create = quote::command_line("mkdir -p -m 700", &[&place.display().to_string()]);
+        return Err(Obstacle {
+            why: format!("{} does not exist", place.display()),
+            fix: format!("Mount its disk, or create it: `{create}`."),
         });
     }
-    find_newest_backup(target, args, context).map_err(|failure| {
-        let obstacle = Obstacle::from(failure);
-        let first = if obstacle.fix.is_empty() { String::new() } else { format!("{} ", obstacle.fix) };
-        Obstacle { fix: format!("{first}`quorate backup` saves a new backup."), ..obstacle }
-    })
+    Ok(find_newest_backup(target, args, context)?)
+}
+
+fn list_backup_notes(target: &Target, args: &RunArgs, context: &Context) -> Option<String> {
+    let place = target.snapshots.as_ref()?.display();
+    if args.snapshot.is_some() {
+        return Some(format!("The backups in {place} were not tried, because --snapshot names one."));
+    }
+    let file = recover::find_unlisted_backup(target, context)?;
+    Some(format!(
+        "Another program has saved this backup. For a recovery, name the file: `--snapshot {}`.",
+        file.display()
+    ))
 }
 
 /// A recovery refuses a repository that cannot give back its newest moment.
@@ -109,8 +132,7 @@ fn describe_snapshot(snapshot: &GivenSnapshot) -> Result<RestoredBackup, Failure
     let rebuilt = fetched.rebuilt.as_ref();
     if let Some(rebuilt) = rebuilt.filter(|rebuilt| !rebuilt.exact || rebuilt.fall.is_some()) {
         return Err(Failure::refused(rebuilt.list_warnings().join("; "))
-            .hint("`quorate snapshot list` shows what can be rebuilt")
-            .hint("`quorate backup` saves a new backup"));
+            .hint("`quorate snapshot list` shows what can be rebuilt"));
     }
     describe_backup(fetched.backup.name(), &snapshot.path, rebuilt)
 }

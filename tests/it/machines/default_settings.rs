@@ -72,11 +72,26 @@ fn assert_readiness(machines: &Machines, system: &System) {
         )
     };
     machines.run("m1", "quorate snapshot save --to /root/backup --config /etc/prepared.toml").exits(0);
-    drill("prepared").exits(0);
+    let mut config = "cp /etc/prepared.toml /etc/drilled.toml";
+    if system.unit == "consul" {
+        drill("prepared").exits(2).prints(&["tunnel = true"]);
+        config = r#"sed 's/ssh = "[^"]*"/&, tunnel = true/' /etc/prepared.toml >/etc/drilled.toml"#;
+    }
+    machines.run("m1", config).exits(0);
+    drill("drilled").exits(0);
     for [file, change, refusal] in system.mistakes {
         machines.run("m3", &format!("sed -i.right '{change}' {file}")).exits(0);
-        drill("prepared").exits(2).prints(&[refusal]);
+        drill("drilled").exits(2).prints(&[refusal]);
         machines.run("m3", &format!("mv {file}.right {file}")).exits(0);
+    }
+    if system.unit == "consul" {
+        NAMES[1..].iter().for_each(|name| {
+            drop(machines.run(name, &format!("sed -i.right /retry_join/d {CONSUL_CONFIG}")).exits(0))
+        });
+        drill("drilled").exits(2).prints(&["m2, m3 have no `retry_join`"]);
+        NAMES[1..].iter().for_each(|name| {
+            drop(machines.run(name, &format!("mv {CONSUL_CONFIG}.right {CONSUL_CONFIG}")).exits(0))
+        });
     }
     machines.run("m3", "useradd --create-home --password '*' operator1").exits(0);
     machines

@@ -61,6 +61,8 @@ fn passes_and_both_recoveries_succeed(cluster: &Cluster, verify: impl Fn()) {
     drill(cluster, cluster.config(), &backup).exits(3).says(&["recover plan"]);
     cluster.run(&["recover", "run", "--yes"]).exits(0);
     verify();
+    let churn = cluster.check(&["--only=leader-churn"]).stdout;
+    assert!(!churn.contains("the servers started"), "the higher term of a recovery is no election: {churn}");
     cluster.lab("kill", &["n1", "n2", "n3"]);
     for member in 0..3 {
         std::fs::rename(data_dir(cluster, member), cluster.home.path(&format!("lost-again-{member}")))
@@ -100,7 +102,12 @@ fn each_mistake_of_the_config_file_fails_the_drill_and_the_recovery() {
     let without_tool = cluster.home.path("alone/etcd").display().to_string();
     let mistakes = [
         (edit("no-dir", &dir(2), ""), "`data_dir` is not declared", "config init"),
-        (edit("other-dir", &dir(0), "data_dir = '/nowhere'\n"), "has its data in", "data_dir = "),
+        (edit("other-dir", &dir(0), "data_dir = '/nowhere'\n"), "has its data in", "n1/data"),
+        (
+            edit("other-log", &dir(0), &format!("wal_dir = '/nowhere'\n{}", dir(0))),
+            "has its log in",
+            "n1/data/member/wal",
+        ),
         (edit("no-tool", cluster.program(), &without_tool), "no restore tool", "Put etcdutl"),
         (
             config_with_command(&cluster, "no-start", "n3", "start", "/nowhere/start"),
@@ -111,13 +118,23 @@ fn each_mistake_of_the_config_file_fails_the_drill_and_the_recovery() {
     for (config, why, fix) in &mistakes {
         assert_obstacle(drill(&cluster, config, &backup), why, fix);
     }
+    // Each process has the URL of n3 in its --initial-cluster.
+    let of_last = edit("last-dir", &dir(2), "data_dir = '/nowhere'\n");
+    assert_obstacle(drill(&cluster, &of_last, &backup), "has its data in", "n3/data");
+    let add = ["member", "add", "n4", "--learner", "--peer-urls=http://127.0.0.1:1"];
+    wait("etcd accepts a learner", || Ctl::new(&cluster, 0).run(&add).status.success());
+    drill(&cluster, cluster.config(), &backup).exits(0).prints(&["a recovery leaves it out"]);
+    let listed = Ctl::new(&cluster, 0).does(&["member", "list"]);
+    let learner =
+        listed.lines().find(|line| line.contains("unstarted")).and_then(|line| line.split(',').next());
+    Ctl::new(&cluster, 0).does(&["member", "remove", learner.expect("a learner")]);
 
     lose_two(&cluster);
     for (config, why, _) in &mistakes {
         let recovered = with(&cluster, config, &["recover", "run", "--yes"]);
         assert!([4, 75].contains(&recovered.code), "{why}: {}", recovered.stderr);
     }
-    drill(&cluster, cluster.config(), &backup).exits(4).says(&["unfinished"]);
+    drill(&cluster, cluster.config(), &backup).exits(4).says(&["is not finished"]);
 }
 
 #[test]
@@ -126,6 +143,7 @@ fn a_backup_must_exist_open_and_be_of_this_cluster() {
     assert_obstacle(cluster.run(&READINESS), "no place for its backups", "`snapshots`");
     let config =
         config_with(&cluster, "kept.toml", &[("\nendpoints =", "\nsnapshots = 'kept'\nendpoints =")]);
+    assert_obstacle(with(&cluster, &config, &READINESS), "does not exist", "mkdir");
     std::fs::create_dir(cluster.home.path("kept")).expect("created");
     assert_obstacle(with(&cluster, &config, &READINESS), "there is no snapshot", "quorate backup");
     with(&cluster, &config, &["drill", "due", "etcd", "--scenario=readiness"]).exits(2);
@@ -134,6 +152,9 @@ fn a_backup_must_exist_open_and_be_of_this_cluster() {
     with(&cluster, &config, &[&READINESS[..], &["--nodes=3"]].concat()).exits(64);
     with(&cluster, &config, &READINESS).exits(0);
     with(&cluster, &config, &["drill", "due", "etcd", "--scenario=readiness"]).exits(0);
+    let strict = "\nsnapshots = 'kept'\npolicy = { snapshot_age_warn = '1ms', snapshot_age_critical = '2ms' }\nendpoints =";
+    let strict = config_with(&cluster, "strict.toml", &[("\nendpoints =", strict)]);
+    assert_obstacle(with(&cluster, &strict, &READINESS), "hours old", "quorate backup");
 
     let damaged = save_backup(&cluster, &[]);
     let mut bytes = std::fs::read(&damaged).expect("readable");
@@ -142,7 +163,7 @@ fn a_backup_must_exist_open_and_be_of_this_cluster() {
     std::fs::write(&damaged, bytes).expect("written");
     let other = Cluster::etcd_with("3.6.16", 1, &["--name=other"]);
     let foreign = save_backup(&other, &[]);
-    assert_obstacle(drill(&cluster, &config, &damaged), "damaged", "");
+    assert_obstacle(drill(&cluster, &config, &damaged), "damaged", "quorate backup");
     assert_obstacle(drill(&cluster, &config, &foreign), "cluster", "");
     cluster.lab("kill", &["n1"]);
     take_disks(&cluster, &[0]);
@@ -228,4 +249,45 @@ fn a_full_or_read_only_disk_is_an_obstacle_as_root() {
     cluster.lab("kill", &["n2", "n3"]);
     let plan = ["recover", "plan", "--assume-dead=n2,n3"];
     wait("the quorum is lost", || cluster.run(&plan).stderr.contains("are required"));
+}
+
+#[test]
+fn a_newer_backup_of_another_program_is_not_passed_over_in_silence() {
+    let cluster = Cluster::etcd("3.6.16", 1);
+    let config =
+        config_with(&cluster, "kept.toml", &[("\nendpoints =", "\nsnapshots = 'kept'\nendpoints =")]);
+    std::fs::create_dir(cluster.home.path("kept")).expect("created");
+    with(&cluster, &config, &["backup"]).exits(0);
+    let ctl = Ctl::new(&cluster, 0);
+    ctl.puts("later/", 1);
+    wait("the newest backup is that of etcdctl", || {
+        ctl.does(&["snapshot", "save", &cluster.home.path("kept/nightly.db").display().to_string()]);
+        with(&cluster, &config, &READINESS).exits(0).stdout.contains("name the file")
+    });
+    cluster.lab("kill", &["n1"]);
+    take_disks(&cluster, &[0]);
+    with(&cluster, &config, &["recover", "plan", "--ignore-repository"]).exits(4).says(&["kept/nightly.db"]);
+    with(&cluster, &config, &["recover", "plan", "--snapshot=kept"])
+        .exits(0)
+        .prints(&["WARNING", "nightly.db"]);
+}
+
+#[test]
+fn a_log_directory_of_zookeeper_must_be_declared_and_right() {
+    let home = crate::cluster::Home::new();
+    let logs = home.path("logs").display().to_string();
+    let cluster = Cluster::zookeeper("3.9.5", 1, &[&format!("--server-arg=dataLogDir={logs}")]);
+    let declare = |dir: &str| {
+        config_with(&cluster, "own.toml", &[("\ndata_dir =", &format!("\nwal_dir = {dir:?}\ndata_dir ="))])
+    };
+    let backup = cluster.home.path("backup").display().to_string();
+    with(&cluster, &declare(&logs), &["snapshot", "save", "--to", &backup]).exits(0);
+    let line = format!("wal_dir = {logs:?}");
+    assert_obstacle(drill(&cluster, cluster.config(), &backup), "only its running process", &line);
+    let wrong = declare(&data_dir(&cluster, 0).display().to_string());
+    assert_obstacle(drill(&cluster, &wrong, &backup), "has its log in", &line);
+    with(&cluster, &wrong, &["recover", "plan", "--replace-data", "--snapshot", &backup])
+        .exits(4)
+        .says(&[&logs]);
+    drill(&cluster, &declare(&logs), &backup).exits(0);
 }

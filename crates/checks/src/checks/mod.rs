@@ -40,6 +40,7 @@ use crate::finding::{
 use crate::policy::{Policy, Threshold};
 use crate::quorum::assess_quorum;
 pub use activity::ranking::{has_effect, is_explained_by_diagnosis, rank_cause};
+pub use backup::snapshot_age::CRITICAL as SNAPSHOT_AGE_CRITICAL;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;

@@ -2,7 +2,7 @@
 
 mod drill_overdue;
 mod recovery_point;
-mod snapshot_age;
+pub(super) mod snapshot_age;
 mod snapshot_encryption;
 mod snapshot_restorable;
 mod vault_storage;

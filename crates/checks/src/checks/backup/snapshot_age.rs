@@ -9,7 +9,7 @@ const WARN: Threshold = Threshold {
     source: "our own: the runbooks ask for at least one snapshot a day; Consul's snapshot agent takes one \
              every hour",
 };
-const CRITICAL: Threshold = Threshold {
+pub const CRITICAL: Threshold = Threshold {
     key: "snapshot_age_critical",
     default: Limit::Days(7.0),
     source: "our own: backups have been broken for a week",

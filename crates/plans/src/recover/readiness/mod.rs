@@ -16,13 +16,14 @@ use crate::failure::Failure;
 use crate::host::HostSpec;
 use crate::lab::servers::ServerSearch;
 use crate::plan::driver::free_space_near;
-use crate::plan::refusal::Refusal;
+use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::runs::RunDirs;
 use crate::plan::{AnyCondition, DataLoss, LOCAL_HOST, Plan};
 use crate::quorum::have_quorum;
 use crate::target::Target;
 use crate::transport::Deadline;
 use crate::value::format_bytes;
+use jiff::SignedDuration;
 use std::collections::BTreeMap;
 use std::path::Path;
 use suppose::suppose_loss;
@@ -37,11 +38,20 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
+    fn of_backup(self) -> Obstacle {
+        let fix = format!("{} Save a new backup: `quorate backup`.", self.fix);
+        Obstacle { fix: fix.trim_start().to_owned(), ..self }
+    }
+
     fn list(refusal: &Refusal) -> Vec<Obstacle> {
-        refusal
-            .list_reasons()
-            .map(|one| Obstacle { why: one.why.clone(), fix: one.instead.clone() })
-            .collect()
+        let convert = |one: &Refusal| {
+            let obstacle = Obstacle { why: one.why.clone(), fix: one.instead.clone() };
+            match one.rule {
+                RefusalRule::UnfitSnapshot | RefusalRule::OtherCluster => obstacle.of_backup(),
+                _ => obstacle,
+            }
+        };
+        refusal.list_reasons().map(convert).collect()
     }
 }
 
@@ -99,6 +109,7 @@ pub struct ReadinessRequest<'a> {
     pub target: &'a Target,
     /// A backup without encryption, or why there is none.
     pub backup: Result<&'a Path, Obstacle>,
+    pub max_backup_age: SignedDuration,
     pub run_dirs: &'a RunDirs,
     pub here: &'a Surroundings<'a>,
     // These are for the trial of the backup.
@@ -133,12 +144,28 @@ impl Survey {
         let Some(usable) = self.usable.get(&survivor.name) else {
             return Precondition { what, standing: Standing::Blocked(Vec::new()), expected_s: None };
         };
-        if !survivor.reachable {
-            return Precondition::unknown(what, format!("{name} does not answer this machine"));
+        let runs =
+            self.situation.sites.get(&survivor.name).is_some_and(|site| site.running.known() == Some(&true));
+        if runs && !survivor.reachable {
+            let obstacle = Obstacle {
+                why: format!("{name} runs, but does not answer this machine"),
+                fix: format!(
+                    "If it listens only on loopback, add `tunnel = true` to its `host` in the config file. Otherwise, \
+                     `quorate check` shows why {name} does not answer."
+                ),
+            };
+            return Precondition::new(what, String::new(), vec![obstacle]);
         }
-        let situation = suppose_loss(&self.situation, &self.usable, Some(survivor));
+        if !survivor.reachable {
+            return Precondition::unknown(what, format!("{name} is not running"));
+        }
+        let mut situation = suppose_loss(&self.situation, &self.usable, Some(survivor));
         let mut obstacles = Vec::new();
         let plan = self.plan(&situation, target, &mut obstacles).await;
+        // The survivor may have stopped too. The kubelet starts a static pod again, and with it come the programs of its image.
+        if !usable.stopped.is_static_pod() {
+            situation.sites.insert(survivor.name.clone(), usable.stopped.clone());
+        }
         let replay = super::etcd::check_replay(&situation, survivor, usable.log_files);
         obstacles.extend(replay.err().iter().flat_map(Obstacle::list));
         let loss = match plan.as_ref().and_then(|plan| plan.loss.as_ref()) {
@@ -158,9 +185,10 @@ impl Survey {
             .and_then(|path| Ok(ReadBackup::read(path, request.target.backend, false, request.here)?));
         let mut situation = match read {
             Ok(backup) => backup.add_to(suppose_loss(&self.situation, &self.usable, None)),
-            Err(obstacle) => return Precondition::new(what, String::new(), vec![obstacle]),
+            Err(obstacle) => return Precondition::new(what, String::new(), vec![obstacle.of_backup()]),
         };
         let mut obstacles = Vec::new();
+        obstacles.extend(check_age(&situation, request.max_backup_age));
         let mut plan = self.plan(&situation, request.target, &mut obstacles).await;
         let trial = Trial {
             situation: &situation,
@@ -177,10 +205,8 @@ impl Survey {
             Err(failure) => {
                 let Obstacle { why, fix } = failure.into();
                 let why = why.trim_end_matches(". Nothing was stopped").to_owned();
-                let fix = format!(
-                    "Save a new backup: `quorate backup`. With this one, `quorate recover` would advise: {fix}"
-                );
-                obstacles.push(Obstacle { why, fix });
+                let fix = format!("For this backup, `quorate recover` would advise: {fix}");
+                obstacles.push(Obstacle { why, fix }.of_backup());
                 return Precondition::new(what, String::new(), obstacles);
             }
         };
@@ -189,9 +215,8 @@ impl Survey {
             plan = self.plan(&situation, request.target, &mut obstacles).await;
         }
         notes.extend(report.notes);
-        if obstacles.is_empty() && !report.warnings.is_empty() {
-            return Precondition::unknown(what, report.warnings.join(" "));
-        }
+        obstacles
+            .extend(report.warnings.into_iter().map(|why| Obstacle { why, fix: String::new() }.of_backup()));
         describe_recovery(what, plan.as_ref(), "loses every write after the recovery point", obstacles)
     }
 
@@ -230,6 +255,16 @@ impl Survey {
         }
         Some(plan)
     }
+}
+
+fn check_age(situation: &Situation, limit: SignedDuration) -> Option<Obstacle> {
+    let age = situation.now.duration_since(situation.backup_origin.as_ref()?.taken_at?);
+    let why = format!(
+        "the backup is {} hours old (limit {} hours, `snapshot_age_critical`)",
+        age.as_hours(),
+        limit.as_hours()
+    );
+    (age > limit).then(|| Obstacle { why, fix: "Find out why backups have stopped.".to_owned() }.of_backup())
 }
 
 /// The most bytes that a step requires, by host and path.

@@ -74,6 +74,13 @@ pub(super) async fn survey_cluster(
         join_all(members.iter().map(|member| survey_member(member, &situation, &target, &hosts))).await;
     let mut usable = BTreeMap::new();
     for (member, (found, obstacles)) in members.iter().zip(looks) {
+        if !member.voter && !situation.sites.contains_key(&member.name) {
+            notes.push(format!(
+                "{} has no vote and no `host`: a recovery leaves it out. Confirm it with --assume-dead then.",
+                member.label()
+            ));
+            continue;
+        }
         let what = format!("quorate can stop {} and give it new data", member.label());
         let site = situation.sites.get(&member.name);
         let place = site.map(describe_place);
@@ -140,6 +147,14 @@ async fn survey_member(
     hosts: &Hosts,
 ) -> (Option<UsableMember>, Vec<Obstacle>) {
     let name = &member.name;
+    if !member.started {
+        let fix =
+            "Start its server, or remove it: `quorate member list` shows its id for `quorate member remove`.";
+        return (
+            None,
+            vec![Obstacle { why: "it was added, but has never started".to_owned(), fix: fix.to_owned() }],
+        );
+    }
     if target.containers.is_some()
         && let Err(refusal) = check_site(name, &situation.sites)
     {
@@ -177,6 +192,16 @@ async fn survey_member(
     let own = BTreeMap::from([(name.clone(), site.clone())]);
     if let Err(refusal) = check_declarations(&own, &situation.facts.common) {
         return (None, [obstacles, Obstacle::list(&refusal)].concat());
+    }
+    if let Some(dir) = stopped.wal_dir.as_deref().filter(|_| stopped.wal_unknown != site.wal_unknown) {
+        let declared =
+            if site.backend.profile().files.log == LogFormat::Wal { Some(dir) } else { dir.parent() };
+        let declared = declared.unwrap_or(dir).display().to_string();
+        obstacles.push(Obstacle {
+            why: format!("only its running process shows that its log is in {declared}"),
+            fix: format!("Write for that member in the config file: `wal_dir = {declared:?}`"),
+        });
+        return (None, obstacles);
     }
     let unread = match (site.disk.reason(), log_files) {
         (None, Ok(log_files)) => return (Some(UsableMember { stopped, log_files }), obstacles),
