@@ -234,7 +234,9 @@ class Traps(Recovery):
         self.assert_untouched()
         self.kubectl("create quota three --hard=pods=3")
         wait("the quota counts", lambda: self.kubectl("get quota three -o 'jsonpath={.status.used.pods}'") == "3")
-        self.assertIn("Raise the quota", self.run_here(drill, codes=[2]).stdout)
+        without_helpers = self.run_here(drill, codes=[2]).stdout
+        self.assertIn("Raise the quota", without_helpers)
+        self.assertNotIn("--allow-foreign-snapshot", without_helpers)
         self.assert_untouched()
 
     def test_a_run_whose_journal_is_lost(self):

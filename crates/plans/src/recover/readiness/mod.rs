@@ -189,7 +189,11 @@ impl Survey {
         };
         let mut obstacles = Vec::new();
         obstacles.extend(check_age(&situation, request.max_backup_age));
-        let mut plan = self.plan(&situation, request.target, &mut obstacles).await;
+        // Without the hosts, the planner would only restate that, or doubt whose backup it is.
+        let has_hosts =
+            self.situation.facts.common.voters().all(|voter| self.usable.contains_key(&voter.name));
+        let mut plan =
+            if has_hosts { self.plan(&situation, request.target, &mut obstacles).await } else { None };
         let trial = Trial {
             situation: &situation,
             target: request.target,
@@ -210,7 +214,8 @@ impl Survey {
                 return Precondition::new(what, String::new(), obstacles);
             }
         };
-        if let Some(compacted) = report.compacted.as_ref().filter(|_| obstacles.is_empty()) {
+        if let Some(compacted) = report.compacted.as_ref().filter(|_| plan.is_some() && obstacles.is_empty())
+        {
             situation = situation.with_compacted(Some(&compacted.files));
             plan = self.plan(&situation, request.target, &mut obstacles).await;
         }
