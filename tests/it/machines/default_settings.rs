@@ -68,10 +68,10 @@ fn assert_readiness(machines: &Machines, system: &System) {
     let drill = |config: &str| {
         machines.run(
             "m1",
-            &format!("quorate drill run readiness --snapshot /root/backup --config /etc/{config}.toml"),
+            &format!("quorate drill run readiness --snapshot ~/backup --config /etc/{config}.toml"),
         )
     };
-    machines.run("m1", "quorate snapshot save --to /root/backup --config /etc/prepared.toml").exits(0);
+    machines.run("m1", "quorate snapshot save --to ~/backup --config /etc/prepared.toml").exits(0);
     let mut config = "cp /etc/prepared.toml /etc/drilled.toml";
     if system.unit == "consul" {
         drill("prepared").exits(2).prints(&["tunnel = true"]);
