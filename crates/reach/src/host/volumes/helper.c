@@ -3,7 +3,8 @@
  *   helper wait    the first process of a pod; it ends when it has been alone for some time
  *   helper serve   answers requests on standard input
  *
- * It deletes only empty directories, and a file that it could not finish. Headers give constants only: no library is linked. */
+ * It deletes only empty directories, and a file that it could not finish. Headers give constants only: no library is linked.
+ * After a change, run scripts/build-helpers. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -12,6 +13,9 @@
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+
+/* By this, a test notices a committed program that is older than its source. */
+__attribute__((used)) static const char source[] = "helper.c sha256:" SOURCE_SHA256;
 
 enum { ALONE_SECONDS = 120, IDLE_SECONDS = 600, PIECE = 1 << 18, MAX_TEXT = 1 << 16, MAX_WORDS = 64 };
 

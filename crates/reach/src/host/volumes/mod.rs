@@ -22,8 +22,12 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// Empty on an architecture that the helper is not written for.
-pub const HELPER_PROGRAM: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/helper"));
+/// By the name that Kubernetes and container images give the architecture. `scripts/build-helpers` compiles them.
+pub const HELPER_PROGRAMS: [(&str, &[u8]); 2] =
+    [("amd64", include_bytes!("helper-amd64")), ("arm64", include_bytes!("helper-arm64"))];
+
+/// For the architecture of this program.
+pub const HELPER_PROGRAM: &[u8] = HELPER_PROGRAMS[cfg!(target_arch = "aarch64") as usize].1;
 
 /// It marks the pods and containers of helpers.
 pub const HELPER_LABEL: &str = "quorate.recovery/helper";
@@ -255,9 +259,6 @@ impl VolumeHost {
     }
 
     async fn begin_session(&self) -> Result<Session, String> {
-        if HELPER_PROGRAM.is_empty() {
-            return Err(format!("quorate has no helper for {}", std::env::consts::ARCH));
-        }
         let deadline = Deadline::after(OPEN_TIMEOUT);
         let stream = self.runtime.open_helper(&self.container, deadline).await?;
         deadline.run(Session::begin(stream)).await.ok_or("its helper does not answer")?
@@ -271,6 +272,15 @@ async fn keep_working(earlier: Option<(Session, Deadline)>) -> Option<Session> {
         Deadline::after(TRUSTED_FOR).run(asked).await?.ok()?.ok()?;
     }
     Some(session)
+}
+
+/// The error is a phrase.
+pub fn find_helper_program(architecture: &str) -> Result<&'static [u8], String> {
+    let found = HELPER_PROGRAMS.into_iter().find(|(name, _)| *name == architecture);
+    found.map(|(_, program)| program).ok_or_else(|| {
+        let known = HELPER_PROGRAMS.map(|(name, _)| name).join(" and ");
+        format!("quorate has no helper for the architecture {architecture:?}, only for {known}")
+    })
 }
 
 /// For a helper, or a file that is not finished.

@@ -1,4 +1,4 @@
-//! The real helper, on a directory of this machine.
+//! The real helpers, on a directory of this machine. That of the other architecture runs under qemu-user.
 
 use super::*;
 use crate::consent::ConsentRequest;
@@ -9,12 +9,22 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 #[derive(Debug)]
-struct LocalHelper(PathBuf);
+struct LocalHelper {
+    architecture: &'static str,
+    /// As Rust and QEMU name it.
+    machine: &'static str,
+}
 
 #[async_trait]
 impl ContainerRuntime for LocalHelper {
     async fn open_helper(&self, _: &str, _: Deadline) -> Result<Box<dyn HelperStream>, String> {
-        Ok(Box::new(ChildStream::start(crate::trust::async_command(&self.0)).await?))
+        let program = format!("{}/src/host/volumes/helper-{}", env!("CARGO_MANIFEST_DIR"), self.architecture);
+        let mut command = crate::trust::async_command(&program);
+        if self.machine != std::env::consts::ARCH {
+            command = crate::trust::async_command(format!("qemu-{}", self.machine));
+            command.arg(program);
+        }
+        Ok(Box::new(ChildStream::start(command).await?))
     }
     fn place(&self) -> String {
         unreachable!()
@@ -43,22 +53,15 @@ impl ContainerRuntime for LocalHelper {
     async fn remove_helpers(&self, _: Deadline) {}
 }
 
-fn open() -> (VolumeHost, tempfile::TempDir, Consent, Deadline) {
+fn open(helper: LocalHelper) -> (VolumeHost, tempfile::TempDir, Consent, Deadline) {
     let dir = tempfile::tempdir().expect("a directory");
-    let helper = PathBuf::from(concat!(env!("OUT_DIR"), "/helper"));
     let consent =
         Consent::obtain(ConsentRequest { what: "", word: "", yes: true }, |_| Ok(None)).expect("given");
-    (
-        VolumeHosts::new(Arc::new(LocalHelper(helper))).open("c"),
-        dir,
-        consent,
-        Deadline::after(Duration::from_secs(60)),
-    )
+    (VolumeHosts::new(Arc::new(helper)).open("c"), dir, consent, Deadline::after(Duration::from_secs(60)))
 }
 
-#[tokio::test]
-async fn files_go_both_ways_with_the_same_digest() {
-    let (host, dir, consent, deadline) = open();
+async fn files_go_both_ways_with_the_same_digest(helper: LocalHelper) {
+    let (host, dir, consent, deadline) = open(helper);
     for length in [0, 1, 55, 56, 63, 64, 65, 1 << 18, 900_001] {
         let bytes: Vec<u8> = (0..length)
             .map(|at| if (200_000..800_000).contains(&at) { 0 } else { (at % 251) as u8 })
@@ -81,9 +84,8 @@ async fn files_go_both_ways_with_the_same_digest() {
     assert_eq!((names.len(), &names), (10, &LocalHost.list_dir(dir.path(), deadline).await.expect("listed")));
 }
 
-#[tokio::test]
-async fn nothing_is_replaced_and_an_error_does_not_end_the_session() {
-    let (host, dir, consent, deadline) = open();
+async fn nothing_is_replaced_and_an_error_does_not_end_the_session(helper: LocalHelper) {
+    let (host, dir, consent, deadline) = open(helper);
     let [one, other, missing] = ["one", "other", "no/file"].map(|name| dir.path().join(name));
     fs::write(&one, "one").and(fs::write(&other, "other")).expect("written");
     let write = |path| host.write_new_file(&consent, path, FileContent::Bytes(&[7; 70_000]), 0o600, deadline);
@@ -99,9 +101,8 @@ async fn nothing_is_replaced_and_an_error_does_not_end_the_session() {
     assert_eq!(host.stat(&missing, deadline).await.expect("seen"), None);
 }
 
-#[tokio::test]
-async fn a_tree_is_copied_or_linked_with_its_modes() {
-    let (host, dir, consent, deadline) = open();
+async fn a_tree_is_copied_or_linked_with_its_modes(helper: LocalHelper) {
+    let (host, dir, consent, deadline) = open(helper);
     let [from, copy, links] = ["from", "copy", "links"].map(|name| dir.path().join(name));
     fs::create_dir_all(from.join("in")).and(fs::create_dir(&links)).expect("made");
     fs::write(from.join("in/file"), [&b"head"[..], &[0; 600_000]].concat()).expect("written");
@@ -116,9 +117,8 @@ async fn a_tree_is_copied_or_linked_with_its_modes() {
     assert!(!host.same_filesystem(&from, Path::new("/proc"), deadline).await.expect("compared"));
 }
 
-#[tokio::test]
-async fn a_lock_and_the_end_of_a_program_are_seen() {
-    let (host, dir, consent, deadline) = open();
+async fn a_lock_and_the_end_of_a_program_are_seen(helper: LocalHelper) {
+    let (host, dir, consent, deadline) = open(helper);
     let path = dir.path().join("db");
     let file = File::create(&path).expect("made");
     assert!(!host.is_locked(&path, deadline).await.expect("seen"));
@@ -131,9 +131,8 @@ async fn a_lock_and_the_end_of_a_program_are_seen() {
     assert_eq!(host.run_read_only(&["/no/program".into()], deadline).await.expect("tried").code, 127);
 }
 
-#[tokio::test]
-async fn a_program_gets_all_its_arguments_or_does_not_run() {
-    let (host, _dir, consent, deadline) = open();
+async fn a_program_gets_all_its_arguments_or_does_not_run(helper: LocalHelper) {
+    let (host, _dir, consent, deadline) = open(helper);
     let shell = host.find_program("sh", deadline).await.expect("a shell").into_os_string();
     let mut argv = vec![shell, "-c".into(), "echo $#".into()];
     argv.resize(63, "word".into());
@@ -141,4 +140,42 @@ async fn a_program_gets_all_its_arguments_or_does_not_run() {
     argv.push("word".into());
     let error = host.run(&consent, &argv, None, deadline).await.expect_err("too many").to_string();
     assert!(error.contains("list too long"), "{error}");
+}
+
+macro_rules! test_both_helpers {
+    ($($test:ident,)*) => {$(
+        mod $test {
+            #[tokio::test]
+            async fn amd64() {
+                super::$test(super::LocalHelper { architecture: "amd64", machine: "x86_64" }).await;
+            }
+
+            #[tokio::test]
+            async fn arm64() {
+                super::$test(super::LocalHelper { architecture: "arm64", machine: "aarch64" }).await;
+            }
+        }
+    )*};
+}
+
+test_both_helpers! {
+    files_go_both_ways_with_the_same_digest,
+    nothing_is_replaced_and_an_error_does_not_end_the_session,
+    a_tree_is_copied_or_linked_with_its_modes,
+    a_lock_and_the_end_of_a_program_are_seen,
+    a_program_gets_all_its_arguments_or_does_not_run,
+}
+
+#[test]
+fn each_helper_is_built_from_this_source_for_its_architecture() {
+    let digest = aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, include_bytes!("helper.c"));
+    let mark = format!("helper.c sha256:{}", crate::value::format_hex(digest.as_ref()));
+    // `e_machine` of elf(5).
+    for (architecture, machine) in [("amd64", 62), ("arm64", 183)] {
+        let program = find_helper_program(architecture).expect("a helper");
+        assert_eq!((&program[..4], program[18]), (&b"\x7fELF"[..], machine));
+        assert!(memchr::memmem::find(program, mark.as_bytes()).is_some(), "run scripts/build-helpers");
+    }
+    let error = find_helper_program("s390x").expect_err("no helper");
+    assert_eq!(error, "quorate has no helper for the architecture \"s390x\", only for amd64 and arm64");
 }

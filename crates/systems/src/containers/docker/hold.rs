@@ -6,8 +6,8 @@ use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
-    ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL, HELPER_PROGRAM, HelperStream,
-    HoldCheck, HoldObstacle, ObstacleKind,
+    ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL, HelperStream, HoldCheck,
+    HoldObstacle, ObstacleKind, find_helper_program,
 };
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -35,12 +35,12 @@ struct ContainerBefore {
     runs: bool,
 }
 
-fn pack_helper() -> std::io::Result<Vec<u8>> {
+fn pack_helper(program: &[u8]) -> std::io::Result<Vec<u8>> {
     let mut header = tar::Header::new_ustar();
-    header.set_size(HELPER_PROGRAM.len() as u64);
+    header.set_size(program.len() as u64);
     header.set_mode(0o555);
     let mut archive = tar::Builder::new(Vec::new());
-    archive.append_data(&mut header, PROGRAM, HELPER_PROGRAM)?;
+    archive.append_data(&mut header, PROGRAM, program)?;
     archive.into_inner()
 }
 
@@ -161,7 +161,11 @@ impl ContainerRuntime for DockerCluster {
         let members = self.list_members();
         let member = members.iter().map(|member| &member.container).find(|one| one.name() == name);
         let member = member.ok_or_else(|| format!("the container {name} is gone"))?;
-        let archive = pack_helper().map_err(|error| error.to_string())?;
+        let image = member.0["Image"].as_str().unwrap_or_default();
+        // The engine may be on another machine, or emulate the architecture of the image.
+        let architecture =
+            self.order(&["image", "inspect", "--format={{.Architecture}}", "--", image], deadline).await?;
+        let archive = pack_helper(find_helper_program(&architecture)?).map_err(|error| error.to_string())?;
         let mut words: Vec<String> =
             ["sh", "-c", START_HELPER, "sh", self.engine.program, &archive.len().to_string()]
                 .map(str::to_owned)
@@ -170,7 +174,7 @@ impl ContainerRuntime for DockerCluster {
         words.extend(fixed.split(' ').map(str::to_owned));
         words.extend([format!("--label={HELPER_LABEL}={name}"), format!("--entrypoint=/{PROGRAM}")]);
         words.extend(member.list_helper_options());
-        words.extend([member.0["Image"].as_str().unwrap_or_default().to_owned(), "serve".to_owned()]);
+        words.extend([image.to_owned(), "serve".to_owned()]);
         let mut stream = ChildStream::start(self.engine.open_command(&words, deadline)).await?;
         stream.send(&archive).await?;
         Ok(Box::new(stream))
