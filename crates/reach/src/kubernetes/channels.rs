@@ -1,6 +1,7 @@
 //! The WebSockets of `port-forward` and `exec`. Each message begins with the number of its channel. kube's own readers end in the
 //! same way after a broken connection as after a closed one, so they cannot tell a cut answer from a whole one.
 
+use super::throttle::{Backoff, read_pause_of_error};
 use super::{ApiServer, Method, build_request, classify_client_error, run_request};
 use crate::deadline::Deadline;
 use crate::diagnostic::Activity;
@@ -29,12 +30,21 @@ pub enum Frame {
 
 impl ApiServer {
     pub async fn open_channels(&self, path: &str, deadline: Deadline) -> Result<Channels, Trouble> {
-        let request = build_request(Method::GET, path, Vec::new())?;
-        let activity =
-            Activity::begin(|| format!("request {} Kubernetes {}", request.method(), request.uri().path()));
-        let client = self.client.clone();
-        let open = async move { client.connect(request).await.map_err(classify_client_error) };
-        let (sink, stream) = activity.end_with(run_request(open, deadline).await)?.into_stream().split();
+        let mut backoff = Backoff::new(deadline);
+        let connection = loop {
+            let request = build_request(Method::GET, path, Vec::new())?;
+            let activity = Activity::begin(|| {
+                format!("request {} Kubernetes {}", request.method(), request.uri().path())
+            });
+            let client = self.client.clone();
+            let opened = run_request(async move { Ok(client.connect(request).await) }, deadline).await;
+            let wanted = opened.as_ref().ok().and_then(|answer| read_pause_of_error(answer.as_ref().err()?));
+            let opened = activity.end_with(opened.and_then(|answer| answer.map_err(classify_client_error)));
+            if !backoff.wait(wanted).await {
+                break opened?;
+            }
+        };
+        let (sink, stream) = connection.into_stream().split();
         Ok(Channels { sender: ChannelSender(Box::pin(sink)), receiver: ChannelReceiver(Box::pin(stream)) })
     }
 }

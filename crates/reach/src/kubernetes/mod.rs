@@ -6,6 +6,7 @@ mod kubeconfig;
 mod login;
 #[cfg(test)]
 mod tests;
+mod throttle;
 
 pub use channels::{ChannelReceiver, ChannelSender, Channels, Frame};
 pub use login::{ApiAccess, Surroundings};
@@ -47,8 +48,24 @@ impl std::fmt::Debug for ApiServer {
 }
 
 impl ApiServer {
-    /// No HTTP status is an error.
+    /// No HTTP status is an error. A request that is throttled is repeated until the deadline.
     pub async fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&Value>,
+        deadline: Deadline,
+    ) -> Result<HttpResponse, Trouble> {
+        let mut backoff = throttle::Backoff::new(deadline);
+        loop {
+            let answer = self.send_once(method.clone(), path, body, deadline).await?;
+            if !backoff.wait(throttle::read_wanted_pause(&answer, method == Method::GET)).await {
+                return Ok(answer);
+            }
+        }
+    }
+
+    async fn send_once(
         &self,
         method: Method,
         path: &str,
@@ -147,6 +164,7 @@ fn describe_status(status: u16, message: &str) -> Trouble {
         _ => TroubleKind::ServerError,
     };
     match message {
+        "" if status == 429 => Trouble::new(kind, "the API server throttles requests (HTTP status 429)"),
         "" => Trouble::new(kind, format!("HTTP status {status}")),
         _ => Trouble::new(kind, message.chars().take(400).collect::<String>()),
     }

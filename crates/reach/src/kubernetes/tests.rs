@@ -77,3 +77,43 @@ fn several_files_are_merged() {
     assert_eq!(read_context(&paths, Some("e"), None).expect("a context").namespace, "e");
     assert!(read_context(&paths, Some("x"), None).is_err_and(|why| why.ends_with("(it has: c, e)")));
 }
+
+/// Gives each request the next answer: its status with further headers, and its body.
+fn serve_answers(answers: Vec<(&'static str, &'static str)>) -> ApiServer {
+    use std::io::{BufRead, BufReader, Write};
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}", listener.local_addr().expect("an address"));
+    std::thread::spawn(move || {
+        for (head, body) in answers {
+            let (mut client, _) = listener.accept().expect("a client");
+            BufReader::new(&client).lines().map_while(Result::ok).find(String::is_empty);
+            write!(
+                client,
+                "HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",
+                body.len()
+            )
+            .expect("sent");
+        }
+    });
+    ApiServer::without_login(&url).expect("a client")
+}
+
+#[tokio::test]
+async fn only_a_request_that_was_not_acted_on_is_repeated() {
+    let deadline = Deadline::after(std::time::Duration::from_secs(120));
+    let budget = r#"{"details":{"causes":[{"reason":"DisruptionBudget"}]}}"#;
+    for (method, first, status) in [
+        (Method::GET, ("429 Busy", "later"), 200),
+        (Method::POST, ("429 Busy\r\nRetry-After: 0", ""), 200),
+        (Method::GET, ("503 Busy\r\nRetry-After: 0", ""), 200),
+        (Method::POST, ("503 Busy\r\nRetry-After: 0", ""), 503),
+        (Method::POST, ("429 Busy", budget), 429),
+        (Method::GET, ("429 Busy\r\nRetry-After: 18446744073709551615", ""), 429),
+    ] {
+        let answer = serve_answers(vec![first, ("200 OK", "")]).send(method, "/", None, deadline).await;
+        assert_eq!(answer.expect("an answer").status, status, "{first:?}");
+    }
+    let api = serve_answers(vec![("429 Busy", "later"), ("403 Forbidden", "")]);
+    let refusal = api.open_channels("/", deadline).await.err().expect("refused");
+    assert_eq!(refusal.kind, TroubleKind::PermissionDenied);
+}

@@ -21,7 +21,7 @@ pub use discover::{PodSearch, find_clusters};
 
 use crate::consent::Consent;
 use crate::deadline::Deadline;
-use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Trouble, Workload};
+use crate::facts::{BackendKind, MemberMachine, Observed, ServerContainer, Trouble, TroubleKind, Workload};
 use crate::host::CommandOutput;
 use crate::kubernetes::{ApiServer, encode};
 use crate::service::LogTail;
@@ -116,6 +116,15 @@ impl StatefulSetPods {
             *fresh_until = Deadline::after(FRESH_FOR);
         }
         self.list_pods()
+    }
+
+    /// `None` without the right to list them.
+    async fn list_if_allowed(&self, path: &str, deadline: Deadline) -> Result<Option<Vec<Value>>, String> {
+        match self.api.list(path, "", |_| true, deadline).await {
+            Ok(objects) => Ok(Some(objects)),
+            Err(trouble) if trouble.kind == TroubleKind::PermissionDenied => Ok(None),
+            Err(trouble) => Err(format!("the API server: {trouble}")),
+        }
     }
 
     fn pod_path(&self, name: &str, part: &str) -> String {

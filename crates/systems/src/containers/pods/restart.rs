@@ -54,7 +54,7 @@ impl StatefulSetPods {
         }
         let own = self.read_pod(pod, deadline).await?;
         let replicas = count(&set["spec"]["replicas"]);
-        let budgets = self.read_budgets(&own, deadline).await;
+        let budgets = self.read_budgets(&own, deadline).await?;
         if let Some(budget) =
             budgets.iter().find(|budget| own.takes_clients() && count_allowed(budget, replicas) == 0)
         {
@@ -111,7 +111,7 @@ impl StatefulSetPods {
             403 | 500 => {}
             _ => return Err(describe_answer(&answer).detail),
         }
-        let budgets = self.read_budgets(pod, deadline).await;
+        let budgets = self.read_budgets(pod, deadline).await?;
         let is_used_up = |budget: &&Value| pod.takes_clients() && budget["status"]["disruptionsAllowed"] == 0;
         if let Some(budget) = budgets.iter().find(is_used_up).filter(|_| options["dryRun"].is_null()) {
             return Ok(Some(format!("the disruption budget {} allows no disruption now", read_name(budget))));
@@ -122,11 +122,11 @@ impl StatefulSetPods {
     }
 
     /// None if they may not be read: the right to delete pods is enough for a restart.
-    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Vec<Value> {
+    async fn read_budgets(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<Value>, String> {
         let namespace = encode(read_text(&self.set["metadata"]["namespace"]));
         let path = format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets");
         let selects =
             |budget: &Value| is_selected(&pod.object["metadata"]["labels"], &budget["spec"]["selector"]);
-        self.api.list(&path, "", selects, deadline).await.unwrap_or_default()
+        Ok(self.list_if_allowed(&path, deadline).await?.into_iter().flatten().filter(selects).collect())
     }
 }
