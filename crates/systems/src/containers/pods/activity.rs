@@ -1,5 +1,6 @@
 //! What `diagnose` reads of pods: their recent logs, their limits, and which pod has an address.
 
+use super::quantity::parse_quantity;
 use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
 use crate::deadline::Deadline;
 use crate::kubernetes::{Method, describe_answer, encode};
@@ -12,19 +13,6 @@ use std::time::Duration;
 
 /// An answer has at most 16 MiB. If so many lines are more, fewer are asked for.
 const LOG_LINES: [u32; 2] = [30_000, 3000];
-/// The suffixes of a quantity.
-const UNITS: [(&str, f64); 10] = [
-    ("", 1.0),
-    ("m", 1e-3),
-    ("k", 1e3),
-    ("M", 1e6),
-    ("G", 1e9),
-    ("T", 1e12),
-    ("Ki", (1_u64 << 10) as f64),
-    ("Mi", (1_u64 << 20) as f64),
-    ("Gi", (1_u64 << 30) as f64),
-    ("Ti", (1_u64 << 40) as f64),
-];
 
 impl StatefulSetPods {
     pub(super) async fn copy_pod_log(
@@ -87,10 +75,7 @@ impl StatefulSetPods {
 
 pub(super) fn read_limits(container: &Value) -> ContainerLimits {
     let read = |resource: &str| {
-        let quantity = read_text(&container["resources"]["limits"][resource]);
-        let number = quantity.trim_end_matches(char::is_alphabetic);
-        let (_, factor) = UNITS.iter().find(|(unit, _)| *unit == &quantity[number.len()..])?;
-        Some(number.parse::<f64>().ok()? * factor).filter(|amount| amount.is_normal())
+        parse_quantity(&container["resources"]["limits"][resource]).filter(|amount| *amount > 0.0)
     };
     ContainerLimits { memory_bytes: read("memory").map(|bytes| bytes as u64), cpu_cores: read("cpu") }
 }

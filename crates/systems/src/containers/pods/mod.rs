@@ -11,6 +11,7 @@ mod journal_note;
 mod look;
 mod obstacles;
 mod pod;
+mod quantity;
 mod restart;
 mod stateful_set;
 mod template;

@@ -48,7 +48,7 @@ fn referenced() -> Referenced {
     }
 }
 
-fn platform() -> StatefulSetPods {
+pub(super) fn platform() -> StatefulSetPods {
     StatefulSetPods {
         helpers: Default::default(),
         api: ApiServer::without_login("https://127.0.0.1:1").expect("a client"),
@@ -164,45 +164,6 @@ fn budgets_count_as_in_kubernetes() {
     );
     assert!(!is_selected(&labels, &Value::Null) && !is_selected(&labels, &term("NotIn")));
     assert!(!is_selected(&labels, &json!({ "matchLabels": { "app": "e", "role": "x" } })));
-}
-
-#[test]
-fn a_helper_has_the_members_image_user_and_claim_and_nothing_else() {
-    let mut member = platform().describe_pods(Vec::new()).expect("pods").remove(0);
-    let spec = &mut member.object["spec"];
-    spec["securityContext"] = json!({ "runAsUser": 1001, "fsGroup": 1001 });
-    spec["affinity"] = json!({ "podAntiAffinity": { "required": [{ "labelSelector": { "matchLabels": { "app": "etcd" } } }] } });
-    spec["volumes"] = json!([{ "name": "data", "persistentVolumeClaim": { "claimName": "c" } }, { "name": "tls", "secret": {} }]);
-    spec["containers"][0]["volumeMounts"] = json!([{ "name": "data", "mountPath": "/data", "subPathExpr": "$(POD)" }, { "name": "tls", "mountPath": "/tls" }]);
-    let container = read_name_of_container(&member.object);
-    let make = |unbound: &[String]| {
-        let variables = [("POD".to_owned(), "e-0".to_owned())].into();
-        helper::HelperSpec {
-            name: "h",
-            member: &member,
-            container: &container,
-            owner: "uid",
-            variables,
-            unbound,
-        }
-        .make_pod()
-    };
-    let pod = make(&[]);
-    let (spec, own) = (&pod["spec"], &pod["spec"]["containers"][0]);
-    assert_eq!(own["image"], member.object["spec"]["containers"][0]["image"]);
-    assert_eq!((&own["env"], &own["volumeMounts"][1]["subPath"]), (&Value::Null, &json!("e-0")));
-    assert_eq!(read_list(&spec["volumes"]).len(), 2, "the claim and the program");
-    assert_eq!(
-        spec["securityContext"],
-        json!({ "runAsUser": 1001, "fsGroup": 1001, "fsGroupChangePolicy": "OnRootMismatch" })
-    );
-    let apart = &spec["affinity"]["podAntiAffinity"]["required"][0]["labelSelector"];
-    assert_eq!(*apart, json!({ "matchLabels": { "quorate.recovery/helper": "uid" } }));
-    assert_eq!(make(&["c".to_owned()])["spec"]["volumes"][0], json!({ "name": "data", "emptyDir": {} }));
-}
-
-fn read_name_of_container(pod: &Value) -> String {
-    read_text(&pod["spec"]["containers"][0]["name"]).to_owned()
 }
 
 #[test]

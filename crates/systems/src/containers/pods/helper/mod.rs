@@ -1,44 +1,30 @@
-//! The pod of a helper: the member's image, user and claims, on the member's node, with the program from a ConfigMap. It has none of
-//! the member's labels, variables or Secrets.
+//! The helpers of a StatefulSet: how they start, are found again, and end.
+
+mod spec;
+mod stream;
 
 use super::hold::{POLL, is_gated, is_held};
 use super::pod::MemberPod;
-use super::template::{self, find_container, list_mounts};
+use super::template;
 use super::{StatefulSetPods, path_beside, read_list, read_name, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAM, HelperStream, make_random_name};
-use crate::kubernetes::{Channels, Frame, Method};
-use async_trait::async_trait;
+use crate::kubernetes::Method;
 use base64::Engine;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
+use spec::HelperSpec;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
+use stream::ExecStream;
 
 const PROGRAM: &str = "/quorate-helper/helper";
 
 /// How long the scheduler may take for a pod.
 const SCHEDULE_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Kinds of volumes that outlive a pod.
-const DURABLE: [&str; 3] = ["persistentVolumeClaim", "hostPath", "nfs"];
-
-/// What a helper needs to be admitted and placed as its member is.
-const COPIED: [&str; 10] = [
-    "securityContext",
-    "serviceAccountName",
-    "imagePullSecrets",
-    "tolerations",
-    "nodeSelector",
-    "affinity",
-    "topologySpreadConstraints",
-    "runtimeClassName",
-    "priorityClassName",
-    "hostUsers",
-];
 
 #[derive(Debug, Clone)]
 pub(super) struct HelperPod {
@@ -49,82 +35,6 @@ pub(super) struct HelperPod {
     is_ended: Arc<AtomicBool>,
 }
 
-pub(super) struct HelperSpec<'a> {
-    pub(super) name: &'a str,
-    pub(super) member: &'a MemberPod,
-    pub(super) container: &'a str,
-    /// The value of its label, the same for all helpers of the cluster.
-    pub(super) owner: &'a str,
-    pub(super) variables: BTreeMap<String, String>,
-    pub(super) unbound: &'a [String],
-}
-
-impl HelperSpec<'_> {
-    pub(super) fn make_pod(&self) -> Value {
-        let member = &self.member.object;
-        let own = find_container(member, self.container);
-        let mut volumes = BTreeMap::from([(
-            "quorate-helper",
-            json!({ "name": "quorate-helper", "configMap": { "name": self.name, "defaultMode": 0o555 } }),
-        )]);
-        let mut mounts =
-            vec![json!({ "name": "quorate-helper", "mountPath": "/quorate-helper", "readOnly": true })];
-        for (mount, volume) in list_mounts(member, self.container) {
-            if mount["readOnly"] == true || DURABLE.iter().all(|kind| volume[*kind].is_null()) {
-                continue;
-            }
-            let name = read_text(&volume["name"]);
-            let is_unbound = self
-                .unbound
-                .iter()
-                .any(|claim| volume["persistentVolumeClaim"]["claimName"] == claim.as_str());
-            let below = mount["subPathExpr"]
-                .as_str()
-                .map(|text| json!(template::expand_variables(text, &self.variables)));
-            let below = below.unwrap_or_else(|| mount["subPath"].clone());
-            mounts.push(json!({ "name": name, "mountPath": mount["mountPath"], "subPath": below, "readOnly": is_unbound }));
-            volumes.insert(
-                name,
-                if is_unbound { json!({ "name": name, "emptyDir": {} }) } else { volume.clone() },
-            );
-        }
-        // The node may have no room for the member a second time. A quota may require the limits.
-        let limits = &own["resources"]["limits"];
-        let limits: BTreeMap<&str, &Value> =
-            ["cpu", "memory"].into_iter().filter_map(|key| Some((key, limits.get(key)?))).collect();
-        let resources = json!({ "limits": limits, "requests": { "cpu": "1m", "memory": "16Mi" } });
-        let pulls = if own["imagePullPolicy"] == "Never" { "Never" } else { "IfNotPresent" };
-        let mut spec = json!({
-            "nodeName": self.member.find_node(),
-            "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": 1,
-            "automountServiceAccountToken": false,
-            "enableServiceLinks": false,
-            "volumes": volumes.into_values().collect::<Vec<_>>(),
-            "containers": [{
-                "name": "helper", "image": own["image"], "imagePullPolicy": pulls, "command": [PROGRAM, "wait"], "workingDir": "/",
-                "securityContext": own["securityContext"], "resources": resources, "volumeMounts": mounts,
-            }],
-        });
-        for key in COPIED {
-            spec[key] = member["spec"][key].clone();
-        }
-        if spec["securityContext"]["fsGroup"].is_number() {
-            // Otherwise the kubelet changes the mode of every file, under the server that runs.
-            spec["securityContext"]["fsGroupChangePolicy"] = "OnRootMismatch".into();
-        }
-        // Helpers keep apart as their members do: a new volume is bound to the node of its helper.
-        let labels = json!({ HELPER_LABEL: self.owner, "sidecar.istio.io/inject": "false" });
-        for rules in ["/affinity/podAntiAffinity", "/topologySpreadConstraints"] {
-            spec.pointer_mut(rules).into_iter().for_each(|rules| select_helpers(rules, self.owner));
-        }
-        let purpose = if self.unbound.is_empty() { name_purpose(&self.member.name) } else { String::new() };
-        let notes = json!({ HELPER_LABEL: purpose, "linkerd.io/inject": "disabled" });
-        let metadata = json!({ "name": self.name, "labels": labels, "annotations": notes });
-        json!({ "apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec })
-    }
-}
-
 /// A helper with this annotation has the volumes of the member, and our program.
 fn name_purpose(member: &str) -> String {
     format!("{member} {:08x}", crc32c::crc32c(HELPER_PROGRAM))
@@ -132,17 +42,6 @@ fn name_purpose(member: &str) -> String {
 
 fn is_running(pod: &Value) -> bool {
     pod["status"]["phase"] == "Running" && pod["metadata"]["deletionTimestamp"].is_null()
-}
-
-fn select_helpers(rules: &mut Value, owner: &str) {
-    match rules {
-        Value::Array(list) => list.iter_mut().for_each(|rule| select_helpers(rule, owner)),
-        Value::Object(rule) if rule.contains_key("labelSelector") => {
-            rule.insert("labelSelector".into(), json!({ "matchLabels": { HELPER_LABEL: owner } }));
-        }
-        Value::Object(rule) => rule.values_mut().for_each(|inner| select_helpers(inner, owner)),
-        _ => {}
-    }
 }
 
 fn has_ended(pod: &Value) -> bool {
@@ -361,39 +260,5 @@ impl StatefulSetPods {
 
     async fn delete_helper(&self, name: &str, deadline: Deadline) {
         let _ = self.change(Method::DELETE, &self.object_path("pods", name), &json!({}), deadline).await;
-    }
-}
-
-struct ExecStream {
-    channels: Channels,
-    is_ended: Arc<AtomicBool>,
-}
-
-const STDIN: u8 = 0;
-const STDOUT: u8 = 1;
-const BROKEN: &str = "the connection to its helper broke";
-
-#[async_trait]
-impl HelperStream for ExecStream {
-    async fn send(&mut self, bytes: &[u8]) -> Result<(), String> {
-        if self.channels.sender.send(STDIN, bytes).await { Ok(()) } else { Err(BROKEN.into()) }
-    }
-
-    async fn receive(&mut self) -> Result<Vec<u8>, String> {
-        match self.channels.receiver.receive().await {
-            Frame::Data(STDOUT, bytes) => Ok(bytes),
-            Frame::Data(_, status) => {
-                let status: Value = serde_json::from_slice(&status).unwrap_or_default();
-                Err(format!(
-                    "its helper has ended: {}",
-                    status["message"].as_str().unwrap_or("it gave no message")
-                ))
-            }
-            Frame::Closed | Frame::Broken => Err(BROKEN.into()),
-        }
-    }
-
-    fn is_outdated(&self) -> bool {
-        self.is_ended.load(Ordering::Relaxed)
     }
 }

@@ -1,0 +1,152 @@
+//! The pod of a helper: the member's image, user and claims, on the member's node, with the program from a ConfigMap. It has none of
+//! the member's labels, variables or Secrets.
+
+use super::{PROGRAM, name_purpose};
+use crate::containers::pods::pod::MemberPod;
+use crate::containers::pods::read_text;
+use crate::containers::pods::template::{self, find_container, list_mounts};
+use crate::host::volumes::HELPER_LABEL;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Kinds of volumes that outlive a pod.
+const DURABLE: [&str; 3] = ["persistentVolumeClaim", "hostPath", "nfs"];
+
+/// What a helper needs to be admitted and placed as its member is.
+const COPIED: [&str; 10] = [
+    "securityContext",
+    "serviceAccountName",
+    "imagePullSecrets",
+    "tolerations",
+    "nodeSelector",
+    "affinity",
+    "topologySpreadConstraints",
+    "runtimeClassName",
+    "priorityClassName",
+    "hostUsers",
+];
+
+pub(super) struct HelperSpec<'a> {
+    pub(super) name: &'a str,
+    pub(super) member: &'a MemberPod,
+    pub(super) container: &'a str,
+    /// The value of its label, the same for all helpers of the cluster.
+    pub(super) owner: &'a str,
+    pub(super) variables: BTreeMap<String, String>,
+    pub(super) unbound: &'a [String],
+}
+
+impl HelperSpec<'_> {
+    pub(super) fn make_pod(&self) -> Value {
+        let member = &self.member.object;
+        let own = find_container(member, self.container);
+        let mut volumes = BTreeMap::from([(
+            "quorate-helper",
+            json!({ "name": "quorate-helper", "configMap": { "name": self.name, "defaultMode": 0o555 } }),
+        )]);
+        let mut mounts =
+            vec![json!({ "name": "quorate-helper", "mountPath": "/quorate-helper", "readOnly": true })];
+        for (mount, volume) in list_mounts(member, self.container) {
+            if mount["readOnly"] == true || DURABLE.iter().all(|kind| volume[*kind].is_null()) {
+                continue;
+            }
+            let name = read_text(&volume["name"]);
+            let is_unbound = self
+                .unbound
+                .iter()
+                .any(|claim| volume["persistentVolumeClaim"]["claimName"] == claim.as_str());
+            let below = mount["subPathExpr"]
+                .as_str()
+                .map(|text| json!(template::expand_variables(text, &self.variables)));
+            let below = below.unwrap_or_else(|| mount["subPath"].clone());
+            mounts.push(json!({ "name": name, "mountPath": mount["mountPath"], "subPath": below, "readOnly": is_unbound }));
+            volumes.insert(
+                name,
+                if is_unbound { json!({ "name": name, "emptyDir": {} }) } else { volume.clone() },
+            );
+        }
+        // The node may have no room for the member a second time. A quota may require the limits.
+        let limits = &own["resources"]["limits"];
+        let limits: BTreeMap<&str, &Value> =
+            ["cpu", "memory"].into_iter().filter_map(|key| Some((key, limits.get(key)?))).collect();
+        let resources = json!({ "limits": limits, "requests": { "cpu": "1m", "memory": "16Mi" } });
+        let pulls = if own["imagePullPolicy"] == "Never" { "Never" } else { "IfNotPresent" };
+        let mut spec = json!({
+            "nodeName": self.member.find_node(),
+            "restartPolicy": "Never",
+            "terminationGracePeriodSeconds": 1,
+            "automountServiceAccountToken": false,
+            "enableServiceLinks": false,
+            "volumes": volumes.into_values().collect::<Vec<_>>(),
+            "containers": [{
+                "name": "helper", "image": own["image"], "imagePullPolicy": pulls, "command": [PROGRAM, "wait"], "workingDir": "/",
+                "securityContext": own["securityContext"], "resources": resources, "volumeMounts": mounts,
+            }],
+        });
+        for key in COPIED {
+            spec[key] = member["spec"][key].clone();
+        }
+        if spec["securityContext"]["fsGroup"].is_number() {
+            // Otherwise the kubelet changes the mode of every file, under the server that runs.
+            spec["securityContext"]["fsGroupChangePolicy"] = "OnRootMismatch".into();
+        }
+        // Helpers keep apart as their members do: a new volume is bound to the node of its helper.
+        let labels = json!({ HELPER_LABEL: self.owner, "sidecar.istio.io/inject": "false" });
+        for rules in ["/affinity/podAntiAffinity", "/topologySpreadConstraints"] {
+            spec.pointer_mut(rules).into_iter().for_each(|rules| select_helpers(rules, self.owner));
+        }
+        let purpose = if self.unbound.is_empty() { name_purpose(&self.member.name) } else { String::new() };
+        let notes = json!({ HELPER_LABEL: purpose, "linkerd.io/inject": "disabled" });
+        let metadata = json!({ "name": self.name, "labels": labels, "annotations": notes });
+        json!({ "apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec })
+    }
+}
+
+fn select_helpers(rules: &mut Value, owner: &str) {
+    match rules {
+        Value::Array(list) => list.iter_mut().for_each(|rule| select_helpers(rule, owner)),
+        Value::Object(rule) if rule.contains_key("labelSelector") => {
+            rule.insert("labelSelector".into(), json!({ "matchLabels": { HELPER_LABEL: owner } }));
+        }
+        Value::Object(rule) => rule.values_mut().for_each(|inner| select_helpers(inner, owner)),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::containers::pods::{read_list, tests::platform};
+
+    #[test]
+    fn a_helper_has_the_members_image_user_and_claim_and_nothing_else() {
+        let mut member = platform().describe_pods(Vec::new()).expect("pods").remove(0);
+        let spec = &mut member.object["spec"];
+        spec["securityContext"] = json!({ "runAsUser": 1001, "fsGroup": 1001 });
+        spec["affinity"] = json!({ "podAntiAffinity": { "required": [{ "labelSelector": { "matchLabels": { "app": "etcd" } } }] } });
+        spec["volumes"] = json!([{ "name": "data", "persistentVolumeClaim": { "claimName": "c" } }, { "name": "tls", "secret": {} }]);
+        spec["containers"][0]["volumeMounts"] = json!([{ "name": "data", "mountPath": "/data", "subPathExpr": "$(POD)" }, { "name": "tls", "mountPath": "/tls" }]);
+        let container = read_name_of_container(&member.object);
+        let make = |unbound: &[String]| {
+            let variables = [("POD".to_owned(), "e-0".to_owned())].into();
+            HelperSpec { name: "h", member: &member, container: &container, owner: "uid", variables, unbound }
+                .make_pod()
+        };
+        let pod = make(&[]);
+        let (spec, own) = (&pod["spec"], &pod["spec"]["containers"][0]);
+        assert_eq!(own["image"], member.object["spec"]["containers"][0]["image"]);
+        assert_eq!((&own["env"], &own["volumeMounts"][1]["subPath"]), (&Value::Null, &json!("e-0")));
+        assert_eq!(read_list(&spec["volumes"]).len(), 2, "the claim and the program");
+        assert_eq!(
+            spec["securityContext"],
+            json!({ "runAsUser": 1001, "fsGroup": 1001, "fsGroupChangePolicy": "OnRootMismatch" })
+        );
+        let apart = &spec["affinity"]["podAntiAffinity"]["required"][0]["labelSelector"];
+        assert_eq!(*apart, json!({ "matchLabels": { "quorate.recovery/helper": "uid" } }));
+        assert_eq!(make(&["c".to_owned()])["spec"]["volumes"][0], json!({ "name": "data", "emptyDir": {} }));
+    }
+
+    fn read_name_of_container(pod: &Value) -> String {
+        read_text(&pod["spec"]["containers"][0]["name"]).to_owned()
+    }
+}
