@@ -92,3 +92,11 @@ rules:
 - apiGroups: [""]
   resources: [pods/portforward, pods/exec]
   verbs: [get, create]
+# Helpers are sized and labelled by these. Without this rule, quorate tries a few sizes.
+- apiGroups: [""]
+  resources: [limitranges, resourcequotas, services]
+  verbs: [list]
+# Only for ReadWriteOncePod claims: the helper then runs in the pod of the member.
+- apiGroups: [""]
+  resources: [pods/ephemeralcontainers]
+  verbs: [patch]

@@ -152,6 +152,7 @@ impl PodSearch<'_> {
             budgets: budgets.map_err(|trouble| trouble.detail),
             pods: Mutex::default(),
             helpers: Mutex::default(),
+            helper_fit: Default::default(),
             fresh_until: Deadline::after(FRESH_FOR).into(),
         };
         let pods = Arc::new(platform.describe_pods(pods).map_err(|why| unusable(&why))?);

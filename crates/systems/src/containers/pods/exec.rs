@@ -1,4 +1,4 @@
-//! Commands in the container of a server.
+//! Commands in the containers of a pod.
 
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
@@ -8,23 +8,68 @@ use serde_json::Value;
 use std::fs::File;
 use std::io::Write;
 
+const STDIN: u8 = 0;
 const STDOUT: u8 = 1;
 const STDERR: u8 = 2;
 
+#[derive(Clone, Copy)]
+pub(super) struct PodCommand<'a> {
+    pub(super) pod: &'a str,
+    pub(super) container: &'a str,
+    pub(super) argv: &'a [&'a str],
+    /// The command must know its length: before Kubernetes 1.30, its end cannot be signalled.
+    pub(super) input: &'a [u8],
+}
+
 impl StatefulSetPods {
-    /// Only the status at its end shows that the output is whole.
+    /// An exit code other than 0 is an error.
+    pub(super) async fn read_output(
+        &self,
+        command: PodCommand<'_>,
+        deadline: Deadline,
+    ) -> Result<String, String> {
+        let output = self.run_in_pod(command, None, deadline).await?;
+        match output.code {
+            0 => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+            code => Err(format!(
+                "a command in the pod {} failed with exit code {code}: {}",
+                command.pod,
+                String::from_utf8_lossy(&output.stderr).trim()
+            )),
+        }
+    }
+
     pub(super) async fn run_in_pod(
         &self,
-        pod: &str,
-        argv: &[&str],
+        command: PodCommand<'_>,
+        into: Option<&File>,
+        deadline: Deadline,
+    ) -> Result<CommandOutput, String> {
+        let ran = deadline.run(self.exchange(command, into, deadline)).await;
+        ran.unwrap_or_else(|| Err("the command did not end in time".into()))
+    }
+
+    /// Only the status at its end shows that the output is whole.
+    async fn exchange(
+        &self,
+        command: PodCommand<'_>,
         mut into: Option<&File>,
         deadline: Deadline,
     ) -> Result<CommandOutput, String> {
+        let PodCommand { pod, container, argv, input } = command;
         let words: String = argv.iter().map(|word| format!("&command={}", encode(word))).collect();
-        let request = format!("exec?container={}&stdout=true&stderr=true{words}", encode(&self.container));
+        let request = format!(
+            "exec?container={}&stdin={}&stdout=true&stderr=true{words}",
+            encode(container),
+            !input.is_empty()
+        );
         let opened = self.api.open_channels(&self.pod_path(pod, &request), deadline).await;
         let mut channels =
             opened.map_err(|trouble| format!("no exec in the pod {pod}: {}", trouble.detail))?;
+        if !input.is_empty() {
+            // If that fails, the status or the end of the connection says why.
+            channels.sender.send(STDIN, input).await;
+        }
         let mut output = CommandOutput { code: 0, stdout: Vec::new(), stderr: Vec::new(), truncated: false };
         loop {
             match (channels.receiver.receive().await, &mut into) {

@@ -208,10 +208,10 @@ impl StatefulSetPods {
 
     /// False if the pod has to be read again.
     async fn try_start(&self, pod: &MemberPod, deadline: Deadline) -> Result<bool, String> {
+        let node = if pod.find_node().is_none() { self.share_volumes(pod, deadline).await? } else { None };
         if pod.exists && !is_gated(pod) {
             return Ok(pod.object["metadata"]["deletionTimestamp"].is_null());
         }
-        let node = self.find_helper_node(&pod.name, deadline).await;
         let affinity = node.map(|node| bind_to_node(&pod.object["spec"], &node));
         if pod.exists {
             let mut patch = json!({ "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) } });
@@ -238,7 +238,7 @@ impl StatefulSetPods {
                     "spec": { "schedulingGates": list_other_gates(&pod.object["spec"]) },
                 });
                 if is_gated(&pod)
-                    && let Some(node) = self.find_helper_node(&pod.name, deadline).await
+                    && let Some(node) = self.share_volumes(&pod, deadline).await?
                 {
                     patch["spec"]["affinity"] = bind_to_node(&pod.object["spec"], &node);
                 }
@@ -252,11 +252,8 @@ impl StatefulSetPods {
     async fn find_newest_claim(&self, deadline: Deadline) -> Result<Option<Timestamp>, String> {
         let mut newest = None;
         for pod in self.read_pods(deadline).await? {
-            for name in pod.list_claims(&self.container).collect::<Vec<_>>() {
-                let claim =
-                    self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
-                newest = newest.max(claim.as_ref().and_then(super::stateful_set::read_creation));
-            }
+            let claims = self.read_claims(&pod, deadline).await?;
+            newest = newest.max(claims.values().filter_map(super::stateful_set::read_creation).max());
         }
         Ok(newest)
     }
@@ -403,6 +400,7 @@ impl ContainerRuntime for StatefulSetPods {
             }
             let options =
                 json!({ "gracePeriodSeconds": GRACE_SECONDS, "preconditions": { "uid": metadata["uid"] } });
+            self.end_helpers(|helper| helper.runs_in(name), deadline).await;
             self.change(Method::DELETE, &self.object_path("pods", name), &options, deadline).await?;
         }
         Ok(())

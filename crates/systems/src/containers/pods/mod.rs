@@ -58,7 +58,8 @@ struct StatefulSetPods {
     pods: Mutex<Arc<Vec<MemberPod>>>,
     fresh_until: tokio::sync::Mutex<Deadline>,
     /// By the name of their member's pod.
-    helpers: Mutex<BTreeMap<String, helper::HelperPod>>,
+    helpers: Mutex<BTreeMap<String, helper::Helper>>,
+    helper_fit: tokio::sync::OnceCell<helper::HelperFit>,
 }
 
 /// The objects have secrets.
@@ -193,8 +194,8 @@ impl Platform for StatefulSetPods {
         into: Option<&File>,
         deadline: Deadline,
     ) -> Result<CommandOutput, String> {
-        let ran = deadline.run(self.run_in_pod(container, argv, into, deadline)).await;
-        ran.unwrap_or_else(|| Err("the command did not end in time".into()))
+        let command = exec::PodCommand { pod: container, container: &self.container, argv, input: &[] };
+        self.run_in_pod(command, into, deadline).await
     }
 
     async fn copy_log(

@@ -1,5 +1,6 @@
 //! What would stop the recovery of a StatefulSet halfway, or undo it. All of it is found before the first change.
 
+use super::helper::{is_exclusive, list_durable_mounts};
 use super::hold::{MARK, is_held, make_hold_patch, read_mark};
 use super::pod::MemberPod;
 use super::template::{self, find_container};
@@ -26,6 +27,9 @@ const RIGHTS: [(&str, &str); 12] = [
     ("get", "persistentvolumeclaims"),
     ("create", "persistentvolumeclaims"),
 ];
+
+/// For a helper in the pod of its member.
+const EXCLUSIVE_RIGHT: (&str, &str) = ("patch", "pods/ephemeralcontainers");
 
 const DRUID_NOTES: [&str; 2] = [
     "druid.gardener.cloud/suspend-etcd-spec-reconcile",
@@ -145,7 +149,7 @@ pub(super) fn is_paused(owner: &Value) -> bool {
 }
 
 impl StatefulSetPods {
-    fn format_command(&self, words: &[&str]) -> String {
+    pub(super) fn format_command(&self, words: &[&str]) -> String {
         shell_join(
             &self
                 .kubectl
@@ -173,7 +177,29 @@ impl StatefulSetPods {
         found.extend(self.check_claims(&pods, deadline).await?);
         found.extend(pods.iter().filter_map(|pod| self.check_node(pod)));
         found.extend(self.check_entry_script(set));
+        found.extend(self.check_sub_paths(set));
+        found.extend(self.check_helpers(deadline).await?);
         Ok(found)
+    }
+
+    fn has_exclusive_claims(&self) -> bool {
+        self.claims
+            .iter()
+            .flatten()
+            .chain(read_list(&self.set["spec"]["volumeClaimTemplates"]))
+            .any(is_exclusive)
+    }
+
+    fn check_sub_paths(&self, set: &Value) -> Option<HoldObstacle> {
+        let pod = template::make_pod(set, 0);
+        let has_sub_path = list_durable_mounts(&pod, &self.container)
+            .any(|(mount, _)| mount["subPath"].is_string() || mount["subPathExpr"].is_string());
+        (has_sub_path && self.has_exclusive_claims()).then(|| {
+            obstacle(
+                "its claims are ReadWriteOncePod and mounted with a subPath: neither a second pod nor an ephemeral container can read them".into(),
+                "`quorate runbook show pods` says what is safe by hand.".into(),
+            )
+        })
     }
 
     fn describe_other_run(&self, set: &Value) -> Option<HoldObstacle> {
@@ -202,8 +228,10 @@ impl StatefulSetPods {
                 (review.unwrap_or_default()["status"]["allowed"] != true).then(|| format!("{verb} {name}")),
             )
         };
+        let rights: Vec<_> =
+            RIGHTS.into_iter().chain(self.has_exclusive_claims().then_some(EXCLUSIVE_RIGHT)).collect();
         let mut missing = Vec::new();
-        for answer in join_all(RIGHTS.iter().map(ask)).await {
+        for answer in join_all(rights.iter().map(ask)).await {
             missing.extend(answer?);
         }
         let bind = self.format_command(&[
@@ -290,11 +318,6 @@ impl StatefulSetPods {
                 found.push(obstacle(
                     format!("the claim {name} is being deleted: its data would go with the pod {pod}"),
                     format!("If you need that data, do not delete the pod. Keep its volume with `{keep}`, and save a snapshot. If not, delete the pod."),
-                ));
-            } else if read_list(&claim["spec"]["accessModes"]).iter().any(|mode| mode == "ReadWriteOncePod") {
-                found.push(obstacle(
-                    format!("the claim {name} is ReadWriteOncePod: no second pod can read it"),
-                    "`quorate runbook show pods` says what is safe by hand.".into(),
                 ));
             }
         }

@@ -51,6 +51,7 @@ fn referenced() -> Referenced {
 pub(super) fn platform() -> StatefulSetPods {
     StatefulSetPods {
         helpers: Default::default(),
+        helper_fit: Default::default(),
         api: ApiServer::without_login("https://127.0.0.1:1").expect("a client"),
         backend: BackendKind::Etcd,
         set: etcd_set(),

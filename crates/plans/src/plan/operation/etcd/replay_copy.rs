@@ -115,9 +115,10 @@ impl ReplayCopy {
         argv
     }
 
-    /// The helper gives it no variables, and a network of its own. The next step verifies the database.
+    /// The helper gives it no variables. The next step verifies the database.
     async fn replay_on_volume(&self, host: &VolumeHost, consent: &Consent) -> Result<u64, String> {
-        const PORT: u16 = 2381;
+        // No usual port: the helper may have the network of the member's pod.
+        const PORT: u16 = 23819;
         let last_index = read_last_index(host, &self.wal_dir).await?.max(self.last_index);
         let work = Deadline::after(TRANSFER_TIMEOUT);
         let query = || Deadline::after(QUERY_TIMEOUT);

@@ -1,13 +1,15 @@
 //! The pod of a helper: the member's image, user and claims, on the member's node, with the program from a ConfigMap. It has none of
-//! the member's labels, variables or Secrets.
+//! the member's variables or Secrets. `admission.rs` adds its size and further labels.
 
-use super::{PROGRAM, name_purpose};
 use crate::containers::pods::pod::MemberPod;
 use crate::containers::pods::read_text;
 use crate::containers::pods::template::{self, find_container, list_mounts};
 use crate::host::volumes::HELPER_LABEL;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+
+pub(super) const CONTAINER: &str = "helper";
+pub(super) const PROGRAM: &str = "/quorate-helper/helper";
 
 /// Kinds of volumes that outlive a pod.
 const DURABLE: [&str; 3] = ["persistentVolumeClaim", "hostPath", "nfs"];
@@ -32,6 +34,8 @@ pub(super) struct HelperSpec<'a> {
     pub(super) container: &'a str,
     /// The value of its label, the same for all helpers of the cluster.
     pub(super) owner: &'a str,
+    /// Its annotation, if it has the real volumes: the name of the member, and a checksum of its program and size.
+    pub(super) purpose: &'a str,
     pub(super) variables: BTreeMap<String, String>,
     pub(super) unbound: &'a [String],
 }
@@ -46,10 +50,7 @@ impl HelperSpec<'_> {
         )]);
         let mut mounts =
             vec![json!({ "name": "quorate-helper", "mountPath": "/quorate-helper", "readOnly": true })];
-        for (mount, volume) in list_mounts(member, self.container) {
-            if mount["readOnly"] == true || DURABLE.iter().all(|kind| volume[*kind].is_null()) {
-                continue;
-            }
+        for (mount, volume) in list_durable_mounts(member, self.container) {
             let name = read_text(&volume["name"]);
             let is_unbound = self
                 .unbound
@@ -65,12 +66,6 @@ impl HelperSpec<'_> {
                 if is_unbound { json!({ "name": name, "emptyDir": {} }) } else { volume.clone() },
             );
         }
-        // The node may have no room for the member a second time. A quota may require the limits.
-        let limits = &own["resources"]["limits"];
-        let limits: BTreeMap<&str, &Value> =
-            ["cpu", "memory"].into_iter().filter_map(|key| Some((key, limits.get(key)?))).collect();
-        let resources = json!({ "limits": limits, "requests": { "cpu": "1m", "memory": "16Mi" } });
-        let pulls = if own["imagePullPolicy"] == "Never" { "Never" } else { "IfNotPresent" };
         let mut spec = json!({
             "nodeName": self.member.find_node(),
             "restartPolicy": "Never",
@@ -79,8 +74,8 @@ impl HelperSpec<'_> {
             "enableServiceLinks": false,
             "volumes": volumes.into_values().collect::<Vec<_>>(),
             "containers": [{
-                "name": "helper", "image": own["image"], "imagePullPolicy": pulls, "command": [PROGRAM, "wait"], "workingDir": "/",
-                "securityContext": own["securityContext"], "resources": resources, "volumeMounts": mounts,
+                "name": CONTAINER, "image": own["image"], "imagePullPolicy": choose_pull_policy(own), "command": [PROGRAM, "wait"], "workingDir": "/",
+                "securityContext": own["securityContext"], "volumeMounts": mounts,
             }],
         });
         for key in COPIED {
@@ -95,11 +90,25 @@ impl HelperSpec<'_> {
         for rules in ["/affinity/podAntiAffinity", "/topologySpreadConstraints"] {
             spec.pointer_mut(rules).into_iter().for_each(|rules| select_helpers(rules, self.owner));
         }
-        let purpose = if self.unbound.is_empty() { name_purpose(&self.member.name) } else { String::new() };
+        let purpose = if self.unbound.is_empty() { self.purpose } else { "" };
         let notes = json!({ HELPER_LABEL: purpose, "linkerd.io/inject": "disabled" });
         let metadata = json!({ "name": self.name, "labels": labels, "annotations": notes });
         json!({ "apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec })
     }
+}
+
+/// Each mount that can have data, with its volume.
+pub(in crate::containers::pods) fn list_durable_mounts<'a>(
+    pod: &'a Value,
+    container: &str,
+) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a> {
+    list_mounts(pod, container).filter(|(mount, volume)| {
+        mount["readOnly"] != true && DURABLE.iter().any(|kind| volume[*kind].is_object())
+    })
+}
+
+pub(super) fn choose_pull_policy(container: &Value) -> &'static str {
+    if container["imagePullPolicy"] == "Never" { "Never" } else { "IfNotPresent" }
 }
 
 fn select_helpers(rules: &mut Value, owner: &str) {
@@ -129,8 +138,16 @@ mod tests {
         let container = read_name_of_container(&member.object);
         let make = |unbound: &[String]| {
             let variables = [("POD".to_owned(), "e-0".to_owned())].into();
-            HelperSpec { name: "h", member: &member, container: &container, owner: "uid", variables, unbound }
-                .make_pod()
+            HelperSpec {
+                name: "h",
+                member: &member,
+                container: &container,
+                owner: "uid",
+                purpose: "e-1 0",
+                variables,
+                unbound,
+            }
+            .make_pod()
         };
         let pod = make(&[]);
         let (spec, own) = (&pod["spec"], &pod["spec"]["containers"][0]);

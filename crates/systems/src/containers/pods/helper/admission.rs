@@ -1,0 +1,186 @@
+//! Gets the objects of a helper past the rules of their namespace: LimitRanges, quotas, and policies that require labels.
+
+use super::labels::Selectors;
+use super::settings::{ANNOTATION, HelperSettings};
+use super::size::Sizing;
+use super::{POLL, has_ended};
+use crate::containers::pods::template::find_container;
+use crate::containers::pods::{StatefulSetPods, path_beside, read_name};
+use crate::deadline::Deadline;
+use crate::diagnostic;
+use crate::host::volumes::{HoldObstacle, ObstacleKind};
+use crate::kubernetes::{Method, describe_answer};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// A helper that was just deleted counts in a quota until its node has ended it.
+const QUOTA_DELAY: Duration = Duration::from_secs(15);
+
+const OVER_QUOTA: &str = "exceeded quota";
+
+/// Words of the admission plugins ResourceQuota and LimitRanger.
+const ABOUT_SIZE: [&str; 5] =
+    [OVER_QUOTA, "failed quota", " usage per ", "limit to request ratio", ".resources."];
+
+/// Decided once, before this process has a helper that counts in a quota.
+pub(in crate::containers::pods) struct HelperFit {
+    pub(super) settings: HelperSettings,
+    /// Values of `resources`, in the order in which they are tried.
+    sizes: Vec<Value>,
+    /// The same for labels. Those of the members come last, because an operator may watch pods by them.
+    labels: Vec<BTreeMap<String, String>>,
+    obstacle: Option<HoldObstacle>,
+}
+
+impl StatefulSetPods {
+    pub(super) async fn fit_helpers(&self, deadline: Deadline) -> Result<&HelperFit, String> {
+        self.helper_fit.get_or_try_init(|| self.read_rules(deadline)).await
+    }
+
+    pub(in crate::containers::pods) async fn check_helpers(
+        &self,
+        deadline: Deadline,
+    ) -> Result<Option<HoldObstacle>, String> {
+        if let Err(why) = HelperSettings::read(&self.set) {
+            let instead = "Correct it with `kubectl annotate --overwrite`, or remove it.".to_owned();
+            return Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead }));
+        }
+        Ok(self.fit_helpers(deadline).await?.obstacle.clone())
+    }
+
+    /// `setting` is `KEY=VALUE`.
+    pub(super) fn format_annotation(&self, setting: &str) -> String {
+        self.format_command(&[
+            "annotate",
+            "--overwrite",
+            "statefulset",
+            read_name(&self.set),
+            &format!("{ANNOTATION}{setting}"),
+        ])
+    }
+
+    async fn read_rules(&self, deadline: Deadline) -> Result<HelperFit, String> {
+        let settings = HelperSettings::read(&self.set)?;
+        let [ranges, quotas, services] =
+            ["limitranges", "resourcequotas", "services"].map(|name| path_beside(&self.set, name));
+        let (ranges, quotas, services, pods, earlier) = tokio::try_join!(
+            self.list_if_allowed(&ranges, deadline),
+            self.list_if_allowed(&quotas, deadline),
+            self.list_if_allowed(&services, deadline),
+            self.read_pods(deadline),
+            self.list_helpers(|pod| !has_ended(pod), deadline),
+        )?;
+        let member = &pods.iter().min_by_key(|pod| !pod.exists).ok_or("the StatefulSet has no pods")?.object;
+        let sizing = Sizing {
+            member,
+            resources: &find_container(member, &self.container)["resources"],
+            chosen: &settings.limits,
+            ranges: ranges.as_deref().unwrap_or_default(),
+            quotas: quotas.as_deref().unwrap_or_default(),
+            count: pods.len(),
+            missing: pods.iter().filter(|pod| !pod.exists).count(),
+            earlier: &earlier,
+        };
+        let mut sizes = vec![sizing.choose_resources()];
+        if ranges.is_none() || quotas.is_none() {
+            sizes.extend(sizing.list_guesses());
+        }
+        // Admission cannot show this shortage: the helpers would get the room of the pods that the run has to create.
+        let creates_pods = sizing.missing > 0 && self.set["spec"]["podManagementPolicy"] != "Parallel";
+        let obstacle = sizing.find_shortage().filter(|_| creates_pods).map(|(quota, key)| HoldObstacle {
+            kind: ObstacleKind::Other,
+            why: format!(
+                "the quota {quota} has too little room in {key} for the missing pods and {} helper pods",
+                sizing.count
+            ),
+            instead: format!("Raise the quota: `{}`.", self.format_command(&["edit", "quota", &quota])),
+        });
+        let selectors = self.collect_selectors(member, services);
+        if let Some(selector) = selectors.find_matching(&settings.labels) {
+            return Err(format!(
+                "with the annotation {ANNOTATION}labels, the selector {selector} would take helpers for members: give one of these labels another value"
+            ));
+        }
+        let mut derived = selectors.derive_labels(&member["metadata"]["labels"]);
+        derived.extend(settings.labels.clone());
+        let mut labels = vec![settings.labels.clone()];
+        if selectors.find_matching(&derived).is_none() {
+            labels.push(derived);
+        }
+        Ok(HelperFit { settings, sizes, labels, obstacle })
+    }
+
+    fn collect_selectors(&self, member: &Value, services: Option<Vec<Value>>) -> Selectors {
+        let of_services =
+            services.iter().flatten().map(|service| json!({ "matchLabels": service["spec"]["selector"] }));
+        let others =
+            self.budgets.iter().flatten().chain([&self.set]).map(|object| object["spec"]["selector"].clone());
+        let mut selectors = Selectors {
+            known: of_services.chain(others).collect(),
+            is_complete: services.is_some() && self.budgets.is_ok(),
+        };
+        selectors.add_rules(&member["spec"]);
+        selectors
+    }
+
+    /// Creates the pod or the ConfigMap of a helper, with the first size and labels that are admitted.
+    pub(super) async fn create_admitted(
+        &self,
+        collection: &str,
+        object: &Value,
+        deadline: Deadline,
+    ) -> Result<Value, String> {
+        let fit = self.fit_helpers(deadline).await?;
+        let path = path_beside(&self.set, collection);
+        let patience = deadline.limited_to(QUOTA_DELAY);
+        let (mut size_at, mut labels_at) = (0, 0);
+        let mut over_quota = None;
+        loop {
+            let mut object = object.clone();
+            if let Some(container) = object.pointer_mut("/spec/containers/0") {
+                container["resources"] = fit.sizes[size_at].clone();
+            }
+            for (key, value) in &fit.labels[labels_at] {
+                let label = &mut object["metadata"]["labels"][key];
+                if label.is_null() {
+                    *label = value.as_str().into();
+                }
+            }
+            let answer = self.api.send(Method::POST, &path, Some(&object), deadline).await;
+            let answer = answer.map_err(|trouble| format!("the API server: {trouble}"))?;
+            let why = describe_answer(&answer).detail;
+            let is_about_size = ABOUT_SIZE.iter().any(|words| why.contains(words));
+            if why.contains(OVER_QUOTA) {
+                over_quota.get_or_insert(size_at);
+            }
+            let may_wait = patience.remaining() > POLL * 10;
+            match (answer.status, over_quota) {
+                (200..=202, _) => {
+                    return serde_json::from_slice(&answer.body).map_err(|error| error.to_string());
+                }
+                // Requests at the same time have changed the status of a quota.
+                (409, _) if may_wait => diagnostic::pause(POLL).await,
+                _ if is_about_size && size_at + 1 < fit.sizes.len() => size_at += 1,
+                (_, Some(first)) if is_about_size && may_wait => {
+                    size_at = first;
+                    diagnostic::pause(POLL * 10).await;
+                }
+                _ if is_about_size => {
+                    return Err(format!(
+                        "its helper is not admitted: {why}; to size it: `{}`",
+                        self.format_annotation("memory=SIZE")
+                    ));
+                }
+                (400 | 403 | 422, _) if labels_at + 1 < fit.labels.len() => labels_at += 1,
+                (400 | 403 | 422, _) => {
+                    return Err(format!(
+                        "its helper is not admitted: {why}; if it lacks a label: `{}`",
+                        self.format_annotation("labels=KEY=VALUE")
+                    ));
+                }
+                _ => return Err(why),
+            }
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! A helper as an ephemeral container in its member's pod: while that pod has a `ReadWriteOncePod` claim, no other pod can mount it.
+//! An ephemeral container can get no ConfigMap, so a shell receives the program.
+
+use super::spec::{choose_pull_policy, list_durable_mounts};
+use super::{Helper, POLL, checksum_programs, explain_waiting};
+use crate::containers::pods::exec::PodCommand;
+use crate::containers::pods::pod::MemberPod;
+use crate::containers::pods::template::find_container;
+use crate::containers::pods::{StatefulSetPods, find_named, read_list, read_text};
+use crate::deadline::Deadline;
+use crate::diagnostic;
+use crate::host::volumes::{find_helper_program, make_random_name};
+use serde_json::{Value, json};
+
+/// An ephemeral container cannot be removed, so it has to end by itself: without the program, or when that is no longer used.
+const AWAIT_PROGRAM: &str = r#"trap exit TERM; sleep 60 & wait; exec "$0" wait"#;
+
+const RECEIVE_PROGRAM: &str = r#"head -c "$1" >"$0.$2" && chmod 555 "$0.$2" && mv -f "$0.$2" "$0""#;
+
+/// Null if the kubelet has not seen it yet.
+pub(super) fn find_state<'a>(pod: &'a Value, container: &str) -> &'a Value {
+    find_named(&pod["status"]["ephemeralContainerStatuses"], container)
+        .map_or(&Value::Null, |status| &status["state"])
+}
+
+impl StatefulSetPods {
+    /// `None` if the pod has ended meanwhile.
+    pub(super) async fn start_in_pod(
+        &self,
+        member: &MemberPod,
+        deadline: Deadline,
+    ) -> Result<Option<Helper>, String> {
+        let own = find_container(&member.object, &self.container);
+        let mounts: Vec<Value> = list_durable_mounts(&member.object, &self.container)
+            .map(|(mount, _)| json!({ "name": mount["name"], "mountPath": mount["mountPath"] }))
+            .collect();
+        let other_image = self.fit_helpers(deadline).await?.settings.image.as_deref();
+        // Only a volume can take the program from one container to another.
+        let dir = match other_image {
+            Some(_) => read_text(&mounts.first().ok_or("its pod has no volume")?["mountPath"]),
+            None => "/tmp",
+        };
+        let program = format!("{dir}/.quorate-helper-{:08x}", checksum_programs());
+        let in_own_image = json!({
+            "image": own["image"], "imagePullPolicy": choose_pull_policy(own), "command": [program, "wait"], "workingDir": "/",
+            "securityContext": own["securityContext"], "volumeMounts": mounts,
+        });
+        let mut with_shell = in_own_image.clone();
+        with_shell["command"] = json!(["sh", "-c", AWAIT_PROGRAM, program]);
+        match other_image {
+            Some(image) => with_shell["image"] = image.into(),
+            None => with_shell["securityContext"]["readOnlyRootFilesystem"] = false.into(),
+        }
+        let advise = |why: String| {
+            format!(
+                "its claim is ReadWriteOncePod, so quorate needs a shell in its pod, and {why}; name an image that has one: `{}`",
+                self.format_annotation("image=busybox")
+            )
+        };
+        let Some(mut container) = self.add_container(member, with_shell, deadline).await? else {
+            return Ok(None);
+        };
+        if !self.wait_for_container(member, &container, deadline).await.map_err(advise)? {
+            return Ok(None);
+        }
+        self.send_program(member, &container, &program, deadline).await.map_err(advise)?;
+        if other_image.is_some() {
+            match self.add_container(member, in_own_image, deadline).await? {
+                Some(second) if self.wait_for_container(member, &second, deadline).await? => {
+                    container = second
+                }
+                _ => return Ok(None),
+            }
+        }
+        Ok(Some(Helper {
+            pod: member.name.clone(),
+            container,
+            program,
+            is_in_member: true,
+            ..Helper::default()
+        }))
+    }
+
+    /// `None` if it has been deleted or replaced.
+    async fn read_again(&self, member: &MemberPod, deadline: Deadline) -> Result<Option<Value>, String> {
+        let pod = self.read_object(&self.object_path("pods", &member.name), deadline).await?;
+        Ok(pod.filter(|pod| {
+            pod["metadata"]["uid"] == member.object["metadata"]["uid"]
+                && pod["metadata"]["deletionTimestamp"].is_null()
+        }))
+    }
+
+    /// Returns its name, or that of an equal one that runs.
+    async fn add_container(
+        &self,
+        member: &MemberPod,
+        mut container: Value,
+        deadline: Deadline,
+    ) -> Result<Option<String>, String> {
+        let name = make_random_name()?;
+        container["name"] = name.as_str().into();
+        while let Some(pod) = self.read_again(member, deadline).await? {
+            let present = read_list(&pod["spec"]["ephemeralContainers"]);
+            let is_equal = |other: &&Value| {
+                ["image", "command", "volumeMounts"].iter().all(|key| other[*key] == container[*key])
+            };
+            let mut equal = present.iter().filter(is_equal).map(|other| read_text(&other["name"]));
+            if let Some(running) = equal.find(|name| find_state(&pod, name)["running"].is_object()) {
+                return Ok(Some(running.to_owned()));
+            }
+            let all: Vec<&Value> = present.iter().chain([&container]).collect();
+            let patch = json!({ "spec": { "ephemeralContainers": all } });
+            if self.patch(&self.pod_path(&member.name, "ephemeralcontainers"), &pod, patch, deadline).await? {
+                return Ok(Some(name));
+            }
+            diagnostic::pause(POLL).await;
+        }
+        Ok(None)
+    }
+
+    /// False if the pod has ended.
+    async fn wait_for_container(
+        &self,
+        member: &MemberPod,
+        name: &str,
+        deadline: Deadline,
+    ) -> Result<bool, String> {
+        while let Some(pod) = self.read_again(member, deadline).await? {
+            let state = find_state(&pod, name);
+            if state["running"].is_object() {
+                return Ok(true);
+            }
+            let ended = state["terminated"]["reason"].as_str().map(str::to_owned);
+            let late = (deadline.remaining() <= POLL * 20).then(|| "it has not started in time".to_owned());
+            if let Some(why) = ended.or(explain_waiting(state)).or(late) {
+                return Err(format!("the container {name} does not run ({why})"));
+            }
+            diagnostic::pause(deadline.poll_interval(POLL)).await;
+        }
+        Ok(false)
+    }
+
+    async fn send_program(
+        &self,
+        member: &MemberPod,
+        container: &str,
+        path: &str,
+        deadline: Deadline,
+    ) -> Result<(), String> {
+        let ask = PodCommand { pod: &member.name, container, argv: &["uname", "-m"], input: &[] };
+        let input = find_helper_program(match self.read_output(ask, deadline).await?.trim() {
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            other => other,
+        })?;
+        let argv = ["sh", "-c", RECEIVE_PROGRAM, path, &input.len().to_string(), &make_random_name()?];
+        self.read_output(PodCommand { argv: &argv, input, ..ask }, deadline).await.map(drop)
+    }
+}

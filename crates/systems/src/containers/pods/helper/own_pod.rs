@@ -1,0 +1,168 @@
+//! Starts a helper in a pod of its own, with the program for the architecture of its node.
+
+use super::spec::{CONTAINER, HelperSpec, PROGRAM};
+use super::{Helper, POLL, SCHEDULE_TIMEOUT, checksum_programs, explain_waiting, has_ended, is_for_member};
+use crate::containers::pods::exec::PodCommand;
+use crate::containers::pods::pod::MemberPod;
+use crate::containers::pods::{StatefulSetPods, read_list, read_name, read_text, template};
+use crate::deadline::Deadline;
+use crate::diagnostic;
+use crate::host::volumes::{HELPER_LABEL, HELPER_PROGRAMS, make_random_name};
+use base64::Engine;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+const ARCHITECTURE: &str = "kubernetes.io/arch";
+
+/// Until the kubelet reports that a container has ended.
+const STATUS_DELAY: Duration = Duration::from_secs(15);
+
+fn describe_pod(pod: &Value) -> Helper {
+    Helper {
+        pod: read_name(pod).to_owned(),
+        container: CONTAINER.to_owned(),
+        program: PROGRAM.to_owned(),
+        node: pod["spec"]["nodeName"].as_str().map(str::to_owned),
+        has_stand_in: read_text(&pod["metadata"]["annotations"][HELPER_LABEL]).is_empty(),
+        ..Helper::default()
+    }
+}
+
+/// Why it will not run, unless the reason is its program.
+fn explain_failure(pod: &Value, is_late: bool) -> Option<String> {
+    let status = &pod["status"];
+    if has_ended(pod) {
+        return status["message"].as_str().map(str::to_owned);
+    }
+    let unplaced = read_list(&status["conditions"])
+        .iter()
+        .find(|one| one["type"] == "PodScheduled" && one["status"] == "False");
+    explain_waiting(&status["containerStatuses"][0]["state"])
+        .or_else(|| unplaced.filter(|_| is_late).map(|why| read_text(&why["message"]).to_owned()))
+}
+
+impl StatefulSetPods {
+    pub(super) async fn start_own_pod(
+        &self,
+        member: &MemberPod,
+        claims: &BTreeMap<String, Value>,
+        is_held: bool,
+        deadline: Deadline,
+    ) -> Result<Helper, String> {
+        let limits = json!(self.fit_helpers(deadline).await?.settings.limits).to_string();
+        let purpose =
+            format!("{} {:08x}", member.name, crc32c::crc32c_append(checksum_programs(), limits.as_bytes()));
+        // No plan is made during a hold, so a helper is then that of this run, before it was resumed.
+        if is_held && let Some(helper) = self.adopt_earlier_pod(member, &purpose, deadline).await? {
+            return Ok(helper);
+        }
+        let is_unbound = |claim: &Value| {
+            !is_held && claim["spec"]["volumeName"].is_null() && claim["spec"]["dataSource"].is_null()
+        };
+        let unbound: Vec<String> =
+            claims.iter().filter(|(_, claim)| is_unbound(claim)).map(|(name, _)| name.clone()).collect();
+        let variables =
+            template::describe_container(&member.object, &self.container, &self.referenced).command.env;
+        // The node may be unknown before the pod is placed, and its label may not be readable: then the other program is tried too.
+        let expected = self.guess_architecture(member);
+        let mut programs = HELPER_PROGRAMS;
+        programs.sort_by_key(|(architecture, _)| Some(*architecture) != expected);
+        let mut ending = Value::Null;
+        for (_, program) in programs {
+            let name = make_random_name()?;
+            let pod = HelperSpec {
+                name: &name,
+                member,
+                container: &self.container,
+                owner: self.name_helper_owner(),
+                purpose: &purpose,
+                variables: variables.clone(),
+                unbound: &unbound,
+            }
+            .make_pod();
+            // So that it is removed even if this is interrupted.
+            self.lock_helpers().insert(member.name.clone(), Helper { node: None, ..describe_pod(&pod) });
+            let pod = self.run_pod(&pod, program, deadline).await?;
+            if !has_ended(&pod) {
+                return Ok(describe_pod(&pod));
+            }
+            ending = pod["status"]["containerStatuses"][0]["state"]["terminated"].clone();
+            self.end_helpers(|helper| helper.runs_in(&name), deadline).await;
+        }
+        let why = ending["message"].as_str().unwrap_or("its node must have the architecture amd64 or arm64");
+        Err(format!("the pod of its helper has ended at once ({}): {why}", read_text(&ending["reason"])))
+    }
+
+    fn guess_architecture<'a>(&'a self, member: &'a MemberPod) -> Option<&'a str> {
+        let read_label = |node: &'a Result<Value, String>| {
+            node.as_ref().ok()?["metadata"]["labels"][ARCHITECTURE].as_str()
+        };
+        let own = member.find_node().and_then(|name| read_label(self.nodes.get(name)?));
+        own.or(member.object["spec"]["nodeSelector"][ARCHITECTURE].as_str())
+            .or_else(|| self.nodes.values().find_map(read_label))
+    }
+
+    /// Those that do not fit are removed: they count in a quota, and may hold an exclusive claim.
+    async fn adopt_earlier_pod(
+        &self,
+        member: &MemberPod,
+        purpose: &str,
+        deadline: Deadline,
+    ) -> Result<Option<Helper>, String> {
+        for pod in self.list_helpers(|pod| is_for_member(pod, &member.name), deadline).await? {
+            let helper = describe_pod(&pod);
+            if helper.is_running(&pod)
+                && pod["metadata"]["annotations"][HELPER_LABEL] == purpose
+                && member.find_node().is_none_or(|node| pod["spec"]["nodeName"] == node)
+            {
+                return Ok(Some(helper));
+            }
+            self.delete_helper(&helper.pod, deadline).await?;
+        }
+        Ok(None)
+    }
+
+    /// Returns the pod when it runs, or when its program has ended.
+    async fn run_pod(&self, pod: &Value, program: &[u8], deadline: Deadline) -> Result<Value, String> {
+        let name = read_name(pod);
+        let created = self.create_admitted("pods", pod, deadline).await?;
+        // It is deleted with its pod.
+        let owners =
+            json!([{ "apiVersion": "v1", "kind": "Pod", "name": name, "uid": created["metadata"]["uid"] }]);
+        let program = base64::engine::general_purpose::STANDARD.encode(program);
+        let map = json!({ "metadata": { "name": name, "ownerReferences": owners }, "immutable": true, "binaryData": { "helper": program } });
+        self.create_admitted("configmaps", &map, deadline).await?;
+        self.wait_for_pod(name, deadline)
+            .await
+            .map_err(|why| format!("the pod {name} for it does not run: {why}"))
+    }
+
+    async fn wait_for_pod(&self, name: &str, deadline: Deadline) -> Result<Value, String> {
+        let patience = Deadline::after(SCHEDULE_TIMEOUT);
+        let mut first_trial = None;
+        while deadline.remaining() > POLL * 20 {
+            let pod =
+                self.read_object(&self.object_path("pods", name), deadline).await?.ok_or("it was deleted")?;
+            if let Some(why) = explain_failure(&pod, patience.remaining().is_zero()) {
+                return Err(why);
+            }
+            if has_ended(&pod) {
+                return Ok(pod);
+            }
+            if pod["status"]["phase"] == "Running" {
+                // The kubelet can report a container as running whose program has failed to load. Without input, a helper ends at once.
+                let trial =
+                    PodCommand { pod: name, container: CONTAINER, argv: &[PROGRAM, "serve"], input: &[] };
+                let status_delay = *first_trial.get_or_insert_with(|| Deadline::after(STATUS_DELAY));
+                match self.read_output(trial, deadline).await {
+                    Ok(_) => return Ok(pod),
+                    Err(why) if status_delay.remaining().is_zero() => return Err(why),
+                    Err(_) => {}
+                }
+            }
+            diagnostic::pause(patience.poll_interval(POLL)).await;
+        }
+        Err("it has not started in time; the events of the namespace say why".into())
+    }
+}
