@@ -8,6 +8,7 @@ pub mod kubernetes;
 pub mod landmarks;
 pub mod prefixes;
 pub mod probes;
+pub mod shell;
 pub mod process;
 pub mod prometheus;
 mod raft;

@@ -8,10 +8,9 @@ const ZOOKEEPER_WORDS: [&str; 7] = ["srvr", "stat", "stats", "mntr", "monitor", 
 /// Subcommands and parts of HTTP paths for which Consul needs a leader.
 const CONSUL_WORDS: [&str; 3] = ["operator", "kv", "catalog"];
 
-/// Scripts in common images, by the end of their path, and what they run.
-const IMAGE_SCRIPTS: [(&str, &str); 5] = [
+/// Scripts of probes in common images, by the end of their path, and what they run.
+const IMAGE_SCRIPTS: [(&str, &str); 4] = [
     ("/bitnami/scripts/etcd/healthcheck.sh", "etcdctl endpoint health"),
-    ("/bitnami/scripts/etcd/prestop.sh", "etcdctl member remove"),
     ("/bitnami/scripts/zookeeper/healthcheck.sh", "ruok"),
     ("zookeeperLive.sh", "ruok"),
     ("zookeeper_healthcheck.sh", "ruok"),
@@ -58,9 +57,14 @@ pub fn removes_member(backend: BackendKind, hook: &str) -> bool {
     let hook = normalise(hook);
     let words = split_words(&hook);
     match backend {
-        BackendKind::Etcd => words.windows(2).any(|pair| pair == ["member", "remove"]),
+        BackendKind::Etcd => {
+            words.windows(2).any(|pair| pair == ["member", "remove"])
+                || words.contains(&"delete") && hook.contains("/members/")
+        }
         BackendKind::Zookeeper => words.contains(&"reconfig") && words.contains(&"remove"),
-        BackendKind::Consul => words.contains(&"leave") || hook.contains("remove-peer"),
+        BackendKind::Consul => {
+            words.contains(&"leave") || hook.contains("remove-peer") || hook.contains("raft/peer")
+        }
     }
 }
 

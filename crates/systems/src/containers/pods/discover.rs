@@ -147,6 +147,7 @@ impl PodSearch<'_> {
             set,
             container,
             referenced,
+            scripts: BTreeMap::new(),
             nodes,
             claims: claims.map_err(|trouble| trouble.detail),
             budgets: budgets.map_err(|trouble| trouble.detail),
@@ -170,6 +171,7 @@ impl PodSearch<'_> {
         login.auth = token.or(login.auth);
         let unread = platform.referenced.unread.clone();
         platform.pods = Mutex::new(pods.clone());
+        platform.scripts = platform.read_scripts(deadline.limited_to(deadline.remaining() / 2)).await;
         let servers = pods.iter().map(|pod| (pod.name.as_str(), &pod.server));
         Ok(FoundCluster { target: make_target(url, backend, servers, Arc::new(platform)), login, unread })
     }

@@ -54,8 +54,7 @@ impl StatefulSetPods {
         let set = format!("the StatefulSet {}", read_name(&self.set));
         // A new pod loses what is on no claim, and the old one runs its hook first.
         let may_be_deleted = pod.find_storage(&self.container).0 == Observed::Known(DataStorage::Durable)
-            && (activity != ServerActivity::Running
-                || self.describe_set().removes_on_stop == Observed::Known(false));
+            && (activity != ServerActivity::Running || self.judge_hooks() == Observed::Known(false));
         let service = ServiceRuns {
             name: format!("the pod {}", pod.name),
             restarts: pod.find_status(&self.container)["restartCount"].as_u64(),

@@ -13,6 +13,7 @@ mod obstacles;
 mod pod;
 mod quantity;
 mod restart;
+mod scripts;
 mod stateful_set;
 mod template;
 #[cfg(test)]
@@ -52,6 +53,7 @@ struct StatefulSetPods {
     /// The beginning of a command about it.
     kubectl: Vec<String>,
     referenced: Referenced,
+    scripts: scripts::ImageScripts,
     nodes: BTreeMap<String, Result<Value, String>>,
     claims: Result<Vec<Value>, String>,
     budgets: Result<Vec<Value>, String>,

@@ -1,31 +1,11 @@
 //! What the spec of a StatefulSet, and the budgets beside it, mean for its quorum.
 
+use super::scripts::ScriptReader;
 use super::template::{self, find_container};
 use super::{StatefulSetPods, read_list, read_name, read_text};
-use crate::discovery::contained::ContainerSpec;
-use crate::facts::{BackendKind, DisruptionBudget, Observed, QuorumNeed, StatefulSet};
-use crate::format::probes::{find_image_script, needs_quorum, removes_member};
+use crate::facts::{DisruptionBudget, Observed, StatefulSet};
 use jiff::Timestamp;
 use serde_json::Value;
-use std::path::Path;
-
-/// Programs whose arguments show what a probe or a hook does. Any other one may be a script of the image.
-const PLAIN_PROGRAMS: [&str; 14] = [
-    "etcdctl",
-    "consul",
-    "curl",
-    "wget",
-    "nc",
-    "echo",
-    "sleep",
-    "true",
-    "pgrep",
-    "test",
-    "cat",
-    "kill",
-    "zkServer.sh",
-    "zkCli.sh",
-];
 
 pub(super) fn read_creation(object: &Value) -> Option<Timestamp> {
     object["metadata"]["creationTimestamp"].as_str()?.parse().ok()
@@ -54,7 +34,8 @@ impl StatefulSetPods {
         let files = template::describe_container(&pod, &self.container, &self.referenced);
         let client_port =
             self.list_pods().first().and_then(|pod| pod.server.endpoint.rsplit(':').next()?.parse().ok());
-        let judge = |probe: &Value| judge_probe(self.backend, probe, &files, client_port);
+        let reader = ScriptReader { backend: self.backend, spec: &files, scripts: &self.scripts };
+        let judge = |probe: &Value| reader.judge_probe(probe, client_port);
         let retention = &spec["persistentVolumeClaimRetentionPolicy"];
         let replicas = spec["replicas"].as_u64().unwrap_or(1);
         let describe_budgets = |all: &Vec<Value>| {
@@ -80,69 +61,11 @@ impl StatefulSetPods {
             deletes_claims_with_itself: retention["whenDeleted"] == "Delete",
             liveness: judge(&container["livenessProbe"]),
             readiness: judge(&container["readinessProbe"]),
-            removes_on_stop: judge_action(&container["lifecycle"]["preStop"], &files, |text| {
-                removes_member(self.backend, text)
-            }),
+            removes_on_stop: self.judge_hooks(),
             budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
             run: super::journal_note::describe_holding_run(&self.set),
             unread_claims: self.claims.as_ref().err().cloned(),
         }
-    }
-}
-
-pub(super) fn judge_probe(
-    backend: BackendKind,
-    probe: &Value,
-    spec: &ContainerSpec,
-    client_port: Option<u16>,
-) -> Observed<QuorumNeed> {
-    let port = [&probe["httpGet"]["port"], &probe["grpc"]["port"]].into_iter().find(|port| !port.is_null());
-    let port = port.and_then(|port| match port.as_str() {
-        Some(name) => spec.ports.iter().find(|(own, _)| own == name).map(|(_, port)| *port),
-        None => port.as_u64()?.try_into().ok(),
-    });
-    let asks_clients_port =
-        probe["exec"].to_string().contains("etcdctl") || port.is_some() && port == client_port;
-    judge_action(probe, spec, |text| needs_quorum(backend, text)).map(|needs| match needs {
-        true => QuorumNeed::Always,
-        false if backend.profile().members.starts_silent && asks_clients_port => QuorumNeed::AfterRestart,
-        false => QuorumNeed::Never,
-    })
-}
-
-/// Whether a probe or a hook does something, by its text and by that of the scripts that it runs.
-pub(super) fn judge_action(
-    action: &Value,
-    spec: &ContainerSpec,
-    does_it: impl Fn(&str) -> bool,
-) -> Observed<bool> {
-    let argv: Vec<String> =
-        read_list(&action["exec"]["command"]).iter().map(|word| read_text(word).to_owned()).collect();
-    let mut texts = vec![argv.join(" "), read_text(&action["httpGet"]["path"]).to_owned()];
-    let is_plain = |word: &&str| PLAIN_PROGRAMS.contains(&word.rsplit('/').next().unwrap_or(word));
-    let words =
-        || argv.iter().flat_map(|text| text.split(|c: char| c.is_whitespace() || ";|&\"'".contains(c)));
-    let mut unread = None;
-    for word in words().filter(|word| !is_plain(word)) {
-        let mounted = spec
-            .files
-            .get(Path::new(word))
-            .filter(|content| content.starts_with(b"#!") || word.ends_with(".sh"));
-        match mounted
-            .map(|content| String::from_utf8_lossy(content).into_owned())
-            .or(find_image_script(word).map(str::to_owned))
-        {
-            Some(script) => texts.push(script),
-            None if word.ends_with(".sh") => unread = Some(word),
-            None => {}
-        }
-    }
-    let is_understood = argv.is_empty() || texts.len() > 2 || words().any(|word| is_plain(&word));
-    match unread {
-        _ if texts.iter().any(|text| does_it(text)) => Observed::Known(true),
-        Some(script) => Observed::unknown(format!("it runs {script} of the image")),
-        None if is_understood => Observed::Known(false),
-        None => Observed::unknown("it runs a program of the image"),
     }
 }
 

@@ -1,4 +1,5 @@
-use super::stateful_set::{count_allowed, is_selected, judge_action, judge_probe};
+use super::scripts::ScriptReader;
+use super::stateful_set::{count_allowed, is_selected};
 use super::template::{describe_container, expand_variables, list_references, make_pod};
 use super::*;
 use crate::facts::{DataStorage, PodObstacle, QuorumNeed};
@@ -58,6 +59,7 @@ pub(super) fn platform() -> StatefulSetPods {
         container: "etcd".into(),
         kubectl: Vec::new(),
         referenced: referenced(),
+        scripts: BTreeMap::new(),
         nodes: BTreeMap::new(),
         claims: Ok(Vec::new()),
         budgets: Ok(Vec::new()),
@@ -134,7 +136,8 @@ fn events_tell_what_a_status_does_not() {
 fn a_script_that_cannot_be_read_is_unknown() {
     let spec = describe_container(&make_pod(&etcd_set(), 1), "etcd", &referenced());
     let run = |argv: &[&str]| json!({ "exec": { "command": argv } });
-    let judge = |probe: Value| judge_probe(BackendKind::Etcd, &probe, &spec, Some(2379)).known().copied();
+    let reader = ScriptReader { backend: BackendKind::Etcd, spec: &spec, scripts: &BTreeMap::new() };
+    let judge = |probe: Value| reader.judge_probe(&probe, Some(2379)).known().copied();
     assert_eq!(judge(Value::Null), Some(QuorumNeed::Never));
     assert_eq!(judge(json!({ "httpGet": { "path": "/livez", "port": 2381 } })), Some(QuorumNeed::Never));
     assert_eq!(
@@ -145,7 +148,31 @@ fn a_script_that_cannot_be_read_is_unknown() {
     assert_eq!(judge(run(&["/opt/bitnami/scripts/etcd/healthcheck.sh"])), Some(QuorumNeed::Always));
     assert_eq!(judge(run(&["sh", "-c", "sleep 1; /own.sh"])), None);
     assert_eq!(judge(run(&["/bin/own"])), None);
-    assert_eq!(judge_action(&json!({ "sleep": { "seconds": 5 } }), &spec, |_| false), Observed::Known(false));
+    assert_eq!(reader.judge_hook(&json!({ "sleep": { "seconds": 5 } })), Observed::Known(false));
+    assert_eq!(reader.judge_hook(&run(&["sh", "-c", "sleep 1; own"])).known(), None);
+}
+
+#[test]
+fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
+    let spec = describe_container(&make_pod(&etcd_set(), 1), "etcd", &referenced());
+    let path = "/opt/bitnami/scripts/etcd/prestop.sh";
+    for (script, removes) in [
+        (Ok("#!/bin/bash\n# member remove\n"), Some(false)),
+        (Ok("set -e\nsleep 5\nsync"), Some(false)),
+        (Ok(". /lib.sh\netcdctl member remove $(find_id)"), Some(true)),
+        (Ok(". /lib.sh\nsay_goodbye"), None),
+        (Err("forbidden"), None),
+    ] {
+        let scripts =
+            [((spec.image.clone(), path.to_owned()), script.map(str::to_owned).map_err(str::to_owned))]
+                .into();
+        let reader = ScriptReader { backend: BackendKind::Etcd, spec: &spec, scripts: &scripts };
+        assert_eq!(
+            reader.judge_hook(&json!({ "exec": { "command": [path] } })).known().copied(),
+            removes,
+            "{script:?}"
+        );
+    }
 }
 
 #[test]

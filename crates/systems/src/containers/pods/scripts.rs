@@ -1,0 +1,220 @@
+//! What the probes and the preStop hook of a pod do. A script of the image is read from a running container: images have different
+//! scripts at the same path.
+
+use super::exec::PodCommand;
+use super::pod::MemberPod;
+use super::template::{describe_container, find_container};
+use super::{StatefulSetPods, read_list, read_text};
+use crate::deadline::Deadline;
+use crate::discovery::contained::ContainerSpec;
+use crate::facts::{BackendKind, Observed, QuorumNeed, ServerActivity};
+use crate::format::probes::{find_image_script, needs_quorum, removes_member};
+use crate::format::shell::{list_programs, list_script_programs};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// Programs whose arguments show what a probe or a hook does.
+const PLAIN_PROGRAMS: [&str; 14] = [
+    "etcdctl",
+    "consul",
+    "curl",
+    "wget",
+    "nc",
+    "echo",
+    "sleep",
+    "true",
+    "pgrep",
+    "test",
+    "cat",
+    "kill",
+    "zkServer.sh",
+    "zkCli.sh",
+];
+
+/// They neither talk to a server nor start a program.
+const UTILITIES: &str = ": [ [[ basename cd cut date dirname exit export false grep head hostname ls pidof pkill printf ps return rm seq set \
+                         sync tail tee touch tr unset wait wc";
+
+const MAX_SCRIPTS: usize = 8;
+const MAX_SCRIPT_BYTES: usize = 64 << 10;
+
+const PRINT_SCRIPT: &str = r#"head -c "$1" <"$(command -v "$0" || echo "$0")""#;
+
+/// The text, or why it was not read, by the image and the name by which it is run.
+pub(super) type ImageScripts = BTreeMap<(String, String), Result<String, String>>;
+
+/// A probe or a hook, followed through its scripts.
+#[derive(Default)]
+struct Trace {
+    texts: Vec<String>,
+    has_plain_program: bool,
+    /// Programs whose text is not there.
+    unread: Vec<String>,
+}
+
+fn may_be_script(program: &str) -> bool {
+    (program.contains('/') || program.ends_with(".sh")) && !program.contains(['$', '>', '<'])
+}
+
+pub(super) struct ScriptReader<'a> {
+    pub(super) backend: BackendKind,
+    pub(super) spec: &'a ContainerSpec,
+    pub(super) scripts: &'a ImageScripts,
+}
+
+impl ScriptReader<'_> {
+    fn find_in_image(&self, program: &str) -> Option<&Result<String, String>> {
+        self.scripts.get(&(self.spec.image.clone(), program.to_owned()))
+    }
+
+    fn find_mounted(&self, program: &str) -> Option<String> {
+        Some(String::from_utf8_lossy(self.spec.files.get(Path::new(program))?).into_owned())
+    }
+
+    fn trace(&self, action: &Value) -> Trace {
+        let argv = read_argv(action);
+        let mut trace = Trace {
+            texts: vec![argv.join(" "), read_text(&action["httpGet"]["path"]).to_owned()],
+            ..Trace::default()
+        };
+        let mut programs = list_programs(&argv);
+        while let Some(program) = programs.pop() {
+            let name = program.rsplit('/').next().unwrap_or_default();
+            let script = self.find_mounted(&program).or_else(|| self.find_in_image(&program)?.clone().ok());
+            match script {
+                Some(script) if trace.texts.contains(&script) => {}
+                Some(script) => {
+                    programs.extend(list_script_programs(&script));
+                    trace.texts.push(script);
+                }
+                None if PLAIN_PROGRAMS.contains(&name) => trace.has_plain_program = true,
+                None if UTILITIES.split(' ').any(|known| known == name) => {}
+                None => trace.unread.push(program),
+            }
+        }
+        trace
+    }
+
+    /// Only a path that was looked for is named: any other word may be a password.
+    fn explain_unread<T>(&self, trace: &Trace) -> Observed<T> {
+        match trace
+            .unread
+            .iter()
+            .find_map(|program| Some((program, self.find_in_image(program)?.as_ref().err()?)))
+        {
+            Some((program, why)) => {
+                Observed::unknown(format!("it runs {program}, which was not read ({why})"))
+            }
+            None => Observed::unknown("it runs a program or a function that quorate does not know"),
+        }
+    }
+
+    /// Whether it removes the member. The answer no permits a restart, so it needs every program to be known.
+    pub(super) fn judge_hook(&self, hook: &Value) -> Observed<bool> {
+        let trace = self.trace(hook);
+        match trace.texts.iter().any(|text| removes_member(self.backend, text)) {
+            false if !trace.unread.is_empty() => self.explain_unread(&trace),
+            removes => Observed::Known(removes),
+        }
+    }
+
+    /// A probe asks one thing, so a client in its text is enough, whatever processes the answer.
+    pub(super) fn judge_probe(&self, probe: &Value, client_port: Option<u16>) -> Observed<QuorumNeed> {
+        let port =
+            [&probe["httpGet"]["port"], &probe["grpc"]["port"]].into_iter().find(|port| !port.is_null());
+        let port = port.and_then(|port| match port.as_str() {
+            Some(name) => self.spec.ports.iter().find(|(own, _)| own == name).map(|(_, port)| *port),
+            None => port.as_u64()?.try_into().ok(),
+        });
+        let asks_clients_port =
+            probe["exec"].to_string().contains("etcdctl") || port.is_some() && port == client_port;
+        let mut trace = self.trace(probe);
+        let command = read_argv(probe).join(" ");
+        for word in command.split(|c: char| c.is_whitespace() || ";|&\"'".contains(c)) {
+            let mounted =
+                self.find_mounted(word).filter(|text| text.starts_with("#!") || word.ends_with(".sh"));
+            let script = mounted.or_else(|| find_image_script(word).map(str::to_owned));
+            if script.is_some() || PLAIN_PROGRAMS.contains(&word.rsplit('/').next().unwrap_or(word)) {
+                trace.has_plain_program = true;
+                trace.unread.retain(|program| program != word);
+                trace.texts.extend(script);
+            }
+        }
+        let is_in_doubt =
+            trace.unread.iter().any(|program| !trace.has_plain_program || program.ends_with(".sh"));
+        match trace.texts.iter().any(|text| needs_quorum(self.backend, text)) {
+            true => Observed::Known(QuorumNeed::Always),
+            false if is_in_doubt => self.explain_unread(&trace),
+            false if self.backend.profile().members.starts_silent && asks_clients_port => {
+                Observed::Known(QuorumNeed::AfterRestart)
+            }
+            false => Observed::Known(QuorumNeed::Never),
+        }
+    }
+
+    /// The next script of the image on which an answer depends.
+    fn find_wanted(&self, container: &Value) -> Option<String> {
+        let hook =
+            Some(&container["lifecycle"]["preStop"]).filter(|hook| self.judge_hook(hook).known().is_none());
+        let probes = [&container["livenessProbe"], &container["readinessProbe"]];
+        let probes = probes.into_iter().filter(|probe| self.judge_probe(probe, None).known().is_none());
+        let mut unread = hook.into_iter().chain(probes).flat_map(|action| self.trace(action).unread);
+        unread.find(|program| may_be_script(program) && self.find_in_image(program).is_none())
+    }
+}
+
+fn read_argv(action: &Value) -> Vec<String> {
+    read_list(&action["exec"]["command"]).iter().map(|word| read_text(word).to_owned()).collect()
+}
+
+impl StatefulSetPods {
+    pub(super) async fn read_scripts(&self, deadline: Deadline) -> ImageScripts {
+        let mut scripts = ImageScripts::new();
+        let pods = self.list_pods();
+        let is_running = |pod: &&MemberPod| {
+            pod.read_activity(&self.container) == ServerActivity::Running && !self.is_node_lost(pod)
+        };
+        let (running, others): (Vec<&MemberPod>, Vec<&MemberPod>) = pods.iter().partition(is_running);
+        for pod in running.into_iter().chain(others) {
+            let spec = describe_container(&pod.object, &self.container, &self.referenced);
+            let container = find_container(&pod.object, &self.container);
+            while scripts.len() < MAX_SCRIPTS {
+                let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &scripts };
+                let Some(program) = reader.find_wanted(container) else { break };
+                let text = match is_running(&pod) {
+                    true => self.read_script(&pod.name, &program, deadline).await,
+                    false => Err("no container of its image is running".to_owned()),
+                };
+                scripts.insert((spec.image.clone(), program), text);
+            }
+        }
+        scripts
+    }
+
+    async fn read_script(&self, pod: &str, program: &str, deadline: Deadline) -> Result<String, String> {
+        let argv = ["sh", "-c", PRINT_SCRIPT, program, &MAX_SCRIPT_BYTES.to_string()];
+        let text = self
+            .read_output(PodCommand { pod, container: &self.container, argv: &argv, input: &[] }, deadline)
+            .await?;
+        match text.len() < MAX_SCRIPT_BYTES && !text.contains('\0') {
+            true => Ok(text),
+            false => Err("it is not a script of less than 64 KiB".into()),
+        }
+    }
+
+    /// A pod runs the hook that it was created with, whatever the template has now.
+    pub(super) fn judge_hooks(&self) -> Observed<bool> {
+        let judge = |pod: &MemberPod| {
+            let spec = describe_container(&pod.object, &self.container, &self.referenced);
+            let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &self.scripts };
+            reader.judge_hook(&find_container(&pod.object, &self.container)["lifecycle"]["preStop"])
+        };
+        let worst = self
+            .list_pods()
+            .iter()
+            .map(judge)
+            .max_by_key(|answer| (answer.known() == Some(&true), answer.known().is_none()));
+        worst.unwrap_or_else(|| Observed::unknown("it has no pods"))
+    }
+}
