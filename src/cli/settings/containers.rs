@@ -50,9 +50,7 @@ impl<'a> ContainerSearch<'a> {
             let failure = Failure::usage(format!("no server of {systems} was found in {text}"));
             let failure = found.unused.into_iter().fold(failure, Failure::hint);
             return Err(match url {
-                PlatformUrl::Pods { .. } => {
-                    failure.hint("only StatefulSets are searched; k8s:// searches all namespaces")
-                }
+                PlatformUrl::Pods { .. } => failure.hint("k8s:// searches all namespaces"),
                 PlatformUrl::Docker { .. } => failure,
             });
         }

@@ -54,6 +54,9 @@ pub enum DataStorage {
 #[serde(default)]
 pub struct StatefulSet {
     pub name: String,
+    /// The pods have another owner, or none. Then this has only what their own specs show.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_stand_in: bool,
     /// The beginning of a command about it, such as `kubectl -n milvus`.
     pub kubectl: String,
     pub created_at: Option<Timestamp>,

@@ -44,12 +44,20 @@ const IMAGE_DIRS: [(&str, &[&str]); 3] = [
     ("library/zookeeper:", &["/data", "/datalog"]),
 ];
 
+/// Strimzi's start script, and the settings that it writes. Its plain port is only on the loopback of the pod.
+const STRIMZI: (&str, [(&str, &str); 2]) =
+    ("/opt/kafka/zookeeper_run.sh", [("secureClientPort", "2181"), ("dataDir", "/var/lib/zookeeper/data")]);
+
 /// Later sources count more: variables, what a script writes, the file.
 fn read_settings(reader: &ServerReader<'_>) -> BTreeMap<String, String> {
     let from_variable = |(key, names): &(&str, &[&str])| {
         Some(((*key).to_owned(), names.iter().find_map(|name| reader.find_secret(name))?))
     };
     let mut settings: BTreeMap<String, String> = VARIABLES.iter().filter_map(from_variable).collect();
+    let (script, written) = STRIMZI;
+    if reader.spec.has_word(&[script]) {
+        settings.extend(written.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    }
     let lists = ["ZOO_CFG_EXTRA", "ZOO_SERVERS"].into_iter().filter_map(|name| reader.var(name));
     let words =
         reader.spec.command.argv.iter().map(String::as_str).chain(lists).flat_map(str::split_whitespace);

@@ -1,4 +1,4 @@
-use super::{STATEFUL_SETS, judge_set};
+use super::{NO_STATEFUL_SET, STATEFUL_SETS, judge_set};
 use crate::facts::CommonFacts;
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
@@ -23,6 +23,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     judge_set(facts, |_, set| match (set.deletes_claims_on_scale_down, set.deletes_claims_with_itself) {
+        _ if set.is_stand_in => Outcome::NotApplicable(NO_STATEFUL_SET.into()),
         (true, _) => Outcome::from_problem(Problem::new(
             Severity::Warning,
             "scaling down deletes the volumes (whenScaled: Delete)",

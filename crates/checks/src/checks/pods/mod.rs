@@ -30,6 +30,8 @@ pub(super) const CHECKS: &[&Check] = &[
 
 const STATEFUL_SETS: &str = "https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/";
 
+const NO_STATEFUL_SET: &str = "its pods have no StatefulSet";
+
 fn judge_set(facts: &CommonFacts, judge: impl FnOnce(&Workload, &StatefulSet) -> Outcome) -> Outcome {
     match facts.workload.as_ref().and_then(|workload| Some((workload, workload.stateful_set.as_ref()?))) {
         Some((workload, set)) => judge(workload, set),

@@ -1,4 +1,4 @@
-use super::{STATEFUL_SETS, judge_replicas};
+use super::{NO_STATEFUL_SET, STATEFUL_SETS, judge_replicas};
 use crate::facts::{CommonFacts, Observed, QuorumNeed};
 use crate::finding::{Check, Family, Outcome, Problem, Remedy, Rule, Severity};
 use crate::policy::Policy;
@@ -24,6 +24,7 @@ pub(super) const CHECK: Check = Check {
 
 fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
     judge_replicas(facts, |_, set| match &set.readiness {
+        _ if set.is_stand_in => Outcome::NotApplicable(NO_STATEFUL_SET.into()),
         _ if !set.is_ordered => Outcome::Clear(vec![("policy", "Parallel".into())]),
         Observed::Known(QuorumNeed::Never) => Outcome::Clear(vec![("readiness_needs_quorum", "no".into())]),
         Observed::Known(QuorumNeed::AfterRestart | QuorumNeed::Always) => {

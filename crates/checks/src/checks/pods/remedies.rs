@@ -11,6 +11,9 @@ pub(in crate::checks) const USE_OLD_VOLUMES: &str = "Recover from the old volume
 const RECOVER_CONTAINERS: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
     delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate recover run`.";
 
+const ASK_OWNER: &str = "Do not delete a pod or a volume. Save what is left, and follow the recovery of the operator that makes these \
+    pods: `quorate runbook show pods`. quorate recovers only StatefulSets.";
+
 /// Checks whose remedies start, add or replace members.
 const BRING_BACK: [&str; 7] = [
     "leader-agreement",
@@ -23,9 +26,8 @@ const BRING_BACK: [&str; 7] = [
 ];
 
 pub(in crate::checks) fn fit_remedies(findings: &mut [Finding], facts: &CommonFacts) {
-    if facts.workload.is_none() {
-        return;
-    }
+    let Some(workload) = &facts.workload else { return };
+    let is_recoverable = workload.stateful_set.as_ref().is_none_or(|set| !set.is_stand_in);
     let is_outvoted = findings.iter().any(|finding| {
         finding.check.slug == empty_members::CHECK.slug
             && finding.status == Status::Fail
@@ -35,6 +37,12 @@ pub(in crate::checks) fn fit_remedies(findings: &mut [Finding], facts: &CommonFa
         let slug = finding.check.slug;
         finding.remedy = finding.remedy.map(|remedy| match remedy {
             _ if is_outvoted && BRING_BACK.contains(&slug) => USE_OLD_VOLUMES,
+            _ if !is_recoverable
+                && (slug == empty_members::CHECK.slug
+                    || slug == "quorum-lost" && offers_recovery(remedy)) =>
+            {
+                ASK_OWNER
+            }
             _ if slug == "quorum-lost" && offers_recovery(remedy) => RECOVER_CONTAINERS,
             _ => remedy,
         });

@@ -43,7 +43,7 @@ impl StatefulSetPods {
         for lines in LOG_LINES {
             let request = format!(
                 "log?container={}&timestamps=true&sinceSeconds={}&tailLines={lines}&previous={is_previous}",
-                encode(&self.container),
+                encode(&self.name_container(pod)),
                 span.as_secs().max(1)
             );
             match self.api.send(Method::GET, &self.pod_path(pod, &request), None, deadline).await {

@@ -1,7 +1,10 @@
-//! Finds the StatefulSets that run a server, and reads what belongs to them.
+//! Finds the StatefulSets and the other pods that run a server, and reads what belongs to them.
 
+use super::pod::name_server_container;
 use super::template::{self, Referenced};
-use super::{FRESH_FOR, StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text};
+use super::{
+    FRESH_FOR, StatefulSetPods, group, list_owned_pods, path_beside, read_list, read_name, read_text,
+};
 use crate::containers::{FoundCluster, FoundClusters, make_target};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ServerReader;
@@ -33,15 +36,12 @@ pub struct PodSearch<'a> {
 
 /// Without a name, a StatefulSet that cannot be read fails the whole search: it must not be taken for healthy.
 pub async fn find_clusters(search: &PodSearch<'_>, deadline: Deadline) -> Result<FoundClusters, Failure> {
+    let mut found = FoundClusters::default();
     let sets = match search.name {
         Some(name) => vec![search.find_set(name, deadline).await?],
-        None => search
-            .list_sets(deadline)
-            .await
-            .map_err(|trouble| search.explain("list StatefulSets", &trouble))?,
+        None => search.list_all(&mut found.unused, deadline).await?,
     };
     let read = stream::iter(sets).map(|set| search.read_cluster(set, deadline)).buffered(AT_A_TIME);
-    let mut found = FoundClusters::default();
     for result in read.collect::<Vec<_>>().await {
         match result {
             Ok(cluster) => found.clusters.push(cluster),
@@ -60,11 +60,23 @@ fn format_url(set: &Value) -> String {
 
 /// The system, and the name of its container.
 pub(super) fn recognise_set(set: &Value) -> Option<(BackendKind, String)> {
-    let pod = template::make_pod(set, 0);
+    recognise_pod(&template::make_pod(set, 0))
+}
+
+pub(super) fn recognise_pod(pod: &Value) -> Option<(BackendKind, String)> {
     read_list(&pod["spec"]["containers"]).iter().find_map(|container| {
         let name = read_text(&container["name"]);
-        let spec = template::describe_container(&pod, name, &Referenced::default());
+        let spec = template::describe_container(pod, name, &Referenced::default());
         Some((ServerReader::recognise(&spec)?.backend(), name.to_owned()))
+    })
+}
+
+/// Many pods have a client agent of Consul. A server whose spec does not show it is found only by its name.
+fn shows_server(group: &Value) -> bool {
+    let pod = &group["spec"]["template"];
+    recognise_pod(pod).is_some_and(|(_, container)| {
+        let spec = template::describe_container(pod, &container, &Referenced::default());
+        ServerReader::recognise(&spec).is_some_and(|reader| reader.describe().is_ok())
     })
 }
 
@@ -78,6 +90,32 @@ impl PodSearch<'_> {
         self.api.list(&self.sets_path(), "", |set| recognise_set(set).is_some(), deadline).await
     }
 
+    async fn list_groups(&self, deadline: Deadline) -> Result<Vec<Value>, Trouble> {
+        let scope = self.namespace.map(|namespace| format!("/namespaces/{}", encode(namespace)));
+        let path = format!("/api/v1{}/pods", scope.unwrap_or_default());
+        self.api
+            .list(&path, "", |pod| group::name_group(pod).is_some(), deadline)
+            .await
+            .map(group::make_groups)
+    }
+
+    /// Where there are StatefulSets, the target means those, and other pods are only mentioned: a script relies on its set of clusters.
+    async fn list_all(&self, unused: &mut Vec<String>, deadline: Deadline) -> Result<Vec<Value>, Failure> {
+        let sets =
+            self.list_sets(deadline).await.map_err(|trouble| self.explain("list StatefulSets", &trouble))?;
+        let limit = if sets.is_empty() { deadline } else { deadline.limited_to(deadline.remaining() / 5) };
+        match self.list_groups(limit).await.map(|groups| groups.into_iter().filter(shows_server)) {
+            Ok(groups) if sets.is_empty() => return Ok(groups.collect()),
+            Ok(groups) => unused.extend(groups.map(|group| {
+                format!("{}: its pods have no StatefulSet; give it as the target", format_url(&group))
+            })),
+            Err(trouble) => {
+                unused.push(format!("pods without a StatefulSet: they were not listed ({})", trouble.name()))
+            }
+        }
+        Ok(sets)
+    }
+
     async fn find_set(&self, name: &str, deadline: Deadline) -> Result<Value, Failure> {
         let found = self.api.get(&format!("{}/{}", self.sets_path(), encode(name)), deadline).await;
         if let Some(set) =
@@ -85,13 +123,25 @@ impl PodSearch<'_> {
         {
             return Ok(set);
         }
+        let mut groups =
+            self.list_groups(deadline).await.map_err(|trouble| self.explain("list pods", &trouble))?;
+        if let Some(at) = groups.iter().position(|group| read_name(group) == name) {
+            return Ok(groups.swap_remove(at));
+        }
+        groups.retain(shows_server);
         let namespace = self.namespace.unwrap_or_default();
         let failure = Failure::usage(format!(
-            "there is no StatefulSet `{name}` in the namespace `{namespace}` of {}",
+            "there is no StatefulSet `{name}` in the namespace `{namespace}` of {}, and no other pods form a cluster of that name",
             self.api.url
         ));
-        let others: Vec<String> =
-            self.list_sets(deadline).await.unwrap_or_default().iter().map(format_url).collect();
+        let others: Vec<String> = self
+            .list_sets(deadline)
+            .await
+            .unwrap_or_default()
+            .iter()
+            .chain(&groups)
+            .map(format_url)
+            .collect();
         Err(match others.is_empty() {
             true => failure.hint("give k8s:// to search all namespaces"),
             false => failure.hint(format!("it has: {}", others.join(", "))),
@@ -128,14 +178,21 @@ impl PodSearch<'_> {
         let own_claim = format!("-{}-", read_name(&set));
         let (pods, claims, budgets, token) = tokio::join!(
             list_owned_pods(self.api, &set, deadline),
-            self.api.list(&claims, "", |claim| read_name(claim).contains(&own_claim), deadline),
+            self.api.list(
+                &claims,
+                "",
+                |claim| group::is_group(&set) || read_name(claim).contains(&own_claim),
+                deadline
+            ),
             self.api.list(&budgets, "", |_| true, deadline),
             self.read_bootstrap_token(&set, backend, deadline),
         );
         let pods = pods.map_err(|trouble| self.explain(&format!("list the pods of {url}"), &trouble))?;
         let sample = template::make_pod(&set, 0);
-        let references =
-            pods.iter().chain([&sample]).flat_map(|pod| template::list_references(pod, &container));
+        let references = pods
+            .iter()
+            .chain([&sample])
+            .flat_map(|pod| template::list_references(pod, &name_server_container(pod, &container)));
         let (referenced, nodes) = tokio::join!(
             self.read_referenced(&set, references.collect(), deadline),
             self.read_nodes(&pods, deadline)
@@ -164,7 +221,7 @@ impl PodSearch<'_> {
         });
         let first = first
             .map_err(|failure| if self.name.is_none() { Failure::usage(failure.message) } else { failure })?;
-        let spec = template::describe_container(&first.object, &platform.container, &platform.referenced);
+        let spec = template::describe_container(&first.object, &first.container, &platform.referenced);
         let mut login =
             ServerReader::recognise(&spec).map(|reader| reader.find_login(&first.server)).unwrap_or_default();
         // The token in a pod is often that of its agent, with few rights.

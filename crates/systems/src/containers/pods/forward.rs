@@ -36,7 +36,7 @@ impl Network for StatefulSetPods {
     async fn connect(&self, host: &str, port: u16, is_in_doubt: bool) -> Result<Box<dyn FarEnd>, Trouble> {
         let pods = self.refresh_pods().await;
         let Some(pod) = pods.iter().find(|pod| is_among_hosts(&pod.hosts, host)) else {
-            return Err(describe_no_way(format!("{host} is no pod of this StatefulSet")));
+            return Err(describe_no_way(format!("{host} is not a pod of this cluster")));
         };
         let Some(ip) = pod.find_ip() else {
             return Err(self
@@ -69,14 +69,14 @@ impl StatefulSetPods {
     fn describe_stopped(&self, pod: &MemberPod) -> Option<Trouble> {
         let name = &pod.name;
         let down = |why| Some(Trouble::new(TroubleKind::ConnectionRefused, why));
-        match pod.read_activity(&self.container) {
+        match pod.read_activity() {
             _ if !pod.exists => down(format!("the pod {name} does not exist")),
             _ if self.is_node_lost(pod) => Some(describe_no_way(format!(
                 "the node {} does not report",
                 pod.find_node().unwrap_or_default()
             ))),
             ServerActivity::Running => None,
-            _ => down(format!("the pod {name} is {}", pod.describe_state(&self.container))),
+            _ => down(format!("the pod {name} is {}", pod.describe_state())),
         }
     }
 

@@ -3,13 +3,16 @@
 //! changed: that can delete claims, and remove members.
 
 use super::pod::MemberPod;
-use super::{StatefulSetPods, list_owned_pods, path_beside, read_list, read_name, read_text, template};
+use super::{
+    StatefulSetPods, group, list_owned_pods, path_beside, read_list, read_name, read_text, template,
+};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
-    ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, JournalNote,
+    ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, HoldObstacle, JournalNote,
+    ObstacleKind,
 };
 use crate::kubernetes::{Method, describe_answer, encode};
 use async_trait::async_trait;
@@ -127,6 +130,9 @@ impl StatefulSetPods {
     }
 
     pub(super) async fn read_set(&self, deadline: Deadline) -> Result<Value, String> {
+        if group::is_group(&self.set) {
+            return Err(group::ONLY_READ.into());
+        }
         Ok(self.read_object(&self.set_path(), deadline).await?.ok_or("its StatefulSet is gone")?)
     }
 
@@ -270,6 +276,14 @@ impl ContainerRuntime for StatefulSetPods {
     }
 
     async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String> {
+        if group::is_group(&self.set) {
+            let instead =
+                "Save what is left, and follow the procedure of their operator: `quorate runbook show pods`."
+                    .into();
+            let obstacles =
+                vec![HoldObstacle { kind: ObstacleKind::Other, why: group::ONLY_READ.into(), instead }];
+            return Ok(HoldCheck { obstacles, ..HoldCheck::default() });
+        }
         let set = self.read_set(deadline).await?;
         Ok(HoldCheck {
             before: describe_before(&set).to_string(),
@@ -369,7 +383,7 @@ impl ContainerRuntime for StatefulSetPods {
 
     async fn read_state(&self, name: &str, deadline: Deadline) -> Result<ContainerState, String> {
         let pod = self.read_pod(name, deadline).await?;
-        let runs = pod.read_activity(&self.container) == ServerActivity::Running;
+        let runs = pod.read_activity() == ServerActivity::Running;
         match pod.find_node() {
             Some(node) if self.is_node_lost(&pod) => {
                 Err(format!("the node {node} of the pod {name} does not report"))

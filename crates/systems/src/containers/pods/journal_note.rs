@@ -1,7 +1,7 @@
 //! The annotation of a StatefulSet in which a run keeps the copy of its journal.
 
 use super::hold::read_mark;
-use super::{StatefulSetPods, read_text};
+use super::{StatefulSetPods, group, read_text};
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::OpenRun;
@@ -29,10 +29,17 @@ pub(super) fn describe_holding_run(set: &Value) -> Option<OpenRun> {
     })
 }
 
+impl StatefulSetPods {
+    /// No run can have begun on pods without a StatefulSet.
+    async fn read_annotated(&self, deadline: Deadline) -> Result<Value, String> {
+        if group::is_group(&self.set) { Ok(Value::Null) } else { self.read_set(deadline).await }
+    }
+}
+
 #[async_trait]
 impl JournalNote for StatefulSetPods {
     async fn read_note(&self, deadline: Deadline) -> Result<Option<String>, String> {
-        Ok(find_note(&self.read_set(deadline).await?).map(str::to_owned))
+        Ok(find_note(&self.read_annotated(deadline).await?).map(str::to_owned))
     }
 
     async fn swap_note(
@@ -56,6 +63,6 @@ impl JournalNote for StatefulSetPods {
     }
 
     async fn find_holding_run(&self, deadline: Deadline) -> Result<Option<String>, String> {
-        Ok(read_mark(&self.read_set(deadline).await?)["run"].as_str().map(str::to_owned))
+        Ok(read_mark(&self.read_annotated(deadline).await?)["run"].as_str().map(str::to_owned))
     }
 }

@@ -1,7 +1,7 @@
 //! Why a pod does not serve: its status, its events, and the log of its last run.
 
 use super::pod::MemberPod;
-use super::{StatefulSetPods, path_beside, read_name, read_text};
+use super::{StatefulSetPods, group, path_beside, read_name, read_text};
 use crate::containers::LOG_LINES;
 use crate::deadline::Deadline;
 use crate::facts::{
@@ -44,21 +44,27 @@ impl StatefulSetPods {
                 self.read_logs(pod, deadline).await
             }
         });
-        let activity = pod.read_activity(&self.container);
+        let activity = pod.read_activity();
         let obstacle = match is_lost {
             true => Some((PodObstacle::NodeLost, pod.find_node().unwrap_or_default().to_owned())),
             false => self.find_obstacle(pod, all, &events),
         };
         let command =
             |verb: &str, name: &str| command_line(&format!("{} {verb}", shell_join(&self.kubectl)), &[name]);
-        let set = format!("the StatefulSet {}", read_name(&self.set));
-        // A new pod loses what is on no claim, and the old one runs its hook first.
-        let may_be_deleted = pod.find_storage(&self.container).0 == Observed::Known(DataStorage::Durable)
+        let is_group = group::is_group(&self.set);
+        let set = if is_group {
+            group::name_definition(&pod.object)
+        } else {
+            format!("the StatefulSet {}", read_name(&self.set))
+        };
+        // A new pod loses what is on no claim, and the old one runs its hook first. Only a StatefulSet is known to make a new one.
+        let may_be_deleted = !is_group
+            && pod.find_storage().0 == Observed::Known(DataStorage::Durable)
             && (activity != ServerActivity::Running || self.judge_hooks() == Observed::Known(false));
         let service = ServiceRuns {
             name: format!("the pod {}", pod.name),
-            restarts: pod.find_status(&self.container)["restartCount"].as_u64(),
-            ending: pod.read_ending(&self.container),
+            restarts: pod.find_status()["restartCount"].as_u64(),
+            ending: pod.read_ending(),
             start_line: may_be_deleted.then(|| command("delete pod", &pod.name)),
             definition: Some(set.clone()),
             ..ServiceRuns::default()
@@ -110,7 +116,7 @@ impl StatefulSetPods {
         let find =
             |reasons: &[&str]| events.iter().find(|event| reasons.contains(&read_text(&event["reason"])));
         let message = |event: &Value| read_text(&event["message"]).to_owned();
-        match pod.find_obstacle(&self.container) {
+        match pod.find_obstacle() {
             Some((PodObstacle::NotCreated, _)) => {
                 let mut earlier = all.iter().take_while(|other| other.name != pod.name);
                 let blocker = earlier
@@ -133,7 +139,7 @@ impl StatefulSetPods {
                 })
             }
             None => {
-                let ended = read_time(&pod.find_last_run(&self.container)?["finishedAt"])?;
+                let ended = read_time(&pod.find_last_run()?["finishedAt"])?;
                 let kill = find(&["Killing"]).filter(|event| message(event).contains(" probe"))?;
                 // The kubelet drops repeated events for minutes, so one can stand for the later kills too.
                 let is_last = read_event_time(kill)?.duration_since(ended).abs() <= KILL_TIME
@@ -146,8 +152,8 @@ impl StatefulSetPods {
 
     /// Of a container that waits, the kubelet gives that of its last run.
     async fn read_logs(&self, pod: &MemberPod, deadline: Deadline) -> Result<Vec<LogTail>, String> {
-        let last_run = pod.find_last_run(&self.container);
-        let is_running = pod.read_activity(&self.container) == ServerActivity::Running;
+        let last_run = pod.find_last_run();
+        let is_running = pod.read_activity() == ServerActivity::Running;
         if !is_running && last_run.is_none() {
             return Ok(Vec::new());
         }
@@ -176,7 +182,7 @@ impl StatefulSetPods {
         deadline: Deadline,
     ) -> Result<LogTail, String> {
         let request =
-            format!("log?container={}&tailLines={LOG_LINES}&previous={is_previous}", encode(&self.container));
+            format!("log?container={}&tailLines={LOG_LINES}&previous={is_previous}", encode(&pod.container));
         let answer = self.api.send(Method::GET, &self.pod_path(&pod.name, &request), None, deadline).await;
         let answer = answer.map_err(|trouble| trouble.detail)?;
         if answer.status != 200 {
@@ -188,7 +194,7 @@ impl StatefulSetPods {
             if is_previous { " --previous" } else { "" }
         );
         Ok(LogTail {
-            command: command_line(&command_line(&verb, &[&self.container]), &[&pod.name]),
+            command: command_line(&command_line(&verb, &[&pod.container]), &[&pod.name]),
             text: answer.body,
             source: LogSource::Container,
         })

@@ -1,10 +1,11 @@
-//! Clusters that are StatefulSets. Their members come from the owner, never from a Service or from readiness: a pod without a quorum
+//! Clusters in pods. Their members come from the owner, never from a Service or from readiness: a pod without a quorum
 //! may be in neither.
 
 mod activity;
 mod discover;
 mod exec;
 mod forward;
+mod group;
 mod helper;
 mod hold;
 mod journal_note;
@@ -43,7 +44,7 @@ const FRESH_FOR: Duration = Duration::from_secs(1);
 
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The pods of one StatefulSet. Only the pods are read again; the other objects are those of the start.
+/// The pods of one StatefulSet, or of a [`group`] that stands in for one. Only the pods are read again; the other objects are those of the start.
 struct StatefulSetPods {
     api: ApiServer,
     backend: BackendKind,
@@ -96,6 +97,9 @@ async fn list_owned_pods(api: &ApiServer, set: &Value, deadline: Deadline) -> Re
     let labels = set["spec"]["selector"]["matchLabels"].as_object().into_iter().flatten();
     let selector: Vec<String> = labels.map(|(key, value)| format!("{key}={}", read_text(value))).collect();
     let is_owned = |pod: &Value| {
+        if group::is_group(set) {
+            return group::name_group(pod).is_some_and(|name| name == read_name(set));
+        }
         read_list(&pod["metadata"]["ownerReferences"])
             .iter()
             .any(|owner| owner["kind"] == "StatefulSet" && owner["name"] == set["metadata"]["name"])
@@ -131,12 +135,20 @@ impl StatefulSetPods {
         }
     }
 
+    fn name_container(&self, pod: &str) -> String {
+        self.list_pods()
+            .iter()
+            .find(|own| own.name == pod)
+            .map_or(&self.container, |own| &own.container)
+            .clone()
+    }
+
     fn pod_path(&self, name: &str, part: &str) -> String {
         format!("{}/{}/{part}", path_beside(&self.set, "pods"), encode(name))
     }
 
     fn describe_container(&self, pod: &MemberPod) -> ServerContainer {
-        let (storage, claim) = pod.find_storage(&self.container);
+        let (storage, claim) = pod.find_storage();
         let claim = self.claims.iter().flatten().find(|object| Some(read_name(object)) == claim);
         let node = pod.find_node();
         let zone = match node.and_then(|node| self.nodes.get(node)) {
@@ -196,7 +208,8 @@ impl Platform for StatefulSetPods {
         into: Option<&File>,
         deadline: Deadline,
     ) -> Result<CommandOutput, String> {
-        let command = exec::PodCommand { pod: container, container: &self.container, argv, input: &[] };
+        let command =
+            exec::PodCommand { pod: container, container: &self.name_container(container), argv, input: &[] };
         self.run_in_pod(command, into, deadline).await
     }
 
@@ -213,7 +226,7 @@ impl Platform for StatefulSetPods {
     fn find_limits(&self, container: &str) -> ContainerLimits {
         let pods = self.list_pods();
         let own = pods.iter().find(|pod| pod.name == container);
-        own.map(|pod| activity::read_limits(template::find_container(&pod.object, &self.container)))
+        own.map(|pod| activity::read_limits(template::find_container(&pod.object, &pod.container)))
             .unwrap_or_default()
     }
 

@@ -299,7 +299,7 @@ impl StatefulSetPods {
         let mut found = Vec::new();
         for (pod, name) in pods
             .iter()
-            .flat_map(|pod| pod.list_claims(&self.container).map(move |claim| (&pod.name, claim)))
+            .flat_map(|pod| pod.list_claims().map(move |claim| (&pod.name, claim)))
             .collect::<Vec<_>>()
         {
             let claim = self

@@ -1,7 +1,9 @@
 //! The pod of one member: which server it runs, where its data is, and what its status says.
 
+use super::discover::recognise_pod;
+use super::stateful_set::read_creation;
 use super::template::{self, list_mounts};
-use super::{StatefulSetPods, find_named, read_list, read_name, read_text};
+use super::{StatefulSetPods, find_named, group, read_list, read_name, read_text};
 use crate::discovery::contained::{ContainedServer, ServerReader};
 use crate::facts::{DataStorage, Observed, PodObstacle, RunEnding, ServerActivity};
 use crate::transport::limits::MAX_MEMBERS;
@@ -14,13 +16,15 @@ pub(super) struct MemberPod {
     /// If not, `object` is what its StatefulSet would create.
     pub(super) exists: bool,
     pub(super) object: Value,
+    /// The name of the server's container. In a group it can differ between the pods.
+    pub(super) container: String,
     pub(super) server: ContainedServer,
     pub(super) hosts: Vec<String>,
 }
 
 impl StatefulSetPods {
     /// By ordinal: each that the StatefulSet wants, and those that it still has.
-    pub(super) fn describe_pods(&self, objects: Vec<Value>) -> Result<Vec<MemberPod>, String> {
+    pub(super) fn describe_pods(&self, mut objects: Vec<Value>) -> Result<Vec<MemberPod>, String> {
         let first = self.set["spec"]["ordinals"]["start"].as_u64().unwrap_or(0);
         let replicas = self.set["spec"]["replicas"].as_u64().unwrap_or(1);
         if replicas.max(objects.len() as u64) > MAX_MEMBERS as u64 {
@@ -29,16 +33,26 @@ impl StatefulSetPods {
         let wanted = (first..first.saturating_add(replicas))
             .map(|ordinal| (ordinal, (false, template::make_pod(&self.set, ordinal))));
         let read_ordinal = |pod: &Value| read_name(pod).rsplit('-').next()?.parse::<u64>().ok();
-        let existing = objects.into_iter().filter_map(|pod| Some((read_ordinal(&pod)?, (true, pod))));
+        let existing: Vec<(u64, Value)> = match group::is_group(&self.set) {
+            true => {
+                // Without ordinals, the oldest comes first, as after a scale-up.
+                let has_ordinals = objects.iter().all(|pod| read_ordinal(pod).is_some());
+                objects.sort_by_key(|pod| (read_ordinal(pod).filter(|_| has_ordinals), read_creation(pod)));
+                (0..).zip(objects).collect()
+            }
+            false => objects.into_iter().filter_map(|pod| Some((read_ordinal(&pod)?, pod))).collect(),
+        };
+        let existing = existing.into_iter().map(|(ordinal, pod)| (ordinal, (true, pod)));
         let by_ordinal: BTreeMap<u64, (bool, Value)> = wanted.chain(existing).collect();
         let mut pods = Vec::new();
         for (exists, object) in by_ordinal.into_values() {
             let name = read_name(&object).to_owned();
-            let spec = template::describe_container(&object, &self.container, &self.referenced);
+            let container = name_server_container(&object, &self.container);
+            let spec = template::describe_container(&object, &container, &self.referenced);
             let server = ServerReader::recognise(&spec)
                 .ok_or_else(|| format!("its pod {name} runs no server"))?
                 .describe()?;
-            pods.push(MemberPod { name, exists, object, server, hosts: spec.hosts });
+            pods.push(MemberPod { name, exists, object, container, server, hosts: spec.hosts });
         }
         let advertised: Vec<String> =
             pods.iter().flat_map(|pod| pod.server.advertised_hosts.clone()).collect();
@@ -78,6 +92,11 @@ impl StatefulSetPods {
     }
 }
 
+pub(super) fn name_server_container(pod: &Value, usual: &str) -> String {
+    let other = template::find_container(pod, usual).is_null().then(|| recognise_pod(pod)).flatten();
+    other.map_or_else(|| usual.to_owned(), |(_, name)| name)
+}
+
 fn find_condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
     read_list(&object["status"]["conditions"]).iter().find(|condition| condition["type"] == kind)
 }
@@ -100,8 +119,8 @@ impl MemberPod {
     }
 
     /// The least durable place of its directories, and the claim with its data.
-    pub(super) fn find_storage(&self, container: &str) -> (Observed<DataStorage>, Option<&str>) {
-        let volumes = || list_mounts(&self.object, container);
+    pub(super) fn find_storage(&self) -> (Observed<DataStorage>, Option<&str>) {
+        let volumes = || list_mounts(&self.object, &self.container);
         let find_volume = |dir: &Path| {
             let above = volumes().filter(|(mount, _)| dir.starts_with(read_text(&mount["mountPath"])));
             above.max_by_key(|(mount, _)| read_text(&mount["mountPath"]).len()).map(|(_, volume)| volume)
@@ -125,13 +144,13 @@ impl MemberPod {
         (storage, volume.and_then(|volume| volume["persistentVolumeClaim"]["claimName"].as_str()))
     }
 
-    pub(super) fn list_claims(&self, container: &str) -> impl Iterator<Item = &str> + use<'_> {
-        list_mounts(&self.object, container)
+    pub(super) fn list_claims(&self) -> impl Iterator<Item = &str> {
+        list_mounts(&self.object, &self.container)
             .filter_map(|(_, volume)| volume["persistentVolumeClaim"]["claimName"].as_str())
     }
 
-    pub(super) fn find_status(&self, container: &str) -> &Value {
-        find_named(&self.object["status"]["containerStatuses"], container).unwrap_or(&Value::Null)
+    pub(super) fn find_status(&self) -> &Value {
+        find_named(&self.object["status"]["containerStatuses"], &self.container).unwrap_or(&Value::Null)
     }
 
     pub(super) fn is_ready(&self) -> bool {
@@ -143,23 +162,23 @@ impl MemberPod {
         self.exists && self.is_ready() && self.object["metadata"]["deletionTimestamp"].is_null()
     }
 
-    pub(super) fn read_activity(&self, container: &str) -> ServerActivity {
-        match self.find_status(container)["state"]["running"].is_object() {
+    pub(super) fn read_activity(&self) -> ServerActivity {
+        match self.find_status()["state"]["running"].is_object() {
             true => ServerActivity::Running,
             false => ServerActivity::Restarting,
         }
     }
 
     /// Its last run that has ended.
-    pub(super) fn find_last_run(&self, container: &str) -> Option<&Value> {
-        let status = self.find_status(container);
+    pub(super) fn find_last_run(&self) -> Option<&Value> {
+        let status = self.find_status();
         [&status["state"]["terminated"], &status["lastState"]["terminated"]]
             .into_iter()
             .find(|run| run.is_object())
     }
 
-    pub(super) fn read_ending(&self, container: &str) -> Option<RunEnding> {
-        let run = self.find_last_run(container)?;
+    pub(super) fn read_ending(&self) -> Option<RunEnding> {
+        let run = self.find_last_run()?;
         match (read_text(&run["reason"]), u8::try_from(run["exitCode"].as_u64()?).ok()?) {
             ("OOMKilled", _) => Some(RunEnding::OutOfMemory),
             (_, 0) => None,
@@ -169,15 +188,15 @@ impl MemberPod {
     }
 
     /// As the column STATUS of kubectl.
-    pub(super) fn describe_state(&self, container: &str) -> &str {
-        let state = &self.find_status(container)["state"];
+    pub(super) fn describe_state(&self) -> &str {
+        let state = &self.find_status()["state"];
         let reason =
             [&state["waiting"]["reason"], &state["terminated"]["reason"], &self.object["status"]["phase"]];
         reason.into_iter().find_map(Value::as_str).unwrap_or("Pending")
     }
 
     /// What its status alone shows.
-    pub(super) fn find_obstacle(&self, container: &str) -> Option<(PodObstacle, String)> {
+    pub(super) fn find_obstacle(&self) -> Option<(PodObstacle, String)> {
         let pod = &self.object;
         let with = |obstacle, message: &Value| Some((obstacle, read_text(message).to_owned()));
         if !self.exists {
@@ -197,7 +216,7 @@ impl MemberPod {
         if pod["status"]["reason"] == "Evicted" {
             return with(PodObstacle::Evicted, &pod["status"]["message"]);
         }
-        let own = self.find_status(container);
+        let own = self.find_status();
         let before = read_list(&pod["status"]["initContainerStatuses"]);
         for status in before.iter().chain([own]) {
             let waiting = &status["state"]["waiting"];
@@ -211,17 +230,17 @@ impl MemberPod {
                 _ => {}
             }
         }
-        let is_running = self.read_activity(container) == ServerActivity::Running;
+        let is_running = self.read_activity() == ServerActivity::Running;
         let has_failed = |status: &&Value| {
             status["ready"] == false
                 && (status["restartCount"] != 0 || status["state"]["terminated"].is_object())
         };
-        match (self.find_last_run(container), before.iter().find(has_failed)) {
+        match (self.find_last_run(), before.iter().find(has_failed)) {
             _ if is_running => None,
             (_, Some(failed)) => with(PodObstacle::InitContainer, &failed["name"]),
             (Some(run), _) if run["reason"] == "StartError" => with(PodObstacle::Settings, &run["message"]),
             (Some(_), _) => None,
-            (None, _) => Some((PodObstacle::Starting, self.describe_state(container).to_owned())),
+            (None, _) => Some((PodObstacle::Starting, self.describe_state().to_owned())),
         }
     }
 }

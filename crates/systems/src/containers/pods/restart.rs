@@ -23,18 +23,15 @@ impl StatefulSetPods {
         if pod.exists && self.is_node_lost(pod) {
             return Err(format!("the node of the pod {name} does not report"));
         }
-        let is_running = pod.read_activity(&self.container) == ServerActivity::Running;
-        let is_stuck = matches!(
-            pod.find_obstacle(&self.container),
-            Some((PodObstacle::Image | PodObstacle::Settings, _))
-        );
-        let restarts = pod.find_status(&self.container)["restartCount"].as_u64().unwrap_or(0);
+        let is_running = pod.read_activity() == ServerActivity::Running;
+        let is_stuck = matches!(pod.find_obstacle(), Some((PodObstacle::Image | PodObstacle::Settings, _)));
+        let restarts = pod.find_status()["restartCount"].as_u64().unwrap_or(0);
         Ok(ContainerInstance {
             id: read_text(&pod.object["metadata"]["uid"]).to_owned(),
             is_running,
             is_ready: pod.takes_clients(),
             has_failed: !is_running && (is_stuck || restarts >= FAILED_RESTARTS),
-            state: if pod.exists { pod.describe_state(&self.container) } else { "not created" }.to_owned(),
+            state: if pod.exists { pod.describe_state() } else { "not created" }.to_owned(),
         })
     }
 

@@ -172,13 +172,12 @@ impl StatefulSetPods {
     pub(super) async fn read_scripts(&self, deadline: Deadline) -> ImageScripts {
         let mut scripts = ImageScripts::new();
         let pods = self.list_pods();
-        let is_running = |pod: &&MemberPod| {
-            pod.read_activity(&self.container) == ServerActivity::Running && !self.is_node_lost(pod)
-        };
+        let is_running =
+            |pod: &&MemberPod| pod.read_activity() == ServerActivity::Running && !self.is_node_lost(pod);
         let (running, others): (Vec<&MemberPod>, Vec<&MemberPod>) = pods.iter().partition(is_running);
         for pod in running.into_iter().chain(others) {
-            let spec = describe_container(&pod.object, &self.container, &self.referenced);
-            let container = find_container(&pod.object, &self.container);
+            let spec = describe_container(&pod.object, &pod.container, &self.referenced);
+            let container = find_container(&pod.object, &pod.container);
             while scripts.len() < MAX_SCRIPTS {
                 let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &scripts };
                 let Some(program) = reader.find_wanted(container) else { break };
@@ -195,7 +194,10 @@ impl StatefulSetPods {
     async fn read_script(&self, pod: &str, program: &str, deadline: Deadline) -> Result<String, String> {
         let argv = ["sh", "-c", PRINT_SCRIPT, program, &MAX_SCRIPT_BYTES.to_string()];
         let text = self
-            .read_output(PodCommand { pod, container: &self.container, argv: &argv, input: &[] }, deadline)
+            .read_output(
+                PodCommand { pod, container: &self.name_container(pod), argv: &argv, input: &[] },
+                deadline,
+            )
             .await?;
         match text.len() < MAX_SCRIPT_BYTES && !text.contains('\0') {
             true => Ok(text),
@@ -206,9 +208,9 @@ impl StatefulSetPods {
     /// A pod runs the hook that it was created with, whatever the template has now.
     pub(super) fn judge_hooks(&self) -> Observed<bool> {
         let judge = |pod: &MemberPod| {
-            let spec = describe_container(&pod.object, &self.container, &self.referenced);
+            let spec = describe_container(&pod.object, &pod.container, &self.referenced);
             let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &self.scripts };
-            reader.judge_hook(&find_container(&pod.object, &self.container)["lifecycle"]["preStop"])
+            reader.judge_hook(&find_container(&pod.object, &pod.container)["lifecycle"]["preStop"])
         };
         let worst = self
             .list_pods()

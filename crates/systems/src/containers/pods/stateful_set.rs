@@ -37,7 +37,9 @@ impl StatefulSetPods {
         let reader = ScriptReader { backend: self.backend, spec: &files, scripts: &self.scripts };
         let judge = |probe: &Value| reader.judge_probe(probe, client_port);
         let retention = &spec["persistentVolumeClaimRetentionPolicy"];
-        let replicas = spec["replicas"].as_u64().unwrap_or(1);
+        let is_stand_in = super::group::is_group(&self.set);
+        let replicas =
+            if is_stand_in { self.list_pods().len() as u64 } else { spec["replicas"].as_u64().unwrap_or(1) };
         let describe_budgets = |all: &Vec<Value>| {
             let own = all
                 .iter()
@@ -50,6 +52,7 @@ impl StatefulSetPods {
         };
         StatefulSet {
             name: read_name(&self.set).to_owned(),
+            is_stand_in,
             kubectl: crate::quote::shell_join(&self.kubectl),
             filled_until: self.set["metadata"]["annotations"][super::hold::FILLED]
                 .as_str()

@@ -91,7 +91,7 @@ fn the_members_are_those_that_the_owner_wants_or_still_has() {
         platform().describe_pods(vec![make_pod(&etcd_set(), 10), make_pod(&etcd_set(), 2)]).expect("pods");
     let found: Vec<(&str, bool)> = pods.iter().map(|pod| (pod.name.as_str(), pod.exists)).collect();
     assert_eq!(found, [("e-1", false), ("e-2", true), ("e-3", false), ("e-10", true)]);
-    assert_eq!(pods[1].find_storage("etcd"), (Observed::Known(DataStorage::Durable), Some("data-e-2")));
+    assert_eq!(pods[1].find_storage(), (Observed::Known(DataStorage::Durable), Some("data-e-2")));
     let mut too_many = platform();
     too_many.set["spec"]["replicas"] = 1_000_000_000.into();
     assert!(too_many.describe_pods(Vec::new()).is_err());

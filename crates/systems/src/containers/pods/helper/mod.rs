@@ -135,7 +135,7 @@ impl StatefulSetPods {
         deadline: Deadline,
     ) -> Result<BTreeMap<String, Value>, String> {
         let mut claims = BTreeMap::new();
-        for name in member.list_claims(&self.container).collect::<Vec<_>>() {
+        for name in member.list_claims().collect::<Vec<_>>() {
             let claim = self.read_object(&self.object_path("persistentvolumeclaims", name), deadline).await?;
             claims.insert(name.to_owned(), claim.unwrap_or_default());
         }
