@@ -37,6 +37,7 @@ pub(super) fn finding_report(finding: &Finding, facts: &CommonFacts) -> FindingR
     };
     let complete = |remedy| {
         finding::fill_template(remedy, &finding.evidence)
+            + &checks::name_chart_value(finding, facts).map(|value| format!(" {value}")).unwrap_or_default()
             + if is_symptom(remedy) { " `quorate diagnose` looks for the cause." } else { "" }
     };
     FindingReport {

@@ -44,6 +44,7 @@ pub use backup::snapshot_age::CRITICAL as SNAPSHOT_AGE_CRITICAL;
 pub use concern::{Concern, find_cause, find_concern, is_same_decision};
 pub use hazards::{HazardousProblem, Hazards};
 use jiff::tz::TimeZone;
+pub use pods::chart_values::name_chart_value;
 pub use quorum::before_restart::find_members;
 pub use quorum::unfinished_run::advise_to_end_run;
 pub use remedies_without_quorum::{comes_after, helps_regain_quorum};

@@ -80,9 +80,26 @@ pub struct StatefulSet {
     pub budgets: Observed<Vec<DisruptionBudget>>,
     /// Why the claims were not read.
     pub unread_claims: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chart: Option<KnownChart>,
     /// The run that holds its pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<super::OpenRun>,
+}
+
+/// A published Helm chart whose values quorate can name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum KnownChart {
+    BitnamiEtcd,
+    /// Bitnami's as a subchart, with an image of its own.
+    MilvusEtcd,
+    BitnamiZookeeper,
+    HashicorpConsul,
+    PulsarZookeeper,
+    /// In the facts of a later release.
+    #[serde(other)]
+    Other,
 }
 
 /// Whether a probe fails without a quorum. Its text is not kept: it can have a password.

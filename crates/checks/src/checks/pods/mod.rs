@@ -1,5 +1,6 @@
 //! What only the StatefulSet or the containers of a cluster show.
 
+pub(super) mod chart_values;
 mod claim_retention;
 mod disruption_budget;
 mod empty_members;

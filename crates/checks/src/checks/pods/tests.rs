@@ -37,7 +37,7 @@ fn in_pods(
     sample
 }
 
-fn with(change: impl FnOnce(&mut StatefulSet, &mut [ServerContainer])) -> TestFacts {
+pub(super) fn with(change: impl FnOnce(&mut StatefulSet, &mut [ServerContainer])) -> TestFacts {
     in_pods([YEAR_HOURS; 3], change)
 }
 

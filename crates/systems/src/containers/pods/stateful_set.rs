@@ -3,7 +3,8 @@
 use super::scripts::ScriptReader;
 use super::template::{self, find_container};
 use super::{StatefulSetPods, read_list, read_name, read_text};
-use crate::facts::{DisruptionBudget, Observed, StatefulSet};
+use crate::discovery::contained::ContainerSpec;
+use crate::facts::{DisruptionBudget, KnownChart, Observed, StatefulSet};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -24,6 +25,19 @@ fn read_last_scaling(set: &Value) -> Option<jiff::Timestamp> {
     let managers = set["metadata"]["managedFields"].as_array()?.iter();
     let owners = managers.filter(|manager| !manager["fieldsV1"]["f:spec"]["f:replicas"].is_null());
     owners.map(|owner| owner["time"].as_str()?.parse().ok()).collect::<Option<Vec<_>>>()?.into_iter().max()
+}
+
+/// By the labels of the StatefulSet. Other publishers have charts with the same names as Bitnami's.
+fn recognise_chart(labels: &Value, server: &ContainerSpec) -> Option<KnownChart> {
+    let chart = labels["helm.sh/chart"].as_str().or(labels["chart"].as_str())?;
+    let is_bitnami = server.has_variable(&["BITNAMI_DEBUG"]);
+    match chart.split('-').next()? {
+        "etcd" if is_bitnami && server.image.contains("milvusdb/etcd") => Some(KnownChart::MilvusEtcd),
+        "etcd" if is_bitnami => Some(KnownChart::BitnamiEtcd),
+        "zookeeper" if is_bitnami => Some(KnownChart::BitnamiZookeeper),
+        "pulsar" | "pulsarv3" if labels["component"] == "zookeeper" => Some(KnownChart::PulsarZookeeper),
+        _ => (chart == "consul-helm").then_some(KnownChart::HashicorpConsul),
+    }
 }
 
 impl StatefulSetPods {
@@ -66,6 +80,7 @@ impl StatefulSetPods {
             readiness: judge(&container["readinessProbe"]),
             removes_on_stop: self.judge_hooks(),
             budgets: Observed::from_result(self.budgets.as_ref().map(describe_budgets)),
+            chart: recognise_chart(&self.set["metadata"]["labels"], &files),
             run: super::journal_note::describe_holding_run(&self.set),
             unread_claims: self.claims.as_ref().err().cloned(),
         }
