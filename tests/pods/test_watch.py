@@ -64,10 +64,16 @@ class Watch(Pods):
         values = {
             "config": self.write_config(["a"], 'snapshots = "s3://backups/a"'),
             "exporter": {"tokenSecretName": "token"},
+            # As OpenShift assigns them: a user without a name, in the group 0.
+            "assignedUser": True,
+            "podSecurityContext": {"runAsUser": 1000680000, "fsGroup": 1000680000},
+            "podLabels": {"azure.workload.identity/use": True},
             "envFrom": [{"secretRef": {"name": "store", "optional": True}}],
             "backups": [{"cluster": "a", "repository": "s3://backups/a", "schedule": "0 0 1 1 *", "prune": ["--keep-daily=2"]}],
         }
         self.install_chart(values)
+        [pod] = json.loads(self.kubectl(f"-n {self.own} get pods -l azure.workload.identity/use=true -o json"))["items"]
+        self.assertNotIn("65532", json.dumps(pod["spec"]["securityContext"]))
         self.kubectl(f"-n {self.own} create secret generic store {variables}")
         [schedule] = self.kubectl(f"-n {self.own} get cronjobs -o name").split()
         self.kubectl(f"-n {self.own} create job backup --from={schedule}")

@@ -58,6 +58,14 @@ serviceAccountAnnotations:
   exporter: {}
   backup: {}
   prune: {}
+# For all pods. Azure's workload identity needs the label {azure.workload.identity/use: "true"}.
+podLabels: {}
+podAnnotations: {}
+
+# true leaves the user and group ids of the pods to the platform; false uses 65532. `auto` is true on OpenShift.
+assignedUser: auto
+# Overrides fields of the pods' securityContext, such as {runAsUser: 1000, fsGroup: 1000}.
+podSecurityContext: {}
 
 # Objects of the Prometheus Operator: a ScrapeConfig, a ServiceMonitor and a PrometheusRule.
 prometheusOperator:

@@ -19,12 +19,13 @@ enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  seccompProfile: {type: RuntimeDefault}
+{{- $ids := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 }}
+{{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- if kindIs "bool" .Values.assignedUser | ternary .Values.assignedUser $isOpenShift }}
+{{- $ids = dict }}
+{{- end }}
+{{- $restricted := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+securityContext: {{ mergeOverwrite $ids $restricted (.Values.podSecurityContext | default dict) | toJson }}
 {{- end }}
 
 {{/* It ends inside `volumeMounts`. */}}
@@ -51,4 +52,13 @@ volumeMounts:
 {{- with .Values.secretName }}
 - {name: secrets, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
 {{- end }}
+{{- end }}
+
+{{/* It ends inside the labels of a pod. */}}
+{{- define "quorate.podMetadata" -}}
+annotations: {{ .Values.podAnnotations | default dict | toJson }}
+labels: {{- include "quorate.labels" . | nindent 2 }}
+  {{- range $key, $value := .Values.podLabels }}
+  {{ quote $key }}: {{ quote $value }}
+  {{- end }}
 {{- end }}

@@ -20,7 +20,7 @@ spec:
       activeDeadlineSeconds: 3300
       template:
         metadata:
-          labels: {{- include "quorate.labels" $ | nindent 12 }}
+          {{- include "quorate.podMetadata" $ | nindent 10 }}
             app.kubernetes.io/component: backup
         spec:
           restartPolicy: Never

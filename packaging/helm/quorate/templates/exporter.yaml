@@ -13,7 +13,7 @@ spec:
       app.kubernetes.io/component: exporter
   template:
     metadata:
-      labels: {{- include "quorate.labels" . | nindent 8 }}
+      {{- include "quorate.podMetadata" . | nindent 6 }}
         app.kubernetes.io/component: exporter
     spec:
       serviceAccountName: {{ include "quorate.name" . }}

@@ -38,7 +38,7 @@ spec:
       activeDeadlineSeconds: 21600
       template:
         metadata:
-          labels: {{- include "quorate.labels" $ | nindent 12 }}
+          {{- include "quorate.podMetadata" $ | nindent 10 }}
             app.kubernetes.io/component: prune
         spec:
           restartPolicy: Never
