@@ -2,6 +2,7 @@
 
 use super::error::SaveError;
 use super::server_files::ServerFiles;
+use crate::backend::zookeeper::RunningConfig;
 use crate::backend::zookeeper::parse::{SERVER_CLASSES, parse_settings};
 use crate::format::java::properties::decode_properties;
 use crate::host::{Host, HostError, HostOperation, Process};
@@ -101,43 +102,6 @@ const MISSING: i32 = 66;
 const LIST: &str = r#"[ -e "$1" ] || exit 66; exec ls -1A -- "$1""#;
 const SIZE: &str = r#"[ -e "$1" ] || exit 66; exec stat -L -c %s -- "$1""#;
 const FETCH: &str = r#"[ -e "$1" ] || exit 66; exec cat -- "$1""#;
-
-/// Prints the directory of the server, the argument after its class, and that file.
-const PRINT_CONFIG: &str = r#"
-for process in /proc/[0-9]*; do
-    config=$(tr '\0' '\n' 2>/dev/null <"$process/cmdline" | sed -n '/^org\.apache\.zookeeper\.server\..*Main$/{n;p;}')
-    [ -n "$config" ] || continue
-    cd "$process/cwd" && pwd -P && printf '%s\n' "$config" && exec cat -- "$config"
-done
-echo "no process of ZooKeeper with a configuration file was found" >&2
-exit 1
-"#;
-
-/// The `zoo.cfg` of the server that runs in a container. A script usually writes it at each start.
-pub struct RunningConfig {
-    /// The directory of the server.
-    pub cwd: PathBuf,
-    pub path: PathBuf,
-    pub text: String,
-}
-
-impl RunningConfig {
-    pub async fn read(
-        platform: &dyn Platform,
-        container: &str,
-        deadline: Deadline,
-    ) -> Result<RunningConfig, String> {
-        let output = platform.run_read_only(container, &["sh", "-c", PRINT_CONFIG], None, deadline).await?;
-        if output.code != 0 {
-            return Err(format!("in {container}: {}", String::from_utf8_lossy(&output.stderr).trim()));
-        }
-        let mut parts = output.stdout.splitn(3, |byte| *byte == b'\n');
-        let mut next_path = || PathBuf::from(&*String::from_utf8_lossy(parts.next().unwrap_or_default()));
-        let cwd = next_path();
-        let path = cwd.join(next_path());
-        Ok(RunningConfig { cwd, path, text: decode_properties(parts.next().unwrap_or_default()) })
-    }
-}
 
 pub struct ContainerDisk {
     platform: Arc<dyn Platform>,

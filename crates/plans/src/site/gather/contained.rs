@@ -4,6 +4,7 @@ use super::{
     FileReading, HOST_TIMEOUT, consul, find_lock_holder, inspect_disk, installed, layout, read_service_state,
     read_version, restore_tool_names, server,
 };
+use crate::backend::zookeeper::RunningConfig;
 use crate::facts::Observed;
 use crate::format::java::properties::decode_properties;
 use crate::format::zookeeper::settings::parse_settings;
@@ -14,7 +15,6 @@ use crate::plan::driver::free_space_near;
 use crate::profile::{LogFormat, RecoveryMethod};
 use crate::service::{MemberContainer, ServiceManager};
 use crate::site::{ServerConfig, Site};
-use crate::snapshot::server_disk::RunningConfig;
 use crate::target::{Containers, DeclaredMember, Target};
 use crate::transport::Deadline;
 use crate::trust::SETTINGS_LIMIT;

@@ -23,6 +23,7 @@ pub mod parse;
 mod query;
 mod relay;
 mod response;
+mod running_config;
 mod login;
 mod shared_address;
 mod snapshots;
@@ -33,6 +34,7 @@ mod window;
 mod znodes;
 
 pub(crate) use ensemble_session::EnsembleSession;
+pub use running_config::RunningConfig;
 pub use znodes::ZnodeClient;
 
 pub(crate) use local::read_quorum_stores;
