@@ -55,4 +55,5 @@ class OtherOwners(Pods, Diagnosed):
         self.kubectl("apply -f -", stdin="---\n".join(text.replace("ORDINAL", ordinal) for ordinal in "012"))
         self.target = f"k8s://{self.namespace}"
         self.assertEqual(self.wait_until_healthy()["name"], f"{self.target}/shop-zookeeper")
+        self.wait_for("the zoo.cfg is read", lambda cluster: failures(cluster, "autopurge"))
         self.assert_only_read(["writes"])

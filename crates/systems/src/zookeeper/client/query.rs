@@ -6,7 +6,7 @@ use super::connect::{self, SessionResponse};
 use super::local::{self};
 use super::parse::{self, WordAnswer};
 use super::response::{ServerResponse, ServingState};
-use super::{Zookeeper, client_port, listeners, shared_address};
+use super::{Zookeeper, client_port, listeners, running_config, shared_address};
 use crate::backend::refused_connection::is_closed_without_answer;
 use crate::backend::{ObserveOptions, clock};
 use crate::facts::{EndpointOrigin, Observed, QuorumRead, Reason, Trouble, TroubleKind, ZookeeperMetrics};
@@ -45,10 +45,20 @@ pub(super) async fn query_server(
     let admin = admin_server::query_admin(&zookeeper.client_ports, http, &page, address, options, deadline);
     let declared =
         super::member_list::find_declared_member(zookeeper, &address.authority()).map(|(_, member)| member);
+    let local = async {
+        let mut local = local::read_local_facts(address, declared, options, deadline).await;
+        if options.for_checks
+            && let Some(file) =
+                running_config::read_container_settings(zookeeper, &address.host, deadline).await
+        {
+            local.file = file;
+        }
+        local
+    };
     let (session, (admin, words), local) = futures_util::future::join3(
         session,
         query_admin_and_words(zookeeper, address, state, admin, deadline),
-        local::read_local_facts(address, declared, options, deadline),
+        local,
     )
     .await;
     let read_at = clock::wall_time(options.now, deadline.elapsed_ms());

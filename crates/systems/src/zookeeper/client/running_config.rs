@@ -1,8 +1,12 @@
 //! The settings of a server in a container.
 
+use super::Zookeeper;
+use super::parse::parse_settings;
+use crate::facts::{Observed, is_among_hosts};
 use crate::format::java::properties::decode_properties;
 use crate::target::Platform;
 use crate::transport::Deadline;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// Prints the directory of the server, the argument after its class, and that file.
@@ -40,4 +44,20 @@ impl RunningConfig {
         let path = cwd.join(next_path());
         Ok(RunningConfig { cwd, path, text: decode_properties(parts.next().unwrap_or_default()) })
     }
+}
+
+/// `None` if the server is in no container. An exporter starts no process in the containers that it watches.
+pub(super) async fn read_container_settings(
+    zookeeper: &Zookeeper,
+    host: &str,
+    deadline: Deadline,
+) -> Option<Observed<BTreeMap<String, String>>> {
+    let connection = &zookeeper.connection;
+    let platform =
+        connection.target.containers.as_ref().filter(|_| connection.memory.is_none())?.platform.as_ref();
+    let container =
+        platform.describe().containers.into_iter().find(|one| is_among_hosts(&one.hosts, host))?;
+    let config =
+        RunningConfig::read(platform, &container.name, deadline.limited_to(deadline.remaining() / 3)).await;
+    Some(Observed::from_result(config.map(|config| parse_settings(&config.text))))
 }
