@@ -45,7 +45,7 @@ pub(super) async fn observe_writes(
         candidates.extend(found.zip(position).map(|(server, (_, position))| (server, *position)));
     }
     let best = candidates.into_iter().min_by_key(|(server, _)| !server.place.is_here());
-    let (server, after) = best.ok_or("only the transaction log shows them: run quorate on the machine of a member, or set its `host` and `data_dir` in the config file")?;
+    let (server, after) = best.ok_or(if run.facts.common.workload.is_some() { "only the transaction log shows them, and that of no serving container was reached" } else { "only the transaction log shows them: run quorate on the machine of a member, or set its `host` and `data_dir` in the config file" })?;
     let seconds = run.now().duration_since(run.facts.taken_at).as_secs_f64();
     let tally = match run.facts.common.backend.profile().files.log {
         LogFormat::RaftStore => count_raft_entries(server, after, run).await?,

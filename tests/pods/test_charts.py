@@ -1,5 +1,7 @@
 """Traits of published charts, in our own manifests."""
-from harness import ROOT, failures, status
+import json
+
+from harness import ROOT, SLOW, failures, status
 from test_recover import Recovery
 
 WITH_SHELL = ("etcd:local", "etcd-shell:local")
@@ -24,3 +26,20 @@ class Traits(Recovery):
         self.kubectl("apply -f -", stdin=(ROOT / "packaging/kubernetes/roles.yaml").read_text())
         [finding] = failures(self.check(f"--kubeconfig {self.make_account('read')}"), "stop-hook")
         self.assertIn("was not read", finding["summary"])
+
+    def test_an_advertised_service_has_not_failed(self):
+        self.start("etcd", ('$(POD).$(DOMAIN):2379"', '$(POD).$(DOMAIN):2379,http://etcd.$(NAMESPACE).svc.cluster.local:2379"'))
+        self.assertEqual(status(self.check(), "advertised-urls"), {"pass"})
+        self.assertNotIn("host-unreachable", self.run_here(f"quorate status {self.target} {SLOW}").stdout)
+
+    def test_the_password_is_not_blamed_without_a_quorum(self):
+        self.apply_etcd_with_tls()
+        self.lose(0, 1)
+        cluster = self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
+        self.assertNotIn("right password", str(failures(cluster, "auth")))
+
+    def test_a_client_of_the_entry_script_is_not_a_crash(self):
+        line = 'echo "$(date "+%F %T,000") [myid:] - ERROR [main:o.a.z.u.ServiceUtils@48] - Exiting JVM with code 1"'
+        self.start("zookeeper", ("mkdir -p /volume/data", f"mkdir -p /volume/data; {line}"))
+        ran = self.run_here(f"quorate diagnose {self.target} --window 1s -o json {SLOW}", codes=(0, 2, 3))
+        self.assertEqual(status(json.loads(ran.stdout)["clusters"][0], "restarts"), {"pass"})

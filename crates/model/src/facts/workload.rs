@@ -34,6 +34,9 @@ pub struct ServerContainer {
     /// Of a pod: whether Services send clients to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_ready: Option<bool>,
+    /// Of a pod: how often the kubelet has started its server again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restarts: Option<u64>,
 }
 
 /// Where a server has its data; the least durable kind comes first.
@@ -158,12 +161,22 @@ impl NewVolumes<'_> {
     }
 }
 
+fn parse_address(url: &str) -> Option<Address> {
+    Address::parse(url.rsplit("://").next()?, false, 1).ok()
+}
+
 impl Workload {
+    /// Whether its host is one of the containers. quorate connects to no other.
+    pub fn has_url(&self, url: &str) -> bool {
+        parse_address(url).is_some_and(|address| {
+            self.containers.iter().any(|one| is_among_hosts(&one.hosts, &address.host))
+        })
+    }
+
     /// An IP address comes last: a new pod can get that of a lost one.
     pub fn find_container(&self, member: &Member) -> Option<&ServerContainer> {
         let urls = member.peer_urls.iter().chain(&member.endpoint);
-        let parse = |url: &String| Address::parse(url.rsplit("://").next()?, false, 1).ok();
-        let addresses: Vec<Address> = urls.filter_map(parse).collect();
+        let addresses: Vec<Address> = urls.filter_map(|url| parse_address(url)).collect();
         let at = |is_ip: bool| {
             let mut hosts = addresses.iter().filter(|address| address.has_ip() == is_ip);
             hosts.find_map(|address| {

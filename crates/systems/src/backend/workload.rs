@@ -1,6 +1,6 @@
 //! Adds to the facts of a cluster what its pods or containers show.
 
-use crate::facts::{CommonFacts, NativeFacts, Observed};
+use crate::facts::{CommonFacts, Endpoint, EndpointOrigin, NativeFacts, Observed};
 use crate::target::Platform;
 use crate::trust::redact_variables;
 
@@ -16,5 +16,14 @@ pub(super) fn add_workload(platform: &dyn Platform, common: &mut CommonFacts, na
             vars.environment = Observed::from_option(variables, "a script in its container may set them");
         }
     }
+    // A chart lets each member advertise its Service too. quorate connects only to containers, so that address has not failed.
+    let is_untried = |endpoint: &Endpoint| {
+        let mut owners = common.members.iter().filter(|member| member.client_urls.contains(&endpoint.url));
+        endpoint.origin == EndpointOrigin::Discovered
+            && endpoint.reach.trouble().is_some()
+            && !workload.has_url(&endpoint.url)
+            && owners.any(|member| member.client_urls.iter().any(|url| workload.has_url(url)))
+    };
+    common.endpoints.retain(|endpoint| !is_untried(endpoint));
     common.workload = Some(workload);
 }

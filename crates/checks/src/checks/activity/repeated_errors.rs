@@ -20,6 +20,9 @@ const MOST_GROUPS: usize = 3;
 const FIND_WAIT: &str = "These lines report waits. If they name a range of keys, make that client read fewer keys at a time, or watch \
     instead of polling. Otherwise look at the member's disk and CPU: `quorate diagnose -v`.";
 
+const MAY_BE_OWN: &str = "These connections come from the container's own loopback, as quorate's probes through a port-forward do. Act only \
+    if the message also appears while quorate does not run.";
+
 pub(super) const CHECK: Check = Check {
     slug: "repeated-errors",
     family: Family::Activity,
@@ -64,7 +67,10 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
             .with_value("message", abridge_message(&group.example))
             .with_value("meaning", explain_message(facts, &group.example))
             .with_value("addresses", group.addresses.clone());
-            let problem = Problem { remedy: group.worst_ms.map(|_| FIND_WAIT), ..problem };
+            let problem = Problem {
+                remedy: group.worst_ms.map(|_| FIND_WAIT).or(may_be_own.then_some(MAY_BE_OWN)),
+                ..problem
+            };
             tally.add_problem(problem.on_member(Vec::from_iter(group.members.keys().cloned()).join(", ")));
         }
     })

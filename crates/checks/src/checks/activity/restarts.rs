@@ -34,13 +34,21 @@ pub(super) const CHECK: Check = Check {
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     judge_activity(facts, &[Topic::Log], |activity, tally| {
         for member in &activity.members {
-            tally
-                .add_problems(describe_ends(activity, member).map(|problem| problem.on_member(&member.name)));
+            tally.add_problems(
+                describe_ends(activity, member, is_first_run(facts, member))
+                    .map(|problem| problem.on_member(&member.name)),
+            );
         }
     })
 }
 
-fn describe_ends(activity: &Activity, member: &MemberActivity) -> Option<Problem> {
+fn is_first_run(facts: &Facts, member: &MemberActivity) -> bool {
+    let own = facts.common.reachable_members().find(|own| own.label() == member.name);
+    let pod = own.and_then(|own| facts.common.workload.as_ref()?.find_container(own));
+    pod.is_some_and(|pod| pod.restarts == Some(0))
+}
+
+fn describe_ends(activity: &Activity, member: &MemberActivity, is_first_run: bool) -> Option<Problem> {
     let starts = || list_events(activity, &member.name, EventKind::Start);
     if member.process.was_out_of_memory {
         let is_recent = starts().next().is_some() || member.log_command.is_none();
@@ -49,6 +57,10 @@ fn describe_ends(activity: &Activity, member: &MemberActivity) -> Option<Problem
         let severity = if is_recent { Severity::Warning } else { Severity::Info };
         let problem = Problem::new(severity, "its previous run was killed for lack of memory{limit}");
         return Some(problem.with_value("limit", limit.unwrap_or_default()).with_remedy(RAISE_MEMORY));
+    }
+    // An entry script runs clients and a temporary server, whose ends are in the same log.
+    if is_first_run && count_events(starts()) <= 2 {
+        return None;
     }
     let silent = starts().filter(|start| start.after_silent_end);
     let ends: Vec<_> = list_events(activity, &member.name, EventKind::Exit).chain(silent).collect();

@@ -85,6 +85,10 @@ fn check_url(facts: &CommonFacts, member: &Member, url: &str) -> Option<Problem>
             let other = facts.find_member(id).map_or_else(|| id.clone(), Member::label);
             Some(warning("advertises {url}, but {other} answers there").with_value("other", other))
         }
+        (None, Some(_)) if member.reachable && facts.workload.as_ref().is_some_and(|all| !all.has_url(url)) => Some(
+            Problem::new(Severity::Info, "advertises {url}, which quorate has not tried, because it is not the address of a pod or container")
+                .with_remedy("Make sure that clients reach this member at that URL."),
+        ),
         (None, Some(trouble)) if member.reachable => {
             let message = "advertises {url}, which fails from this machine ({trouble}), although the member \
                         answers at {endpoint}";

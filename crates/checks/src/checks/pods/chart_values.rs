@@ -65,6 +65,7 @@ const BITNAMI_ZOOKEEPER: Values = &[
         &["quorum-auth", "quorum-ports"],
         "auth.quorum.enabled requires SASL at once: servers with and without it cannot connect",
     ),
+    (&["admin-exposed"], "ZOO_ENABLE_ADMIN_SERVER=no in extraEnvVars turns the AdminServer off"),
     (&["autopurge"], "the values are autopurge.purgeInterval and .snapRetainCount"),
     (&["four-letter-words"], "the value is fourlwCommandsWhitelist"),
     (&["client-connections"], "the value is maxClientCnxns"),

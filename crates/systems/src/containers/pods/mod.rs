@@ -163,6 +163,7 @@ impl StatefulSetPods {
             zone,
             storage,
             is_ready: Some(pod.takes_clients()),
+            restarts: pod.find_status()["restartCount"].as_u64(),
             volume_created_at: claim.and_then(stateful_set::read_creation),
         }
     }

@@ -87,7 +87,10 @@ pub(super) fn merge_facts(
     common.members.iter_mut().for_each(|member| shared.drop_shared_listeners(member));
     let native = EtcdFacts {
         auth_enabled: auth::merge_auth_enabled(&responses.auth, &statuses),
-        login_refused: statuses.iter().find_map(|status| Some(status.login_refused.as_ref()?.to_string())),
+        // A login also fails without a quorum, whatever the password.
+        login_refused: statuses.iter().find_map(|status| {
+            Some(status.login_refused.as_ref().filter(|why| auth::is_login_refusal(why))?.to_string())
+        }),
         kubernetes: responses.kubernetes,
         hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(ASKED_ONLY_BY_DEEP)),
         remembered,
