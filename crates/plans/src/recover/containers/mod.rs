@@ -15,7 +15,7 @@ use crate::backend::consul::Consul;
 use crate::backend::{ObserveOptions, open_backend};
 use crate::facts::Facts;
 use crate::failure::Failure;
-use crate::host::volumes::{HoldObstacle, ObstacleKind};
+use crate::host::volumes::{BEFORE_ADVICE, HoldObstacle, ObstacleKind};
 use crate::host::{HOST_TIMEOUT, Hosts};
 use crate::plan::LOCAL_HOST;
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -177,12 +177,10 @@ fn check_sites(target: &Target, sites: &BTreeMap<String, Site>) -> Result<(), Re
 pub(super) fn check_site(name: &str, sites: &BTreeMap<String, Site>) -> Result<(), Refusal> {
     let (why, instead) = match sites.get(name).map(|site| site.running.reason().or(site.disk.reason())) {
         Some(None) => return Ok(()),
-        Some(Some(why)) if why.contains("exceeded quota") => {
-            (why, "Raise the quota: each member needs one more pod and one ConfigMap.")
-        }
-        Some(Some(why)) => {
-            (why, "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.")
-        }
+        Some(Some(why)) => why.rsplit_once(BEFORE_ADVICE).unwrap_or((
+            why,
+            "`quorate check` shows its state. `quorate runbook show pods` says what is safe by hand.",
+        )),
         None => (
             "its data directory is not known",
             "Set `data_dir` of that member in the config file, to the path in its container.",

@@ -26,8 +26,8 @@ use std::time::Duration;
 pub const HELPER_PROGRAMS: [(&str, &[u8]); 2] =
     [("amd64", include_bytes!("helper-amd64")), ("arm64", include_bytes!("helper-arm64"))];
 
-/// For the architecture of this program.
-pub const HELPER_PROGRAM: &[u8] = HELPER_PROGRAMS[cfg!(target_arch = "aarch64") as usize].1;
+/// In the reason why a helper does not start, it comes before sentences that say what to do.
+pub const BEFORE_ADVICE: &str = ". Fix: ";
 
 /// It marks the pods and containers of helpers.
 pub const HELPER_LABEL: &str = "quorate.recovery/helper";

@@ -182,7 +182,7 @@ impl StatefulSetPods {
         Ok(found)
     }
 
-    fn has_exclusive_claims(&self) -> bool {
+    pub(super) fn has_exclusive_claims(&self) -> bool {
         self.claims
             .iter()
             .flatten()

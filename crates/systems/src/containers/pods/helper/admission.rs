@@ -8,7 +8,7 @@ use crate::containers::pods::template::find_container;
 use crate::containers::pods::{StatefulSetPods, path_beside, read_name};
 use crate::deadline::Deadline;
 use crate::diagnostic;
-use crate::host::volumes::{HoldObstacle, ObstacleKind};
+use crate::host::volumes::{BEFORE_ADVICE, HoldObstacle, ObstacleKind};
 use crate::kubernetes::{Method, describe_answer};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ const ABOUT_SIZE: [&str; 5] =
 /// Decided once, before this process has a helper that counts in a quota.
 pub(in crate::containers::pods) struct HelperFit {
     pub(super) settings: HelperSettings,
-    /// Values of `resources`, in the order in which they are tried.
+    /// Values of `resources`, in the order in which they are tried. Only the first requests more CPU than the rules require.
     sizes: Vec<Value>,
     /// The same for labels. Those of the members come last, because an operator may watch pods by them.
     labels: Vec<BTreeMap<String, String>>,
@@ -46,7 +46,13 @@ impl StatefulSetPods {
             let instead = "Correct it with `kubectl annotate --overwrite`, or remove it.".to_owned();
             return Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why, instead }));
         }
-        Ok(self.fit_helpers(deadline).await?.obstacle.clone())
+        let obstacle = self.fit_helpers(deadline).await?.obstacle.clone();
+        if obstacle.is_some() || !self.has_exclusive_claims() {
+            return Ok(obstacle);
+        }
+        let Err(refusal) = self.try_own_pod(deadline).await else { return Ok(None) };
+        let (why, instead) = refusal.rsplit_once(BEFORE_ADVICE).ok_or_else(|| refusal.clone())?;
+        Ok(Some(HoldObstacle { kind: ObstacleKind::Other, why: why.to_owned(), instead: instead.to_owned() }))
     }
 
     /// `setting` is `KEY=VALUE`.
@@ -82,20 +88,23 @@ impl StatefulSetPods {
             missing: pods.iter().filter(|pod| !pod.exists).count(),
             earlier: &earlier,
         };
-        let mut sizes = vec![sizing.choose_resources()];
+        let mut sizes = vec![sizing.choose_resources(quotas.is_some()), sizing.choose_resources(false)];
         if ranges.is_none() || quotas.is_none() {
             sizes.extend(sizing.list_guesses());
         }
-        // Admission cannot show this shortage: the helpers would get the room of the pods that the run has to create.
+        // Admission cannot show this shortage: the helpers would get the room of the pods that the run has to create. On exclusive
+        // claims, they are created only after the first change.
         let creates_pods = sizing.missing > 0 && self.set["spec"]["podManagementPolicy"] != "Parallel";
-        let obstacle = sizing.find_shortage().filter(|_| creates_pods).map(|(quota, key)| HoldObstacle {
-            kind: ObstacleKind::Other,
-            why: format!(
-                "the quota {quota} has too little room in {key} for the missing pods and {} helper pods",
-                sizing.count
-            ),
-            instead: format!("Raise the quota: `{}`.", self.format_command(&["edit", "quota", &quota])),
-        });
+        let obstacle = sizing.find_shortage().filter(|_| creates_pods || self.has_exclusive_claims()).map(
+            |(quota, key)| HoldObstacle {
+                kind: ObstacleKind::Other,
+                why: format!(
+                    "the quota {quota} has too little room in {key} for all members and {} helper pods",
+                    sizing.count
+                ),
+                instead: format!("Raise the quota: `{}`.", self.format_command(&["edit", "quota", &quota])),
+            },
+        );
         let selectors = self.collect_selectors(member, services);
         if let Some(selector) = selectors.find_matching(&settings.labels) {
             return Err(format!(
@@ -124,17 +133,31 @@ impl StatefulSetPods {
         selectors
     }
 
+    fn advise_on_size(&self, refusal: &str) -> String {
+        let resize = ["memory", "cpu"]
+            .into_iter()
+            .find(|name| refusal.contains(name))
+            .map(|name| self.format_annotation(&format!("{name}=SIZE")));
+        match (refusal.contains(OVER_QUOTA), resize) {
+            (true, Some(resize)) => format!("Raise the quota, or make the helpers smaller: `{resize}`."),
+            (true, None) => "Raise the quota: each member needs one more pod and one ConfigMap.".to_owned(),
+            (false, Some(resize)) => format!("Size the helpers: `{resize}`."),
+            (false, None) => "Relax that rule for the recovery.".to_owned(),
+        }
+    }
+
     /// Creates the pod or the ConfigMap of a helper, with the first size and labels that are admitted.
     pub(super) async fn create_admitted(
         &self,
         collection: &str,
         object: &Value,
+        wants_cpu: bool,
         deadline: Deadline,
     ) -> Result<Value, String> {
         let fit = self.fit_helpers(deadline).await?;
         let path = path_beside(&self.set, collection);
         let patience = deadline.limited_to(QUOTA_DELAY);
-        let (mut size_at, mut labels_at) = (0, 0);
+        let (mut size_at, mut labels_at) = (usize::from(!wants_cpu), 0);
         let mut over_quota = None;
         loop {
             let mut object = object.clone();
@@ -154,6 +177,7 @@ impl StatefulSetPods {
             if why.contains(OVER_QUOTA) {
                 over_quota.get_or_insert(size_at);
             }
+            let refuse = |advice: String| format!("its helper is not admitted: {why}{BEFORE_ADVICE}{advice}");
             let may_wait = patience.remaining() > POLL * 10;
             match (answer.status, over_quota) {
                 (200..=202, _) => {
@@ -166,18 +190,13 @@ impl StatefulSetPods {
                     size_at = first;
                     diagnostic::pause(POLL * 10).await;
                 }
-                _ if is_about_size => {
-                    return Err(format!(
-                        "its helper is not admitted: {why}; to size it: `{}`",
-                        self.format_annotation("memory=SIZE")
-                    ));
-                }
+                _ if is_about_size => return Err(refuse(self.advise_on_size(&why))),
                 (400 | 403 | 422, _) if labels_at + 1 < fit.labels.len() => labels_at += 1,
                 (400 | 403 | 422, _) => {
-                    return Err(format!(
-                        "its helper is not admitted: {why}; if it lacks a label: `{}`",
+                    return Err(refuse(format!(
+                        "If it lacks a label: `{}`.",
                         self.format_annotation("labels=KEY=VALUE")
-                    ));
+                    )));
                 }
                 _ => return Err(why),
             }

@@ -9,7 +9,7 @@ use crate::containers::pods::template::find_container;
 use crate::containers::pods::{StatefulSetPods, find_named, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::diagnostic;
-use crate::host::volumes::{find_helper_program, make_random_name};
+use crate::host::volumes::{BEFORE_ADVICE, find_helper_program, make_random_name};
 use serde_json::{Value, json};
 
 /// An ephemeral container cannot be removed, so it has to end by itself: without the program, or when that is no longer used.
@@ -48,16 +48,27 @@ impl StatefulSetPods {
         let mut with_shell = in_own_image.clone();
         with_shell["command"] = json!(["sh", "-c", AWAIT_PROGRAM, program]);
         match other_image {
-            Some(image) => with_shell["image"] = image.into(),
+            Some(image) => {
+                (with_shell["image"], with_shell["imagePullPolicy"]) = (image.into(), "IfNotPresent".into())
+            }
             None => with_shell["securityContext"]["readOnlyRootFilesystem"] = false.into(),
         }
+        let advice = match other_image {
+            Some(image) => format!(
+                "Make sure that {image} can be pulled and run as the member's user, and that the volume is not full."
+            ),
+            None => format!(
+                "Name an image with a shell, which then brings the helper into the pod: `{}`.",
+                self.format_annotation("image=busybox")
+            ),
+        };
         let advise = |why: String| {
             format!(
-                "its claim is ReadWriteOncePod, so quorate needs a shell in its pod, and {why}; name an image that has one: `{}`",
-                self.format_annotation("image=busybox")
+                "its claim is ReadWriteOncePod, and no helper starts in its pod: {why}{BEFORE_ADVICE}{advice}"
             )
         };
-        let Some(mut container) = self.add_container(member, with_shell, deadline).await? else {
+        let Some(mut container) = self.add_container(member, with_shell, deadline).await.map_err(advise)?
+        else {
             return Ok(None);
         };
         if !self.wait_for_container(member, &container, deadline).await.map_err(advise)? {
@@ -129,6 +140,9 @@ impl StatefulSetPods {
             let state = find_state(&pod, name);
             if state["running"].is_object() {
                 return Ok(true);
+            }
+            if state.to_string().contains("executable file not found") {
+                return Err("the image has no shell".into());
             }
             let ended = state["terminated"]["reason"].as_str().map(str::to_owned);
             let late = (deadline.remaining() <= POLL * 20).then(|| "it has not started in time".to_owned());

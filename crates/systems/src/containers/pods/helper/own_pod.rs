@@ -29,12 +29,9 @@ fn describe_pod(pod: &Value) -> Helper {
     }
 }
 
-/// Why it will not run, unless the reason is its program.
+/// Why it will not start.
 fn explain_failure(pod: &Value, is_late: bool) -> Option<String> {
     let status = &pod["status"];
-    if has_ended(pod) {
-        return status["message"].as_str().map(str::to_owned);
-    }
     let unplaced = read_list(&status["conditions"])
         .iter()
         .find(|one| one["type"] == "PodScheduled" && one["status"] == "False");
@@ -62,36 +59,49 @@ impl StatefulSetPods {
         };
         let unbound: Vec<String> =
             claims.iter().filter(|(_, claim)| is_unbound(claim)).map(|(name, _)| name.clone()).collect();
-        let variables =
-            template::describe_container(&member.object, &self.container, &self.referenced).command.env;
         // The node may be unknown before the pod is placed, and its label may not be readable: then the other program is tried too.
         let expected = self.guess_architecture(member);
         let mut programs = HELPER_PROGRAMS;
         programs.sort_by_key(|(architecture, _)| Some(*architecture) != expected);
         let mut ending = Value::Null;
-        for (_, program) in programs {
-            let name = make_random_name()?;
-            let pod = HelperSpec {
-                name: &name,
-                member,
-                container: &self.container,
-                owner: self.name_helper_owner(),
-                purpose: &purpose,
-                variables: variables.clone(),
-                unbound: &unbound,
-            }
-            .make_pod();
+        let mut programs = programs.into_iter().peekable();
+        // While a member has no node, the request could take its room.
+        let mut wants_cpu = self.read_pods(deadline).await?.iter().all(|pod| pod.find_node().is_some());
+        while let Some((_, program)) = programs.peek() {
+            let pod = self.make_own_pod(member, &purpose, &unbound)?;
             // So that it is removed even if this is interrupted.
             self.lock_helpers().insert(member.name.clone(), Helper { node: None, ..describe_pod(&pod) });
-            let pod = self.run_pod(&pod, program, deadline).await?;
+            let pod = self.run_pod(&pod, program, wants_cpu, deadline).await?;
             if !has_ended(&pod) {
                 return Ok(describe_pod(&pod));
             }
+            self.end_helpers(|helper| helper.runs_in(read_name(&pod)), deadline).await;
+            match pod["status"]["message"].as_str() {
+                Some(_) if wants_cpu && pod["status"]["reason"] == "OutOfcpu" => wants_cpu = false,
+                Some(why) => return Err(format!("the pod of its helper does not run: {why}")),
+                None => _ = programs.next(),
+            }
             ending = pod["status"]["containerStatuses"][0]["state"]["terminated"].clone();
-            self.end_helpers(|helper| helper.runs_in(&name), deadline).await;
         }
         let why = ending["message"].as_str().unwrap_or("its node must have the architecture amd64 or arm64");
         Err(format!("the pod of its helper has ended at once ({}): {why}", read_text(&ending["reason"])))
+    }
+
+    fn make_own_pod(&self, member: &MemberPod, purpose: &str, unbound: &[String]) -> Result<Value, String> {
+        let container = &member.container;
+        let variables = template::describe_container(&member.object, container, &self.referenced).command.env;
+        let owner = self.name_helper_owner();
+        Ok(HelperSpec { name: &make_random_name()?, member, container, owner, purpose, variables, unbound }
+            .make_pod())
+    }
+
+    /// Asks whether such a pod would be admitted, and creates nothing.
+    pub(super) async fn try_own_pod(&self, deadline: Deadline) -> Result<(), String> {
+        let pod =
+            self.make_own_pod(self.list_pods().first().ok_or("the StatefulSet has no pods")?, "", &[])?;
+        self.create_admitted("pods?dryRun=All", &pod, false, deadline).await?;
+        let map = json!({ "metadata": { "name": read_name(&pod) } });
+        self.create_admitted("configmaps?dryRun=All", &map, false, deadline).await.map(drop)
     }
 
     fn guess_architecture<'a>(&'a self, member: &'a MemberPod) -> Option<&'a str> {
@@ -123,16 +133,22 @@ impl StatefulSetPods {
         Ok(None)
     }
 
-    /// Returns the pod when it runs, or when its program has ended.
-    async fn run_pod(&self, pod: &Value, program: &[u8], deadline: Deadline) -> Result<Value, String> {
+    /// Returns the pod when it runs, or has ended.
+    async fn run_pod(
+        &self,
+        pod: &Value,
+        program: &[u8],
+        wants_cpu: bool,
+        deadline: Deadline,
+    ) -> Result<Value, String> {
         let name = read_name(pod);
-        let created = self.create_admitted("pods", pod, deadline).await?;
+        let created = self.create_admitted("pods", pod, wants_cpu, deadline).await?;
         // It is deleted with its pod.
         let owners =
             json!([{ "apiVersion": "v1", "kind": "Pod", "name": name, "uid": created["metadata"]["uid"] }]);
         let program = base64::engine::general_purpose::STANDARD.encode(program);
         let map = json!({ "metadata": { "name": name, "ownerReferences": owners }, "immutable": true, "binaryData": { "helper": program } });
-        self.create_admitted("configmaps", &map, deadline).await?;
+        self.create_admitted("configmaps", &map, false, deadline).await?;
         self.wait_for_pod(name, deadline)
             .await
             .map_err(|why| format!("the pod {name} for it does not run: {why}"))

@@ -10,6 +10,9 @@ const MIB: f64 = (1 << 20) as f64;
 /// Absorbs the error of binary fractions, before an amount is rounded to whole units.
 const EPSILON: f64 = 1e-6;
 
+/// In cores. On a busy node, a container gets CPU time in proportion to its request.
+const WANTED_CPU: f64 = 0.1;
+
 struct Resource {
     name: &'static str,
     /// Amounts are whole multiples of it.
@@ -45,14 +48,20 @@ pub(super) struct Sizing<'a> {
 
 impl Sizing<'_> {
     /// The best that there is. The API server decides whether it is admitted.
-    pub(super) fn choose_resources(&self) -> Value {
+    pub(super) fn choose_resources(&self, wants_cpu: bool) -> Value {
         let mut chosen = json!({});
         for resource in &RESOURCES {
             let Resource { name, unit: (unit, suffix), .. } = *resource;
             let least = self.list_bounds("min", name).fold(resource.request, f64::max);
             let mut request = (least / unit - EPSILON).ceil();
             let ratio = self.list_bounds("maxLimitRequestRatio", name).fold(f64::INFINITY, f64::min).max(1.0);
-            if let Some(limit) = self.choose_limit(resource, ratio) {
+            let limit = self.choose_limit(resource, ratio);
+            if wants_cpu && name == "cpu" {
+                let shares = ["requests.cpu", "cpu"].into_iter().filter_map(|key| self.find_share(key, unit));
+                request =
+                    request.max((shares.chain(limit).fold(WANTED_CPU, f64::min) / unit + EPSILON).floor());
+            }
+            if let Some(limit) = limit {
                 let limit = (limit / unit + EPSILON).floor().max(request);
                 request = request.max((limit / ratio - EPSILON).ceil());
                 chosen["limits"][name] = format!("{limit}{suffix}").into();
@@ -67,10 +76,7 @@ impl Sizing<'_> {
         if let Some(chosen) = self.chosen.get(name) {
             return Some(*chosen);
         }
-        let share = |key: &str| {
-            let room = self.list_quotas().filter_map(|quota| self.find_room(quota, key)).reduce(f64::min)?;
-            Some((room / self.count as f64 / unit + EPSILON).floor() * unit)
-        };
+        let share = |key: &str| self.find_share(key, unit);
         let by_request = [share(&format!("requests.{name}")), share(name)].into_iter().flatten();
         let by_request = by_request.filter(|_| ratio.is_finite()).map(|request| request * ratio);
         let by_quota =
@@ -78,6 +84,12 @@ impl Sizing<'_> {
         let own = parse_quantity(&self.resources["limits"][name])
             .or_else(|| self.list_bounds("default", name).next());
         by_quota.chain(own.filter(|own| *own > 0.0)).chain(self.list_bounds("max", name)).reduce(f64::min)
+    }
+
+    /// The room of one helper in the tightest quota, in whole units.
+    fn find_share(&self, key: &str, unit: f64) -> Option<f64> {
+        let room = self.list_quotas().filter_map(|quota| self.find_room(quota, key)).reduce(f64::min)?;
+        Some((room / self.count as f64 / unit + EPSILON).floor() * unit)
     }
 
     /// A helper has one container, so the bounds of pods apply to that too.
@@ -110,7 +122,7 @@ impl Sizing<'_> {
 
     /// A quota that has no room for the helpers and the missing members together, and its key.
     pub(super) fn find_shortage(&self) -> Option<(String, String)> {
-        let helper = json!({ "spec": { "containers": [{ "resources": self.choose_resources() }] } });
+        let helper = json!({ "spec": { "containers": [{ "resources": self.choose_resources(false) }] } });
         self.list_quotas().find_map(|quota| {
             let is_short = |key: &&String| {
                 let needed = self.count as f64 * measure_use(&helper, key);
@@ -173,7 +185,8 @@ mod tests {
             missing,
             earlier: &[],
         };
-        let size = sizing.choose_resources();
+        let size = sizing.choose_resources(true);
+        assert_eq!(size["requests"]["cpu"], "100m");
         assert!(size["limits"]["cpu"].is_null(), "nothing asks for one");
         (
             ["requests", "limits"].map(|side| read_text(&size[side]["memory"])).join(" "),
