@@ -50,7 +50,7 @@ pub(super) async fn survey_cluster(
     let mut target = target.clone();
     let (hosts, mut sites) = match target.containers.clone() {
         Some(containers) => {
-            preconditions.push(check_platform(&containers, &mut notes).await);
+            preconditions.push(check_platform(&containers, &mut notes).await?);
             inspect_containers(&mut target, &containers, FileReading::None).await
         }
         None => {
@@ -121,23 +121,27 @@ async fn check_login(backend: &dyn Backend, common: &CommonFacts, timeout: Durat
 }
 
 /// An owner of the StatefulSet is paused only for the recovery itself.
-async fn check_platform(containers: &Containers, notes: &mut Vec<String>) -> Precondition {
+async fn check_platform(containers: &Containers, notes: &mut Vec<String>) -> Result<Precondition, Failure> {
     let runtime = &containers.volumes.runtime;
     let what = "quorate can keep the containers stopped".to_owned();
     let check = match runtime.check_hold(Deadline::after(HOST_TIMEOUT)).await {
         Ok(check) => check,
-        Err(why) => return Precondition::unknown(what, why),
+        Err(why) => return Ok(Precondition::unknown(what, why)),
     };
+    // The drill would take the helpers of that run, and remove them.
+    if let Some(other) = check.obstacles.iter().find(|one| one.kind == ObstacleKind::OtherRun) {
+        return Err(Failure::refused(&other.why).hint(&other.instead));
+    }
     let (owners, others): (Vec<_>, Vec<_>) = check
         .obstacles
         .iter()
         .partition(|one| matches!(one.kind, ObstacleKind::Owner | ObstacleKind::UnseenOwner));
     notes.extend(owners.iter().map(|owner| format!("During a recovery, {}. {}", owner.why, owner.instead)));
-    Precondition::new(
+    Ok(Precondition::new(
         what,
         runtime.place(),
         others.into_iter().flat_map(|one| Obstacle::list(&to_refusal(one))).collect(),
-    )
+    ))
 }
 
 async fn survey_member(
