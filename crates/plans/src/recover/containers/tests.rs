@@ -53,6 +53,18 @@ fn a_quorum_ends_only_if_its_members_are_new_and_named() {
     assert_eq!(check([900, 900, 900], &["n1", "n2", "n3"], Some("backup")), Ok(()));
 }
 
+#[test]
+fn a_new_member_that_is_down_is_not_said_to_have_a_quorum() {
+    let mut facts = make_serving_facts();
+    facts.common.members[2] = sample_situation().facts.common.members[2].clone();
+    let refusal = given_up::check_quorum(&facts, &make_workload([0, 900, 900]), OperatorInput::default())
+        .expect_err("it serves");
+    assert!(
+        refusal.why.starts_with("the cluster has a quorum") && refusal.instead.contains("member replace"),
+        "{refusal:?}"
+    );
+}
+
 fn choose(ends: [Option<(u64, u64)>; 3], dead: &[String]) -> (Situation, Vec<GivenUp>) {
     let mut situation = sample_situation();
     for ((name, site), end) in situation.sites.iter_mut().zip(ends) {
