@@ -115,6 +115,15 @@ impl Dialer {
         deadline.limited_to(if self.network.is_some() { limit * NETWORK_FACTOR } else { limit })
     }
 
+    /// The same for its connection. No firewall drops a port-forward, so one that is slow is worth waiting for.
+    pub fn limit_connection(&self, deadline: Deadline, limit: Duration) -> Deadline {
+        let usual = self.limit_probe(deadline, limit);
+        match self.network.as_ref().is_some_and(|routes| routes.network.closes_late()) {
+            true => deadline.limited_to(usual.remaining().max(deadline.remaining() / 2)),
+            false => usual,
+        }
+    }
+
     /// Only for a Unix socket that the user names: one that a member reports is on that member's machine.
     pub fn with_socket(self, address: &Address) -> io::Result<Dialer> {
         Ok(self.with_route(

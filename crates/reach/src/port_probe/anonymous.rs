@@ -61,7 +61,7 @@ pub async fn probe_socket(
 /// A plaintext answer settles the matter: TLS is then not tried. `deep` also asks for protocol versions older than
 /// TLS 1.2, which costs three more connections.
 async fn probe_listener(dialer: &Dialer, socket: &Socket, deep: bool, deadline: Deadline) -> Listener {
-    let connecting = dialer.limit_probe(deadline, CONNECT_TIMEOUT);
+    let connecting = dialer.limit_connection(deadline, CONNECT_TIMEOUT);
     let plain = probe_plaintext(dialer, &socket.address, socket.path, connecting, deadline).await;
     if let PlaintextReply::Answered { anonymous } = plain {
         return plaintext_listener(socket, anonymous);
