@@ -54,11 +54,15 @@ impl Condition for NoOtherRun {
     }
 
     async fn check(&self, driver: &LiveDriver) -> Result<CheckResult, String> {
-        for at in &self.at {
-            let host = driver.find_host(&at.host)?;
+        // Together, because each may have to start a helper first.
+        let looks = self.at.iter().map(async |at| {
             let deadline = Deadline::after(QUERY_TIMEOUT);
-            let found = find_runs_beside(host, &at.dir, at.wal_dir.as_deref(), deadline).await;
-            for (other, left) in found.map_err(error_text)? {
+            find_runs_beside(driver.find_host(&at.host)?, &at.dir, at.wal_dir.as_deref(), deadline)
+                .await
+                .map_err(error_text)
+        });
+        for (at, found) in self.at.iter().zip(futures_util::future::join_all(looks).await) {
+            for (other, left) in found? {
                 if let Some(done) = self.find_conflict(&other, &left) {
                     let why = format!("run {other} {done} at {}", at.dir.display());
                     return Ok(CheckResult::No(why));
