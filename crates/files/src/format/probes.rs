@@ -59,7 +59,7 @@ pub fn removes_member(backend: BackendKind, hook: &str) -> bool {
     match backend {
         BackendKind::Etcd => {
             words.windows(2).any(|pair| pair == ["member", "remove"])
-                || words.contains(&"delete") && hook.contains("/members/")
+                || hook.contains("delete") && hook.contains("/members/")
         }
         BackendKind::Zookeeper => words.contains(&"reconfig") && words.contains(&"remove"),
         BackendKind::Consul => {

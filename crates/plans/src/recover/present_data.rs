@@ -123,7 +123,7 @@ impl Situation {
         plan.notes.push("All members are stopped: no client is served until they start again.".to_owned());
         if self.leaves_when_stopped() {
             plan.notes.push(
-                "Members leave the cluster when they are stopped. After a rollback, add them again."
+                "Members may leave the cluster when they are stopped. After a rollback, add those again."
                     .to_owned(),
             );
         }
@@ -132,7 +132,7 @@ impl Situation {
     fn leaves_when_stopped(&self) -> bool {
         let servers = self.facts.native.consul().into_iter().flat_map(|consul| &consul.members);
         let pods = self.facts.common.workload.as_ref().and_then(|workload| workload.stateful_set.as_ref());
-        pods.is_some_and(|pods| pods.removes_on_stop.known() == Some(&true))
+        pods.is_some_and(|pods| pods.removes_on_stop.known() != Some(&false))
             || servers
                 .filter_map(|server| server.settings.known())
                 .any(|settings| settings.leave_on_terminate)

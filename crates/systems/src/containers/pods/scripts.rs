@@ -3,7 +3,7 @@
 
 use super::exec::PodCommand;
 use super::pod::MemberPod;
-use super::template::{describe_container, find_container};
+use super::template::{describe_container, find_container, make_pod};
 use super::{StatefulSetPods, read_list, read_text};
 use crate::deadline::Deadline;
 use crate::discovery::contained::ContainerSpec;
@@ -32,6 +32,9 @@ const PLAIN_PROGRAMS: [&str; 14] = [
     "zkCli.sh",
 ];
 
+/// Those of them that can change the member list.
+const CLIENTS: [&str; 5] = ["etcdctl", "consul", "curl", "wget", "zkCli.sh"];
+
 /// They neither talk to a server nor start a program.
 const UTILITIES: &str = ": [ [[ basename cd cut date dirname exit export false grep head hostname ls pidof pkill printf ps return rm seq set \
                          sync tail tee touch tr unset wait wc";
@@ -49,12 +52,14 @@ pub(super) type ImageScripts = BTreeMap<(String, String), Result<String, String>
 struct Trace {
     texts: Vec<String>,
     has_plain_program: bool,
+    has_client: bool,
     /// Programs whose text is not there.
     unread: Vec<String>,
 }
 
 fn may_be_script(program: &str) -> bool {
-    (program.contains('/') || program.ends_with(".sh")) && !program.contains(['$', '>', '<'])
+    (program.contains('/') || program.ends_with(".sh"))
+        && program.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c))
 }
 
 pub(super) struct ScriptReader<'a> {
@@ -88,7 +93,10 @@ impl ScriptReader<'_> {
                     programs.extend(list_script_programs(&script));
                     trace.texts.push(script);
                 }
-                None if PLAIN_PROGRAMS.contains(&name) => trace.has_plain_program = true,
+                None if PLAIN_PROGRAMS.contains(&name) => {
+                    trace.has_plain_program = true;
+                    trace.has_client |= CLIENTS.contains(&name);
+                }
                 None if UTILITIES.split(' ').any(|known| known == name) => {}
                 None => trace.unread.push(program),
             }
@@ -115,6 +123,11 @@ impl ScriptReader<'_> {
         let trace = self.trace(hook);
         match trace.texts.iter().any(|text| removes_member(self.backend, text)) {
             false if !trace.unread.is_empty() => self.explain_unread(&trace),
+            false
+                if trace.has_client && trace.texts.iter().any(|text| text.contains(['$', '`', '<', '|'])) =>
+            {
+                Observed::unknown("it runs a client with arguments or input that its text does not show")
+            }
             removes => Observed::Known(removes),
         }
     }
@@ -205,18 +218,19 @@ impl StatefulSetPods {
         }
     }
 
-    /// A pod runs the hook that it was created with, whatever the template has now.
+    /// A pod runs the hook that it was created with, and the next pod gets that of the template.
     pub(super) fn judge_hooks(&self) -> Observed<bool> {
-        let judge = |pod: &MemberPod| {
-            let spec = describe_container(&pod.object, &pod.container, &self.referenced);
+        let judge = |pod: &Value, container: &str| {
+            let spec = describe_container(pod, container, &self.referenced);
             let reader = ScriptReader { backend: self.backend, spec: &spec, scripts: &self.scripts };
-            reader.judge_hook(&find_container(&pod.object, &pod.container)["lifecycle"]["preStop"])
+            reader.judge_hook(&find_container(pod, container)["lifecycle"]["preStop"])
         };
-        let worst = self
-            .list_pods()
-            .iter()
-            .map(judge)
-            .max_by_key(|answer| (answer.known() == Some(&true), answer.known().is_none()));
+        // The scripts of a new image cannot be read yet, and no restart runs them.
+        let next =
+            Some(judge(&make_pod(&self.set, 0), &self.container)).filter(|answer| answer.known().is_some());
+        let pods = self.list_pods();
+        let answers = pods.iter().map(|pod| judge(&pod.object, &pod.container)).chain(next);
+        let worst = answers.max_by_key(|answer| (answer.known() == Some(&true), answer.known().is_none()));
         worst.unwrap_or_else(|| Observed::unknown("it has no pods"))
     }
 }

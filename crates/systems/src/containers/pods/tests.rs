@@ -161,6 +161,8 @@ fn a_hook_is_judged_by_its_text_and_not_by_its_path() {
         (Ok("set -e\nsleep 5\nsync"), Some(false)),
         (Ok(". /lib.sh\netcdctl member remove $(find_id)"), Some(true)),
         (Ok(". /lib.sh\nsay_goodbye"), None),
+        (Ok("etcdctl member \"$1\""), None),
+        (Ok("curl -XDELETE http://e:2379/v2/members/$id"), Some(true)),
         (Err("forbidden"), None),
     ] {
         let scripts =
