@@ -32,8 +32,11 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         };
         // Further pods have no vote. Fewer voters are a finding of their own.
         let voters = facts.voters().count();
-        let voters =
-            if facts.members.len() == workload.containers.len() { voters } else { workload.containers.len() };
+        let voters = if set.is_stand_in && voters > 0 || facts.members.len() == workload.containers.len() {
+            voters
+        } else {
+            workload.containers.len()
+        };
         let tolerated = failure_tolerance(voters);
         let problem = match budgets.iter().min_by_key(|budget| budget.allowed) {
             None => Problem::new(Severity::Warning, "no disruption budget selects its pods: a drain can evict all voters at once"),

@@ -11,8 +11,8 @@ pub(in crate::checks) const USE_OLD_VOLUMES: &str = "Recover from the old volume
 const RECOVER_CONTAINERS: &str = "Bring back the members whose volumes are intact: start-failure says why they do not serve. Do not \
     delete a pod, container or volume, and do not scale to 0. If most volumes are lost: `quorate recover run`.";
 
-const ASK_OWNER: &str = "Do not delete a pod or a volume. Save what is left, and follow the recovery of the operator that makes these \
-    pods: `quorate runbook show pods`. quorate recovers only StatefulSets.";
+const ASK_OWNER: &str = "Do not restart or delete a pod that has its old volume. If members serve without your data, stop their clients. \
+    quorate recovers only StatefulSets: save what is left, and follow the procedure of your operator (`quorate runbook show pods`).";
 
 /// Checks whose remedies start, add or replace members.
 const BRING_BACK: [&str; 7] = [

@@ -106,6 +106,9 @@ impl PodSearch<'_> {
         let limit = if sets.is_empty() { deadline } else { deadline.limited_to(deadline.remaining() / 5) };
         match self.list_groups(limit).await.map(|groups| groups.into_iter().filter(shows_server)) {
             Ok(groups) if sets.is_empty() => return Ok(groups.collect()),
+            Err(trouble) if sets.is_empty() && trouble.kind != TroubleKind::PermissionDenied => {
+                return Err(self.explain("list pods", &trouble));
+            }
             Ok(groups) => unused.extend(groups.map(|group| {
                 format!("{}: its pods have no StatefulSet; give it as the target", format_url(&group))
             })),

@@ -46,7 +46,7 @@ impl RunningConfig {
     }
 }
 
-/// `None` if the server is in no container. An exporter starts no process in the containers that it watches.
+/// `None` if the server is in no container. Also for an exporter, which would start a process in each container at each probe.
 pub(super) async fn read_container_settings(
     zookeeper: &Zookeeper,
     host: &str,
