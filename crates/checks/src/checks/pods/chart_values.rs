@@ -12,9 +12,12 @@ const VERSIONS: &[&str] = &["version-known-bug", "version-unsupported"];
 const BITNAMI: Values = &[
     (&["node-spread"], "set @podAntiAffinityPreset=hard"),
     (&["zone-spread"], "the value is @topologySpreadConstraints"),
-    (&["disruption-budget"], "set @pdb.create=true; its default budget keeps the quorum"),
+    (
+        &["disruption-budget"],
+        "set @pdb.create=true, and keep the defaults of .minAvailable and .maxUnavailable",
+    ),
     (&["liveness-probe"], "set @customLivenessProbe, or @livenessProbe.enabled=false"),
-    (&["pod-order"], "the value is @podManagementPolicy"),
+    (&["pod-order"], "the value is @podManagementPolicy, which `helm upgrade` cannot change"),
     (&["ephemeral-data"], "the value is @persistence.enabled, which `helm upgrade` cannot change"),
     (&["memory", "process-limits"], "the value is @resources"),
     (VERSIONS, "the value is @image.tag"),
@@ -22,10 +25,7 @@ const BITNAMI: Values = &[
 
 /// Chart 8.12, which Milvus embeds, and 12.0.
 const BITNAMI_ETCD: Values = &[
-    (
-        &["client-tls"],
-        "the values are @auth.client.secureTransport and .existingSecret; plain clients are then cut off",
-    ),
+    (&["client-tls"], "@auth.client.secureTransport and .existingSecret turn it on for a new cluster"),
     (
         &["client-cert-auth"],
         "the values are @auth.client.enableAuthentication and .caFilename; they need client TLS",
@@ -52,7 +52,10 @@ const BITNAMI_ETCD: Values = &[
         &["db-quota"],
         "the quota is ETCD_QUOTA_BACKEND_BYTES in @extraEnvVars; keep the other entries of that list",
     ),
-    (&["single-voter", "even-voters"], "the value is @replicaCount"),
+    (
+        &["single-voter", "even-voters"],
+        "the value is @replicaCount; before you lower it, remove the last member with `quorate member remove`",
+    ),
 ];
 
 /// Chart 13.8.
@@ -67,12 +70,12 @@ const BITNAMI_ZOOKEEPER: Values = &[
     ),
     (&["admin-exposed"], "ZOO_ENABLE_ADMIN_SERVER=no in extraEnvVars turns the AdminServer off"),
     (&["autopurge"], "the values are autopurge.purgeInterval and .snapRetainCount"),
-    (&["four-letter-words"], "the value is fourlwCommandsWhitelist"),
+    (&["four-letter-words"], "the value is fourlwCommandsWhitelist; its probes need ruok"),
     (&["client-connections"], "the value is maxClientCnxns"),
     (&["jvm"], "the value is heapSize, in MB; keep it below the memory limit in resources"),
     (
         &["single-voter", "even-voters"],
-        "the value is replicaCount; save a snapshot, and change it by one at a time",
+        "the value is replicaCount; save a snapshot, and after each change by one, wait until `quorate check` shows that all servers vote",
     ),
 ];
 
@@ -81,6 +84,10 @@ const CONSUL: Values = &[
     (
         &["client-tls", "peer-tls", "grpc-tls"],
         "the value is global.tls.enabled; on a running cluster, begin with .verify and .httpsOnly false",
+    ),
+    (
+        &["client-cert-auth"],
+        "the readiness probe has no certificate, so this change makes all pods unready: use ACLs, and waive this check",
     ),
     (&["peer-cert-auth", "peer-verification"], "set global.tls.verify=true once all agents have TLS"),
     (
@@ -113,7 +120,7 @@ const PULSAR: Values = &[
     ),
     (&["zone-spread"], "the value is zookeeper.topologySpreadConstraints"),
     (&["disruption-budget"], "set zookeeper.pdb.usePolicy=true and .maxUnavailable=1"),
-    (&["pod-order"], "the value is zookeeper.podManagementPolicy"),
+    (&["pod-order"], "the value is zookeeper.podManagementPolicy, which `helm upgrade` cannot change"),
     (&["ephemeral-data"], "the value is zookeeper.volumes.persistence, which `helm upgrade` cannot change"),
     (
         &["autopurge", "four-letter-words", "client-connections"],
