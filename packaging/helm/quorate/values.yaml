@@ -62,8 +62,8 @@ serviceAccountAnnotations:
 podLabels: {}
 podAnnotations: {}
 
-# true leaves the user and group ids of the pods to the platform; false uses 65532. `auto` is true on OpenShift.
-assignedUser: auto
+# true leaves the user and group ids of the pods to the platform, as OpenShift requires; false uses 65532.
+assignedUser: false
 # Overrides fields of the pods' securityContext, such as {runAsUser: 1000, fsGroup: 1000}.
 podSecurityContext: {}
 

@@ -20,8 +20,7 @@ imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- $ids := dict "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 }}
-{{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-{{- if kindIs "bool" .Values.assignedUser | ternary .Values.assignedUser $isOpenShift }}
+{{- if .Values.assignedUser }}
 {{- $ids = dict }}
 {{- end }}
 {{- $restricted := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
