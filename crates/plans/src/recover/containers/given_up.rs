@@ -103,11 +103,13 @@ pub(super) fn check_quorum(
     let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
     let (why, data, more) = match has_backup {
         true => (has_quorum, "the backup", format!(" {ADVISE_TO_REPLACE}")),
-        false if to_name.iter().any(|one| !serving.contains(one)) => (
-            format!("{has_quorum}; {} are on volumes that are newer than the cluster", names.join(" and ")),
-            "the data on the old volume",
-            " If it has your data and only lacks a member: `quorate member replace`.".to_owned(),
-        ),
+        false if to_name.iter().any(|one| !serving.contains(one)) => {
+            let instead = format!(
+                "Replace each member that is down: `quorate member replace`. Only if the cluster serves without your data, or \
+                 `quorate check --deep` finds that its members differ, add `{option}`: that ends this quorum."
+            );
+            return refuse(has_quorum, instead);
+        }
         false => (
             format!("{} have a quorum, on volumes that are newer than the cluster", names.join(" and ")),
             "the data on the old volume",

@@ -5,8 +5,8 @@ use super::given_up::GivenUp;
 use crate::host::volumes::ContainerHold;
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{
-    AnyCondition, AnyOperation, CONTAINER_RECOVERY_SCHEMA, DataLoss, EtcdCondition, LOCAL_HOST, MakeDir,
-    Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
+    AnyCondition, AnyOperation, CONTAINER_RECOVERY_SCHEMA, DataLoss, EtcdCondition, EtcdOperation,
+    LOCAL_HOST, MakeDir, Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::profile::{Consensus, RecoveryMethod};
 use crate::recover::situation::Situation;
@@ -22,6 +22,7 @@ impl HeldCluster {
     pub(in crate::recover) fn plan_recovery(&self, situation: &Situation) -> Result<Plan, Refusal> {
         let mut plan = crate::recover::plan_recovery(situation)
             .map_err(|refusal| self.explain_missing_containers(refusal))?;
+        self.check_login_outlasts_stops(situation, &plan)?;
         let mut steps = StepList::default();
         let first = plan.steps.first().map(|step| step.pre.clone()).unwrap_or_default();
         let is_about_quorum = |condition: &AnyCondition| {
@@ -60,6 +61,29 @@ impl HeldCluster {
         hold.add_release(&mut steps);
         self.add_words(&mut plan, situation);
         Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
+    }
+
+    /// A login to etcd needs a quorum. A survivor that has one only with the empty members sends no snapshot once those are stopped.
+    fn check_login_outlasts_stops(&self, situation: &Situation, plan: &Plan) -> Result<(), Refusal> {
+        let has_auth =
+            situation.facts.native.etcd().is_some_and(|etcd| etcd.auth_enabled.known() != Some(&false));
+        let asks_survivor = plan.steps.iter().any(|step| {
+            step.phase != Phase::Finish
+                && matches!(step.action, AnyOperation::Etcd(EtcdOperation::SaveSnapshot(_)))
+        });
+        if !(has_auth
+            && situation.account.is_some()
+            && asks_survivor
+            && self.given_up.iter().any(|one| one.serves))
+        {
+            return Ok(());
+        }
+        Err(Refusal::new(
+            RefusalRule::HasQuorum,
+            "the survivor's files could not be read, and it accepts no password once the other members are stopped",
+            "If the cluster has your data, it needs only `quorate member replace` for each member that is down. If not, stop its \
+             clients, so that the files stay as they are, and make the plan again.",
+        ))
     }
 
     /// A rollback lets the empty members serve again. A survivor that has restarted beside them is not ready, and an entry script that

@@ -140,3 +140,21 @@ fn a_database_with_keys_is_not_empty_although_its_log_is() {
     );
     assert_eq!((before.len(), after.len()), (1, 0));
 }
+
+#[test]
+fn a_quorum_is_not_ended_if_the_snapshot_needs_it_for_a_login() {
+    let (mut situation, mut given_up) = choose([Some((2, 9)), Some((1, 3)), Some((2, 4))], &["n3".into()]);
+    for one in &mut given_up {
+        one.serves = true;
+        one.show_as_stopped(&mut situation.sites, &mut situation.copies);
+    }
+    let (place, before, paused, missing_dirs) = Default::default();
+    let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+    if let Some(Observed::Known(Some(disk))) = situation.sites.get_mut("n1").map(|site| &mut site.disk) {
+        disk.copy = Observed::unknown("its files changed during the copy");
+    }
+    assert!(held.plan_recovery(&situation).is_ok());
+    situation.facts.native.etcd_mut().expect("etcd").auth_enabled = Observed::Known(true);
+    (situation.has_login, situation.account) = (true, Some(("root".into(), crate::target::Secret::new("x"))));
+    assert!(held.plan_recovery(&situation).is_err_and(|refusal| refusal.why.contains("accepts no password")));
+}
