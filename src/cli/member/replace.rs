@@ -56,7 +56,7 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
     let (target, word) = split_member(&args.target)?;
     let mut subject = ObservedCluster::observe_with_machines(&target, context)?;
     declare_containers(&mut subject, &args.machine)?;
-    let member = subject.find_member(&word)?;
+    let member = subject.find_member(&word).map_err(|failure| advise_to_add(failure, &word, &subject))?;
     if member.reachable && !args.even_if_alive {
         return Err(live_member_failure(member, &subject));
     }
@@ -86,6 +86,16 @@ pub(super) fn run(args: &ReplaceArgs, context: &Context) -> Result<u8, Failure> 
         old: Some(member),
     };
     change_with_machine(&subject, &new, &args.machine, &args.how, context)
+}
+
+/// Consul's autopilot, or the hook of a pod, may have removed it already.
+fn advise_to_add(failure: Failure, name: &str, subject: &ObservedCluster) -> Failure {
+    let is_listed = subject.facts.common.members.iter().any(|member| member.name == name || !member.started);
+    if is_listed || !subject.target.members.contains_key(name) {
+        return failure;
+    }
+    let add = suggest_command("member add", &subject.target, &[name]);
+    failure.hint(format!("if it has been removed from the cluster, add it again: `{add}`"))
 }
 
 /// A ZooKeeper server is added with its client address too.
