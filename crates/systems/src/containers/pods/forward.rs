@@ -22,6 +22,9 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
 const SHORTEST_WAIT: Duration = Duration::from_millis(20);
 const LONGEST_WAIT: Duration = Duration::from_millis(250);
 
+/// A refusal is expected then, and a busy node must not make a server that has crashed look as if it listened.
+const WAIT_AFTER_CRASH: Duration = Duration::from_secs(3);
+
 /// After the server's end, for a client that still writes.
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -101,6 +104,9 @@ impl StatefulSetPods {
         let wait = match pod.is_ready() {
             // A busy node takes longer for both.
             true => Duration::from_secs_f64(began.elapsed_ms() / 2000.0).clamp(SHORTEST_WAIT, LONGEST_WAIT),
+            false if pod.find_last_run().is_some() && pod.read_activity() != ServerActivity::Running => {
+                WAIT_AFTER_CRASH
+            }
             false => LONGEST_WAIT,
         };
         if is_in_doubt {
