@@ -122,10 +122,11 @@ class EachSystem:
     def test_rolled_back_and_then_recovered(self):
         keys = self.write()()
         options = self.lose_two()
-        self.run_here(f"./interrupt verify-online {self.target} {options}")
+        plan = self.run_here(f"./interrupt verify-online {self.target} {options}").stdout
         other_laptop = self.run_here(f"XDG_STATE_HOME=$(mktemp -d) quorate recover run {self.target} {options} --yes", codes=[4])
         self.assertIn("is unfinished", other_laptop.stderr)
         if self.system == "zookeeper":
+            self.assertNotIn("can be rolled back", plan)
             self.assertIn("would join them and drop its data", self.recover("rollback", "--yes", codes=[4]).stderr)
             self.recover("resume", "--yes")
             return self.assert_recovered(keys)

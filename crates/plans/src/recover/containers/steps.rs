@@ -59,8 +59,9 @@ impl HeldCluster {
         let limit = self.forbid_rollback_after_stop(&mut steps.0, situation);
         plan.rollback_limit = limit.or(plan.rollback_limit);
         hold.add_release(&mut steps);
+        plan.steps = steps.0;
         self.add_words(&mut plan, situation);
-        Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), steps: steps.0, ..plan }.with_hash())
+        Ok(Plan { schema: CONTAINER_RECOVERY_SCHEMA.to_owned(), ..plan }.with_hash())
     }
 
     /// A login to etcd needs a quorum. A survivor that has one only with the empty members sends no snapshot once those are stopped.
