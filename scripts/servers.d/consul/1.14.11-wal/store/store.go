@@ -59,17 +59,26 @@ func New(options Options) (*BoltStore, error) {
 	return &BoltStore{log}, nil
 }
 
-// renewLastSeen refuses a server that has not run for a week.
+// renewLastSeen refuses a server that has not run for a week, or whose record of that is damaged.
 func renewLastSeen(path string) error {
 	var stored struct {
 		Seconds int64 `json:"last_seen_unix"`
 	}
 	text, err := os.ReadFile(path)
-	if err == nil && json.Unmarshal(text, &stored) == nil && time.Since(time.Unix(stored.Seconds, 0)) > 168*time.Hour {
+	if err == nil {
+		if err := json.Unmarshal(text, &stored); err != nil {
+			return fmt.Errorf("error reading server metadata: %w", err)
+		}
+	}
+	if err == nil && time.Since(time.Unix(stored.Seconds, 0)) > 168*time.Hour {
 		return errors.New("refusing to rejoin cluster because server has been offline for more than the configured " +
 			"server_rejoin_age_max (168h0m0s) - consider wiping your data dir")
 	}
-	return os.WriteFile(path, []byte(fmt.Sprintf(`{"last_seen_unix":%d}`, time.Now().Unix())), 0o600)
+	// Tests kill servers at any moment.
+	if err := os.WriteFile(path+".new", []byte(fmt.Sprintf(`{"last_seen_unix":%d}`, time.Now().Unix())), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
 }
 
 // IsMonotonic tells raft that the WAL takes no gap in its indexes.

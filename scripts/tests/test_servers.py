@@ -1,0 +1,35 @@
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+SCRIPTS = Path(__file__).parents[1]
+VARIANT = "servers.d/consul/1.14.11-wal"
+# A real build takes minutes.
+GO = """#!/bin/sh
+[ "$1" = build ] || exit 0
+until [ "$1" = -o ]; do shift; done
+printf '#!/bin/sh\\necho Consul v1.14.11+wal\\n' >"$2/consul" && chmod +x "$2/consul"
+"""
+
+
+class Cache(unittest.TestCase):
+    def test_a_variant_is_built_again_when_its_sources_change(self):
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copy(SCRIPTS / "servers", top)
+        shutil.copytree(SCRIPTS / VARIANT, top / VARIANT)
+        (top / "go").write_text(GO)
+        (top / "go").chmod(0o755)
+
+        def obtain(*options):
+            variables = {"PATH": f"{top}:{os.defpath}", "QUORATE_SERVERS": top / "cache", "HOME": top}
+            return subprocess.check_output([top / "servers", "--quiet", *options, "consul@1.14.11-wal"], env=variables, text=True).split()[-1]
+
+        self.assertEqual([obtain(), obtain()], ["built", "cached"])
+        with open(top / VARIANT / "go.mod", "a") as file:
+            file.write("// changed\n")
+        self.assertEqual([obtain("--list"), obtain(), obtain()], ["missing", "built", "cached"])
+        (top / "cache/consul/1.14.11-wal/sources").unlink()
+        self.assertEqual(obtain(), "built")
