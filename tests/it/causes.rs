@@ -86,6 +86,7 @@ cases!(provoked_as_root { some_of_etcd("etcd", "3.6.16", "0/30"), one_of_zookeep
     etcd_3_7("etcd", "3.7.3", "0/1"),
     zookeeper_3_8("zookeeper", "3.8.3", "0/1"),
     consul_1_13("consul", "1.13.9", "0/1"),
+    consul_wal("consul", crate::consul::WITH_WAL, "0/1"),
 });
 
 #[test]
@@ -98,6 +99,7 @@ fn causes_of_a_wal_are_provoked_as_root() {
         "wal_segment_missing",
         "wal_segment_emptied",
         "off_for_weeks",
+        "metadata_emptied",
     ];
     let options = ["--server", server.to_str().expect("UTF-8"), "consul"];
     run_python("causes/run.py", &[&options[..], &names].concat());

@@ -167,6 +167,17 @@ def off_for_weeks():
     server.start().wait_until_serving()
 
 
+@provokes("metadata-damaged", WAL)
+def metadata_emptied():
+    """This server only imitates the error of Consul 1.15 and later."""
+    server = stopped_single()
+    file = server.data / "server_metadata.json"
+    file.write_text("")
+    yield server.fail_to_start()
+    file.rename(file.with_suffix(".old"))
+    server.start().wait_until_serving()
+
+
 @provokes("snapshot-damaged")
 def snapshot_truncated():
     survivor, _, server = cluster(3, log_json=True)

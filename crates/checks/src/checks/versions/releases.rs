@@ -191,7 +191,7 @@ mod tests {
             (&known.etcd, false, "3.4.45", "3.4.46"),
             (&known.zookeeper, false, "3.7.2", "3.7.3"),
             (&known.consul, true, "1.18.21", "1.18.22"),
-            (&known.consul, true, "1.21.11", "1.21.12"),
+            (&known.consul, true, "1.21.20", "1.21.21"),
         ] {
             let list_of =
                 |text: &str| system.find_bug_list(Release::parse(text).expect("a version"), enterprise);

@@ -203,40 +203,68 @@ mod tests {
 
     #[test]
     fn each_consul_release_has_the_bugs_of_the_advisories() {
-        const UNFIXED: [&str; 4] = [
+        const OLDER: [&str; 4] = [
             "CVE-2024-10086",
             "CVE-2024-10005 and CVE-2024-10006",
             "CVE-2025-11374 and CVE-2025-11375",
             "CVE-2026-2808",
         ];
-        assert_eq!(consul_bugs("1.14.11", false), UNFIXED);
-        assert_eq!(consul_bugs("1.13.9", false)[0], "CVE-2023-1297");
-        assert_eq!(consul_bugs("1.13.9", false)[1..], UNFIXED);
+        // In the order of their fixes: five in 2.0.3, and two each in 2.0.4, 2.1.0 and 2.1.1.
+        const NEWER: [&str; 11] = [
+            "CVE-2026-15972",
+            "CVE-2026-19113",
+            "CVE-2026-19012",
+            "CVE-2026-19016",
+            "CVE-2026-19017",
+            "CVE-2026-87090",
+            "CVE-2026-87106",
+            "CVE-2026-105626",
+            "CVE-2026-105765",
+            "CVE-2026-135251",
+            "CVE-2026-135265",
+        ];
+        let unfixed = [&OLDER[..], &[0, 1, 5, 7, 9, 10].map(|at| NEWER[at])].concat();
+        assert_eq!(consul_bugs("1.14.11", false), unfixed);
+        assert_eq!(consul_bugs("1.13.9", false), [&["CVE-2023-1297"], &unfixed[..]].concat());
         assert!(consul_bugs("1.13.0", false).contains(&"#14107"));
         assert!(consul_bugs("1.12.4", false).contains(&"CVE-2022-40716"));
         assert!(!consul_bugs("1.12.9", false).contains(&"#14107"));
-        assert_eq!(consul_bugs("1.21.5", false), UNFIXED[2..]);
-        assert_eq!(consul_bugs("1.22.4", false), UNFIXED[3..]);
-        assert!(consul_bugs("1.22.5", false).is_empty());
-        assert!(consul_bugs("1.21.11", true).is_empty());
-        assert_eq!(consul_bugs("1.21.10", true), UNFIXED[3..]);
-        assert_eq!(consul_bugs("1.20.8", true), UNFIXED[3..], "1.20 got the first fix only");
+        assert_eq!(consul_bugs("1.20.8", true)[0], OLDER[3], "1.20 got the first fix only");
+        let all = [&OLDER[..], &NEWER].concat();
+        for (version, enterprise, fixed) in [
+            ("1.21.5", false, 2),
+            ("1.22.4", false, 3),
+            ("1.22.5", false, 4),
+            ("2.0.2", false, 4),
+            ("2.0.3", false, 9),
+            ("2.0.4", false, 11),
+            ("2.1.0", false, 13),
+            ("2.1.1", false, 15),
+            ("1.21.10", true, 3),
+            ("1.21.11", true, 4),
+            ("1.21.17", true, 9),
+            ("1.21.19", true, 13),
+            ("1.21.20", true, 15),
+            ("1.22.12", true, 11),
+        ] {
+            assert_eq!(consul_bugs(version, enterprise), all[fixed..], "{version}");
+        }
     }
 
     #[test]
     fn consul_servers_are_judged_by_edition() {
-        assert_problems(&CHECK, &with_consul("1.22.6", true), &[]);
+        assert_problems(&CHECK, &with_consul("1.21.20", true), &[]);
         assert_problems(&CHECK, &with_consul("1.14.11", false), &[Severity::Warning]);
-        assert_unknown(&CHECK, &with_consul("2.1.0", false), Severity::Info);
+        assert_unknown(&CHECK, &with_consul("2.1.2", false), Severity::Info);
         assert_unknown(&CHECK, &with_consul("1.8.19", false), Severity::Warning);
     }
 
     #[test]
     fn consul_findings_keep_the_released_key_problems() {
-        let sample = with_consul("1.22.4", false);
+        let sample = with_consul("2.1.0", false);
         let problems = find_evidence(&CHECK, &sample, "problems");
         assert!(
-            matches!(&problems, Some(crate::value::Value::List(list)) if list.len() == 1),
+            matches!(&problems, Some(crate::value::Value::List(list)) if list.len() == 2),
             "{problems:?}"
         );
         assert_eq!(problems, find_evidence(&CHECK, &sample, "bugs"));

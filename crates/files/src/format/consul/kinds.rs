@@ -22,6 +22,8 @@ pub(super) const ACL_TOKEN: u8 = 17;
 pub(super) const AUTH_METHOD: u8 = 27;
 /// Secrets between peered clusters.
 pub(super) const PEERING_SECRET: u8 = 40;
+/// Since 2.1: which experimental features are on.
+pub(super) const FEATURE_GATE: u8 = 45;
 /// The first kind that only Consul Enterprise writes and reads.
 pub(super) const FIRST_ENTERPRISE_KIND: u8 = 64;
 
@@ -71,6 +73,9 @@ pub(super) fn kind_name(kind: u8) -> Option<&'static str> {
         41 => "RaftLogVerifierCheckpoint",
         42 => "Resource",
         43 => "UpdateManualVirtualIPRequestType",
+        // These two are named after their constants.
+        44 => "Census",
+        FEATURE_GATE => "FeatureGate",
         _ => return None,
     })
 }
@@ -92,6 +97,7 @@ pub(super) fn is_housekeeping(kind: u8) -> bool {
                 | "FederationState"
                 | "SystemMetadata"
                 | "RaftLogVerifierCheckpoint"
+                | "Census"
         )
     )
 }

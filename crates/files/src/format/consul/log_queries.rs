@@ -1,7 +1,8 @@
 //! What a recovery asks of a log store: which servers the cluster has, and whether a client has written.
 
 use super::kinds::{
-    CA_ROOT, DEREGISTER, INTENTION, KEY_VALUE, REGISTER, TRANSACTION, is_housekeeping, kind_label,
+    CA_ROOT, DEREGISTER, FEATURE_GATE, INTENTION, KEY_VALUE, REGISTER, TRANSACTION, is_housekeeping,
+    kind_label,
 };
 use crate::facts::{ConsulLog, ConsulStoredServer};
 use crate::format::raft::log_entries::{StoredEntry, parse_change};
@@ -83,6 +84,7 @@ pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
         // For each certificate that the built-in CA signs, and when a leader has migrated the intentions.
         CA_ROOT if has_operation(request, "increment-provider-serial") => return None,
         INTENTION if has_operation(request, "delete-all") => return None,
+        FEATURE_GATE if is_leaders_gate_update(request) => return None,
         REGISTER | DEREGISTER => parse_node(request).ok(),
         _ => None,
     };
@@ -91,6 +93,22 @@ pub(super) fn parse_write(entry: &StoredEntry) -> Option<ConsulWrite> {
 
 fn has_operation(mut request: &[u8], wanted: &str) -> bool {
     read_field(&mut MsgpackReader::new(&mut request), b"Op").is_ok_and(|operation| operation == wanted)
+}
+
+/// A leader writes the first policy, and later only the status (agent/consul/leader_feature_gate.go). A request that replaces
+/// a policy is an operator's.
+fn is_leaders_gate_update(mut request: &[u8]) -> bool {
+    let mut has_policy = None;
+    let mut replaced_index = None;
+    let read = MsgpackReader::new(&mut request).read_map(&mut |reader, field| {
+        match field {
+            b"Policy" => has_policy = Some(reader.read_map(&mut |_, _| Ok(false))?.is_some()),
+            b"ExpectedPolicyIndex" => replaced_index = reader.read_number()?,
+            _ => return Ok(false),
+        }
+        Ok(true)
+    });
+    read.is_ok() && (has_policy == Some(false) || replaced_index == Some(0))
 }
 
 /// `None` if it has anything but operations on keys.
@@ -191,4 +209,31 @@ fn read_server(reader: &mut MsgpackReader<'_>) -> Result<ConsulStoredServer, Msg
         Ok(true)
     })?;
     Ok(server)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_operators_feature_gate_is_a_write() {
+        let is_write = |kind: u8, request: &[u8]| {
+            parse_write(&StoredEntry { command: [&[kind], request].concat(), ..StoredEntry::default() })
+                .is_some()
+        };
+        let encode = |index: u8, policy: &[u8]| {
+            [b"\x83\xb3ExpectedPolicyIndex", &[index][..], b"\xa6Policy", policy, b"\xa6Status\x80"].concat()
+        };
+        let policy = b"\x81\xa8Settings\x80";
+        // The high bit lets older servers ignore the entry.
+        for kind in [45, 45 | 0x80] {
+            assert!(!is_write(kind, &encode(0, policy)), "the first policy");
+            assert!(!is_write(kind, &encode(9, b"\xc0")), "only the status");
+            assert!(is_write(kind, &encode(9, policy)));
+            assert!(is_write(kind, &encode(0, policy)[..30]), "cut off");
+            assert!(is_write(kind, b"\x80"), "another layout");
+        }
+        assert!(!is_write(44, b"\x80"), "a leader's report of usage");
+        assert!(is_write(46, &encode(0, policy)), "an unknown type");
+    }
 }
