@@ -233,6 +233,7 @@ struct DownArgs {
 }
 
 pub(super) fn run(args: &LabArgs, context: &Context) -> Result<u8, Failure> {
+    crate::os::require_linux("lab", "it starts servers on this machine")?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;
     let home = LabHome { state_dir, env: &context.env, cwd: &context.cwd };
     match &args.verb {

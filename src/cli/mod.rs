@@ -178,6 +178,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, context: &Context) -> u8 {
     if let Some(code) = crate::lab::run_sandbox_stage(&args) {
         return code;
     }
+    crate::os::allow_enough_open_files();
     diagnostic_log::start_log(context);
     let kubectl = match plugin::take_plugin_options(&mut args) {
         Ok(options) => options,

@@ -5,7 +5,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests make the files that they read"))]
 
 use quorate_backups::{repository, snapshot};
-use quorate_files::{files, format, offline, private, trust};
+use quorate_files::{files, format, offline, os, private, trust};
 use quorate_model::{
     address, consent, facts, failure, membership, profile, quorum, quote, start, stored, value,
 };

@@ -180,6 +180,7 @@ fn run_in_lab(
     scenario: &'static Scenario,
     context: &Context,
 ) -> Result<(Evidence, DrillOutcome), Failure> {
+    crate::os::require_linux("drill run", "this scenario starts servers on this machine")?;
     let snapshot = find_snapshot(args, scenario, context)?;
     let request = prepare_drill(args, scenario, snapshot.as_ref(), context)?;
     let state_dir = context.state_dir().ok_or(LabError::Homeless)?;

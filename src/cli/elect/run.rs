@@ -65,6 +65,7 @@ pub(super) fn run(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
 }
 
 fn run_terms(args: &RunArgs, context: &Context) -> Result<u8, Failure> {
+    crate::os::require_linux("elect run", "the kernel must stop the command if quorate is killed")?;
     let (target, name) = split_operand(&args.target, "name")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, context)?;

@@ -75,6 +75,7 @@ pub(super) fn run(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
 }
 
 fn run_locked(args: &ExecArgs, context: &Context) -> Result<u8, Failure> {
+    crate::os::require_linux("lock exec", "the kernel must stop the command if quorate is killed")?;
     let (target, name) = split_operand(&args.target, "lock")?;
     let request = args.lock.make_request(parse_name(&name)?)?;
     let cluster = open_cluster(&target, context)?;

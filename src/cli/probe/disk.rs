@@ -70,6 +70,7 @@ fn bytes(text: &str) -> Result<u64, String> {
 const HUNG_DISK_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) fn run(args: &DiskArgs, context: &Context) -> Result<u8, Failure> {
+    crate::os::require_linux("probe disk", "it measures the system calls of a server on Linux")?;
     let plan = plan_measurement(args)?;
     let limit = settings::load_config(context)?.policy;
     if args.dry_run {

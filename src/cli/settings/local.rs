@@ -24,7 +24,12 @@ pub(super) fn find_local_target(
 ) -> Result<Target, Failure> {
     let search =
         discovery::find_servers(&LocalHost, &HostSpec::Local, false, Deadline::after(SEARCH_TIMEOUT));
-    let found = block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?;
+    let found = match crate::os::IS_LINUX {
+        true => block_on(search)?.map_err(|error| Failure::usage(format!("no target: {error}")))?,
+        false => {
+            discovery::Inventory { servers: Vec::new(), unused: vec![crate::os::NO_LOCAL_SERVERS.to_owned()] }
+        }
+    };
     // A server in a container is found as a process too, if root runs it, but then without its peers and its log.
     if found
         .servers

@@ -1,18 +1,35 @@
 //! The process that has locked a file, found without taking a lock: `/proc/locks` lists every lock by device and inode.
 
 use crate::facts::LockHolder;
-use crate::trust;
-use std::fs;
+use crate::{os, trust};
+use std::fs::{self, TryLockError};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 /// The process that has locked one of these files, as a server does with its database and its log. Processes in another
 /// PID namespace or on other machines are not found. The error says why it is not known.
 pub(super) fn find_lock_holder(files: &[&Path]) -> Result<Option<LockHolder>, String> {
+    if !os::IS_LINUX {
+        return try_locks(files);
+    }
     let table = trust::read_record(Path::new("/proc/locks"))
         .map_err(|error| format!("a server may be using the files: /proc/locks cannot be read: {error}"))?;
     let locks: Vec<Lock> = String::from_utf8_lossy(&table).lines().filter_map(Lock::parse).collect();
     Ok(find_among_locks(&locks, files))
+}
+
+/// macOS has no list of locks. There, flock(2) also meets the locks of fcntl(2).
+fn try_locks(files: &[&Path]) -> Result<Option<LockHolder>, String> {
+    for path in files {
+        match trust::open_regular(path).map_err(TryLockError::Error).and_then(|file| file.try_lock_shared()) {
+            Err(TryLockError::WouldBlock) => return Ok(Some(LockHolder { pid: None, command: None })),
+            Err(TryLockError::Error(error)) if error.kind() != std::io::ErrorKind::NotFound => {
+                return Err(format!("a server may be using {}: {error}", path.display()));
+            }
+            _ => {}
+        }
+    }
+    Ok(None)
 }
 
 fn find_among_locks(locks: &[Lock], files: &[&Path]) -> Option<LockHolder> {
@@ -54,13 +71,13 @@ impl Lock {
         let pid = words.get(4)?.parse().ok();
         let mut place = words.get(5)?.split(':');
         let mut hex = || u32::from_str_radix(place.next()?, 16).ok();
-        let device = rustix::fs::makedev(hex()?, hex()?);
+        let device = os::join_device(hex()?, hex()?);
         let inode = place.next()?.parse().ok()?;
         Some(Lock { pid, device, inode })
     }
 
     fn may_be_on(&self, device: u64) -> bool {
-        self.device == device || rustix::fs::major(device) == 0
+        self.device == device || os::split_device(device).0 == 0
     }
 }
 
@@ -100,7 +117,9 @@ mod tests {
         let path = folder.path().join("db");
         let file = fs::File::create(&path).expect("a file");
         assert_eq!(find_lock_holder(&[&path]).expect("known"), None);
+        assert_eq!(try_locks(&[&path]), Ok(None));
         file.lock().expect("a lock");
+        assert!(matches!(try_locks(&[&folder.path().join("none"), &path]), Ok(Some(_))));
         let holder = find_lock_holder(&[&folder.path().join("none"), &path]).expect("known").expect("held");
         assert_eq!(holder.pid, Some(std::process::id()));
     }

@@ -1,11 +1,18 @@
-use rustix::fs::{Mode, OFlags};
+use super::DirectoryEntry;
+use rustix::fs::{FileType, Mode, OFlags};
 use rustix::io::{Errno, Result};
 use rustix::net::{AddressFamily, RecvFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
 use rustix::time::{ClockId, Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd};
+
+pub const IS_LINUX: bool = true;
+
+/// `sun_path`, without its NUL.
+pub const SOCKET_PATH_BYTES: usize = 107;
 
 /// Opens the entry of a directory, and not the file or device behind it.
 pub const ENTRY_ONLY: OFlags = OFlags::PATH;
@@ -21,9 +28,21 @@ pub fn reopen(entry: &OwnedFd, flags: OFlags) -> Result<OwnedFd> {
     rustix::fs::open(format!("/proc/self/fd/{}", entry.as_raw_fd()), flags, Mode::empty())
 }
 
-pub fn is_in_proc(entry: &OwnedFd) -> Result<bool> {
-    Ok(rustix::fs::fstatfs(entry)?.f_type == rustix::fs::PROC_SUPER_MAGIC)
+/// The owner and the target are those of the same link, even if it is replaced meanwhile.
+pub fn read_entry(dir: &OwnedFd, name: &OsStr) -> Result<DirectoryEntry> {
+    let entry =
+        rustix::fs::openat(dir, name, ENTRY_ONLY | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+    let about = rustix::fs::fstat(&entry)?;
+    let is_link = FileType::from_raw_mode(about.st_mode) == FileType::Symlink;
+    Ok(DirectoryEntry {
+        about,
+        link_target: is_link.then(|| rustix::fs::readlinkat(&entry, "", Vec::new())).transpose()?,
+        is_link_of_proc: is_link && rustix::fs::fstatfs(&entry)?.f_type == rustix::fs::PROC_SUPER_MAGIC,
+    })
 }
+
+/// Linux's usual limit is enough, and the commands of `lock exec` would inherit a higher one.
+pub fn allow_enough_open_files() {}
 
 /// Takes the file out of the page cache, from this offset on.
 pub fn drop_cached(file: &File, offset: u64) -> Result<()> {

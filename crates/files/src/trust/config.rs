@@ -141,7 +141,8 @@ impl SystemAccounts {
     fn has_private_group(&self, entry: &PathEntry, users: &TrustedUsers) -> bool {
         let mut nothing: [u8; 0] = [];
         let listed = rustix::fs::getxattr(&entry.path, "system.posix_acl_access", &mut nothing).is_ok();
-        !listed && self.has_only_trusted_members(entry.gid, users)
+        // macOS has `staff` in /etc/group, but its users, who are all in that group, are not in /etc/passwd.
+        crate::os::IS_LINUX && !listed && self.has_only_trusted_members(entry.gid, users)
     }
 
     /// Whether no user but these is in the group.

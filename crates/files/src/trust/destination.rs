@@ -4,7 +4,7 @@
 use super::config::path_components;
 use super::ownership::TrustedUsers;
 use crate::os;
-use rustix::fs::{FileType, Mode, OFlags, Stat, fstat, open, openat, readlinkat};
+use rustix::fs::{FileType, Mode, OFlags, Stat, fstat, open, openat};
 use rustix::io::Errno;
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
@@ -62,7 +62,7 @@ impl Destination {
         }
         let Some(found) = &self.found else { return self.replace(bytes, mode) };
         let follow = match file_type(found) {
-            FileType::RegularFile => return self.replace(bytes, mode.or(Some(found.st_mode & 0o777))),
+            FileType::RegularFile => return self.replace(bytes, mode.or(Some(os::read_mode(found) & 0o777))),
             FileType::Symlink => OFlags::empty(),
             _ => OFlags::NOFOLLOW,
         };
@@ -80,8 +80,7 @@ impl Destination {
             .map_err(|_| io::Error::other("the system returned no random bytes"))?;
         let temporary = format!(".quorate-{:016x}", u64::from_le_bytes(random));
         let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let mut file =
-            File::from(openat(&self.dir, &temporary, flags, Mode::from_raw_mode(mode.unwrap_or(0o666)))?);
+        let mut file = File::from(openat(&self.dir, &temporary, flags, os::to_mode(mode.unwrap_or(0o666)))?);
         let mut finish = || -> io::Result<()> {
             file.write_all(bytes)?;
             if let Some(mode) = mode {
@@ -105,22 +104,20 @@ fn follow_path(path: &Path) -> io::Result<(Destination, Vec<(PathBuf, u32)>)> {
     loop {
         let name = rest.pop_front().unwrap_or_else(|| ".".into());
         let is_last = rest.is_empty();
-        let entry = match openat(&dir, &name, ENTRY | OFlags::NOFOLLOW, Mode::empty()) {
+        let entry = match os::read_entry(&dir, &name) {
             Err(Errno::NOENT) => {
                 return Ok((Destination { dir, name, found: None, lacks_directory: !is_last }, links));
             }
             entry => entry?,
         };
-        let found = fstat(&entry)?;
-        if file_type(&found) == FileType::Symlink {
+        let found = entry.about;
+        if let Some(target) = &entry.link_target {
             links.push((PathBuf::from(&name), found.st_uid));
             if links.len() > MOST_LINKS {
                 return Err(Errno::LOOP.into());
             }
-            let target = readlinkat(&entry, "", Vec::new())?;
             let target = Path::new(OsStr::from_bytes(target.as_bytes()));
-            // Only the kernel can follow a link of /proc to a pipe, or into another mount namespace.
-            if !os::is_in_proc(&entry)? || is_last && target.is_absolute() {
+            if !entry.is_link_of_proc || is_last && target.is_absolute() {
                 if target.is_absolute() {
                     dir = open("/", ENTRY, Mode::empty())?;
                 }
@@ -135,7 +132,7 @@ fn follow_path(path: &Path) -> io::Result<(Destination, Vec<(PathBuf, u32)>)> {
         if is_last {
             return Ok((Destination { dir, name, found: Some(found), lacks_directory: false }, links));
         }
-        dir = entry;
+        dir = openat(&dir, &name, ENTRY | OFlags::DIRECTORY | OFlags::NOFOLLOW, Mode::empty())?;
     }
 }
 

@@ -6,6 +6,7 @@ use rustix::fs::{FileType, Mode, OFlags, fstat, open};
 use rustix::io::Errno;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
+use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
 /// Bytes of a settings file, a key or a certificate bundle; real ones have some hundred kilobytes at most.
@@ -81,7 +82,11 @@ pub(super) fn is_open_pipe(path: &Path) -> bool {
     const MOST_LINKS: usize = 8;
     let mut path: PathBuf = path.to_owned();
     for _ in 0..MOST_LINKS {
-        let Ok(target) = path.read_link() else { return false };
+        let Ok(target) = path.read_link() else {
+            // On macOS, the entries of that directory are not links.
+            return path.parent() == Some(Path::new("/dev/fd"))
+                && path.metadata().is_ok_and(|about| about.file_type().is_fifo());
+        };
         if target.to_string_lossy().starts_with("pipe:[") {
             return true;
         }

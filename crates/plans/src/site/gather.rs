@@ -158,6 +158,9 @@ async fn inspect_site(
     let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
     let mut site = Site::unread(backend, spec.clone(), service, data_dir.to_owned());
     match hosts.open(&spec) {
+        Ok(host) if host.is_local() && !crate::os::IS_LINUX => {
+            site.running = Observed::unknown(crate::os::NO_LOCAL_SERVERS)
+        }
         Err(error) => site.running = Observed::unknown(error.to_string()),
         Ok(host) => match (host.volumes(), backend.profile().recovery.method) {
             (Some(volumes), _) => contained::inspect_volumes(&mut site, member, volumes, reading).await,

@@ -14,8 +14,7 @@ pub(super) fn exclusive_holders(locks: &str, dev: u64, ino: u64) -> Vec<u32> {
 }
 
 fn exclusive_locks(locks: &str, dev: u64, ino: u64) -> impl Iterator<Item = FileLock> {
-    let major = u64::from(rustix::fs::major(dev));
-    let minor = u64::from(rustix::fs::minor(dev));
+    let (major, minor) = crate::os::split_device(dev);
     locks.lines().filter_map(parse_lock).filter(move |lock| {
         let device = (lock.major, lock.minor) == (major, minor) || (lock.major == 0 && major == 0);
         lock.exclusive && lock.ino == ino && device

@@ -72,6 +72,10 @@ async fn has_empty_group(
     users: &TrustedUsers,
     deadline: Deadline,
 ) -> bool {
+    // The users of macOS are not in /etc/passwd.
+    if host.is_local() && !crate::os::IS_LINUX {
+        return false;
+    }
     // With an access control list, the group's bits are its mask.
     let argv = ["ls", "-ld", "--"].map(OsString::from).into_iter().chain([path.as_os_str().to_owned()]);
     let listed = host.run_read_only(&argv.collect::<Vec<_>>(), deadline).await;

@@ -73,7 +73,8 @@ fn list_written_files(pid: u32) -> Vec<(PathBuf, u64)> {
 
 /// The disks below a device: partitions, LVM and RAID share them. A device that sysfs lacks is its own.
 fn list_disks(device: u64) -> Vec<PathBuf> {
-    let link = format!("/sys/dev/block/{}:{}", rustix::fs::major(device), rustix::fs::minor(device));
+    let (major, minor) = crate::os::split_device(device);
+    let link = format!("/sys/dev/block/{major}:{minor}");
     list_disks_below(Path::new(&link))
 }
 

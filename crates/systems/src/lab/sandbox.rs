@@ -42,6 +42,9 @@ impl Sandbox {
 
     /// Tries each kind with a command that does nothing. The error is why the last one failed.
     pub fn find_working(quorate: &Path) -> Result<Sandbox, String> {
+        if !crate::os::IS_LINUX {
+            return Err("it needs the namespaces of Linux".to_owned());
+        }
         let mut why = String::new();
         for sandbox in Sandbox::ALL {
             let arguments = sandbox.first_arguments("127.0.0.1:0", "true");

@@ -3,7 +3,7 @@
 use super::super::error::PathError;
 use super::super::{FileKind, FileStat, locks, mounts, parent_dir};
 use crate::deadline::Deadline;
-use crate::trust;
+use crate::{os, trust};
 use rustix::fs::{CWD, Mode, OFlags, RenameFlags, fchmod, mkdir, open, renameat_with};
 use std::ffi::OsString;
 use std::fs::{self, File, Permissions, TryLockError};
@@ -54,6 +54,10 @@ pub(super) fn same_filesystem(a: &Path, b: &Path) -> Result<bool, PathError> {
     if a.metadata()?.dev() != b.metadata()?.dev() {
         return Ok(false);
     }
+    // Only Linux has bind mounts.
+    if !os::IS_LINUX {
+        return Ok(true);
+    }
     let info = trust::read_record(Path::new("/proc/self/mountinfo"))?;
     let id = |path: &Path| Ok::<_, io::Error>(mounts::find_mount_id(&info, &path.canonicalize()?));
     Ok(id(a)? == id(b)?)
@@ -67,7 +71,8 @@ pub(super) fn is_locked(path: &Path) -> Result<bool, PathError> {
         Ok(()) => file.unlock()?,
     }
     let meta = file.metadata()?;
-    Ok(locks::is_exclusively_locked(&read_locks_table()?, meta.dev(), meta.ino()))
+    // On macOS, flock(2) has also met the locks of fcntl(2).
+    Ok(os::IS_LINUX && locks::is_exclusively_locked(&read_locks_table()?, meta.dev(), meta.ino()))
 }
 
 pub(super) fn lock_holders(path: &Path) -> Result<Vec<u32>, PathError> {
@@ -112,7 +117,7 @@ pub(super) fn rename(from: &Path, to: &Path) -> Result<(), PathError> {
 }
 
 pub(super) fn make_dir(path: &Path, mode: u32) -> Result<(), PathError> {
-    let mode = Mode::from_raw_mode(mode);
+    let mode = os::to_mode(mode);
     mkdir(path, Mode::RWXU)?;
     // mkdir applies the umask.
     let dir =
@@ -130,7 +135,7 @@ pub(super) fn remove_empty_dir(path: &Path) -> Result<(), PathError> {
 pub(super) fn chmod(path: &Path, mode: u32) -> Result<(), PathError> {
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let file = open(path, flags, Mode::empty())?;
-    fchmod(&file, Mode::from_raw_mode(mode))?;
+    fchmod(&file, os::to_mode(mode))?;
     Ok(rustix::fs::fsync(&file)?)
 }
 

@@ -14,6 +14,9 @@ use std::path::{Path, PathBuf};
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
 pub(in crate::host) fn list_processes(prefixes: &[&str]) -> Result<Vec<Process>, PathError> {
+    if !os::IS_LINUX {
+        return Err(std::io::Error::other(os::NO_LOCAL_SERVERS).into());
+    }
     let mut found: Vec<Process> = list_user_pids()?.filter_map(|pid| read_process(pid, prefixes)).collect();
     found.sort_by_key(|process| process.id.pid);
     Ok(found)

@@ -147,7 +147,7 @@ fn chown_entry(
 }
 
 fn file_kind(stat: &Stat) -> FileKind {
-    FileKind::from_mode(stat.st_mode)
+    FileKind::from_mode(os::read_mode(stat))
 }
 
 fn path_to_cstring(path: &Path) -> Result<CString, PathError> {
@@ -195,7 +195,11 @@ pub(super) fn copy_data(from: &File, to: &File, deadline: Deadline) -> Result<()
 
 /// Owner before mode, because changing the owner clears the setuid bits. Times last, because every other change sets them.
 fn copy_metadata(from: BorrowedFd<'_>, to: BorrowedFd<'_>, stat: &Stat) -> Result<(), Errno> {
-    fchown(to, Some(Uid::from_raw(stat.st_uid)), Some(Gid::from_raw(stat.st_gid)))?;
+    match fchown(to, Some(Uid::from_raw(stat.st_uid)), Some(Gid::from_raw(stat.st_gid))) {
+        // On macOS only backups are copied, and a user's file has the group of its directory, such as `wheel` in /tmp.
+        Err(Errno::PERM) if !os::IS_LINUX => {}
+        changed => changed?,
+    }
     fchmod(to, Mode::from_raw_mode(stat.st_mode & 0o7777))?;
     copy_attributes(from, to);
     futimens(to, &timestamps(stat))?;

@@ -13,7 +13,7 @@ use tokio::process::Command;
 use tokio::sync::Mutex;
 
 /// Maximum path length of a socket, minus the suffix that ssh adds while it creates one.
-const SOCKET_PATH_LIMIT: usize = 107 - 17;
+const SOCKET_PATH_LIMIT: usize = crate::os::SOCKET_PATH_BYTES - 17;
 
 /// Dropping it ends the login and removes the directory.
 #[derive(Debug, Default)]

@@ -37,7 +37,7 @@ fn parse_stat(bytes: &[u8]) -> FileStat {
         mode: mode & 0o7777,
         uid: number(20, 4) as u32,
         gid: number(24, 4) as u32,
-        dev: rustix::fs::makedev(number(136, 4) as u32, number(140, 4) as u32),
+        dev: crate::os::join_device(number(136, 4) as u32, number(140, 4) as u32),
         ino: number(32, 8),
         mtime: jiff::Timestamp::new(number(112, 8) as i64, number(120, 4) as i32).unwrap_or_default(),
     }

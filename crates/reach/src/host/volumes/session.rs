@@ -101,7 +101,7 @@ impl Session {
                     reply.value = value;
                     break;
                 }
-                ..DONE => return Ok(Err(io::Error::from_raw_os_error(kind.unsigned_abs() as i32))),
+                ..DONE => return Ok(Err(crate::os::decode_linux_error(kind.unsigned_abs() as i32))),
                 _ if value > PIECE_BYTES as u64 => return Err("the helper sends too much".into()),
                 BYTES => self.receive(value as usize).await?,
                 ZEROS => Vec::new(),

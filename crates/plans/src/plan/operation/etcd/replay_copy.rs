@@ -5,6 +5,7 @@ use crate::diagnostic;
 use crate::host::volumes::VolumeHost;
 use crate::host::{CommandOutput, HostError, Process, Signal};
 use crate::offline;
+use crate::os;
 use crate::plan::prelude::*;
 use crate::target::TlsFiles;
 use crate::transport::http::HttpClient;
@@ -77,12 +78,21 @@ impl Operation for ReplayCopy {
         argv.push(self.dir.clone().into_os_string());
         argv.extend(self.command(port).into_iter().map(OsString::from));
         let work = Deadline::after(TRANSFER_TIMEOUT);
-        let mut server = std::pin::pin!(host.run(consent, &argv, None, work));
+        let mut server = host.run(consent, &argv, None, work);
         let applied = tokio::select! {
             ended = &mut server => return Err(describe_early_exit(ended)),
             applied = self.wait_until_applied(port, last_index, work) => applied,
         };
-        let (stopped, ended) = tokio::join!(self.stop_servers(host, consent), server);
+        let end = async move {
+            if os::IS_LINUX {
+                return server.await.map(drop);
+            }
+            // As on a volume, the server is killed after its next commit.
+            diagnostic::pause(POLL_INTERVAL * 3).await;
+            drop(server);
+            Ok(())
+        };
+        let (stopped, ended) = tokio::join!(self.stop_servers(host, consent), end);
         applied?;
         stopped?;
         ended.map_err(error_text)?;
@@ -154,6 +164,9 @@ impl ReplayCopy {
     /// Ends every server on the copy, of this run or one that was killed: in its own way, and the hard way when it does not.
     async fn stop_servers(&self, host: &dyn Host, consent: &Consent) -> Result<(), String> {
         let patience = Deadline::after(QUERY_TIMEOUT * 6);
+        if !os::IS_LINUX {
+            return self.wait_until_unlocked(host, patience).await;
+        }
         let user = host.user_id(patience).await.map_err(error_text)?;
         let mut signal = Signal::Term;
         loop {
@@ -174,6 +187,18 @@ impl ReplayCopy {
             }
             diagnostic::pause(POLL_INTERVAL).await;
         }
+    }
+
+    /// For a machine whose processes cannot be listed. The server of a killed run is ended by its watcher.
+    async fn wait_until_unlocked(&self, host: &dyn Host, patience: Deadline) -> Result<(), String> {
+        let database = self.dir.join("member/snap/db");
+        while host.is_locked(&database, Deadline::after(QUERY_TIMEOUT)).await.map_err(error_text)? {
+            if patience.remaining().is_zero() {
+                return Err(format!("a server is still using {}", database.display()));
+            }
+            diagnostic::pause(POLL_INTERVAL).await;
+        }
+        Ok(())
     }
 
     /// Whether it is a server on the copy: not the shell that watches one.
