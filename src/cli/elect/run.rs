@@ -82,7 +82,7 @@ struct Candidate<'a> {
 
 impl Candidate<'_> {
     async fn run(&self, signals: &mut CaughtSignals) -> Result<u8, Failure> {
-        let rules = WaitRules { limit: None, for_cluster: true, grace: self.args.lock.grace };
+        let rules = WaitRules { limit: None, for_cluster: true, grace: self.args.lock.shortest_grace() };
         let notify = |text: &str| self.context.notify(text);
         loop {
             let acquired =
@@ -151,8 +151,8 @@ impl Candidate<'_> {
         if let Err(error) = held.write_record(&encode(&record)?).await {
             return self.explain_record_error(error);
         }
-        let grace = self.args.lock.grace;
-        let end = run_command(held, self.request, &self.args.command, grace, signals, self.context).await;
+        let end =
+            run_command(held, self.request, &self.args.command, &self.args.lock, signals, self.context).await;
         if let CommandEnd::Exited(code) = end {
             record.ended_at = Some(self.context.now());
             record.exit_code = Some(code);

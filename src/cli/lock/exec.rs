@@ -89,7 +89,7 @@ async fn run_when_free(
     signals: &mut CaughtSignals,
     context: &Context,
 ) -> Result<u8, Failure> {
-    let rules = WaitRules { limit: args.wait, for_cluster: false, grace: args.lock.grace };
+    let rules = WaitRules { limit: args.wait, for_cluster: false, grace: args.lock.shortest_grace() };
     let notify = |text: &str| context.notify(text);
     let acquired = acquire(&*cluster.locks, request, rules, signals.next_end_request(), &notify).await;
     let mut held = match acquired {
@@ -102,7 +102,7 @@ async fn run_when_free(
         Err(NotAcquired::Failed(error)) => return Err(diagnose_error(error, cluster, context).await),
     };
     apply_renewal_pause(&mut held, context);
-    let end = run_command(&mut held, request, &args.command, args.lock.grace, signals, context).await;
+    let end = run_command(&mut held, request, &args.command, &args.lock, signals, context).await;
     Ok(finish(held, end, cluster, signals, context).await)
 }
 

@@ -17,6 +17,11 @@ use std::time::Duration;
 /// Until then a signal does not end the wait for the release: it may have been meant for the command.
 const RELEASE_TIME: Duration = Duration::from_secs(5);
 
+const DEFAULT_GRACE: Duration = Duration::from_secs(5);
+
+/// Only the user may choose a shorter one.
+const SHORTEST_DEFAULT_GRACE: Duration = Duration::from_secs(1);
+
 #[derive(Debug, Args)]
 pub(in crate::cli) struct LockOptions {
     /// How long the cluster keeps the lock if this machine is silent
@@ -25,17 +30,34 @@ pub(in crate::cli) struct LockOptions {
     /// ZooKeeper leader, use 40s. To outlast a frozen or partitioned Consul server behind a client agent, use 60s.
     #[arg(long, default_value = "15s", value_parser = duration, value_name = "DURATION")]
     ttl: Duration,
-    /// Time between TERM and KILL when the lock is lost
-    #[arg(long, default_value = "5s", value_parser = duration, value_name = "DURATION")]
-    pub(in crate::cli) grace: Duration,
+    /// Time between TERM and KILL when the lock is lost [default: 5s]
+    ///
+    /// If the servers limit the TTL, the default is shortened to fit, but not below 1s.
+    #[arg(long, value_parser = duration, value_name = "DURATION")]
+    grace: Option<Duration>,
 }
 
 impl LockOptions {
     pub(in crate::cli) fn make_request(&self, name: LockName) -> Result<LockRequest, Failure> {
         // A system whose renewals take long checks it again when its session is open.
-        check_timing(self.ttl, Duration::ZERO, self.grace)
+        check_timing(self.ttl, Duration::ZERO, self.grace.unwrap_or(DEFAULT_GRACE))
             .map_err(|why| Failure::refused(why).hint("the defaults are --ttl 15s --grace 5s"))?;
         Ok(LockRequest { name, holder: make_holder()?, ttl: self.ttl })
+    }
+
+    /// A lock whose TTL leaves less time is refused.
+    pub(in crate::cli) fn shortest_grace(&self) -> Duration {
+        self.grace.unwrap_or(SHORTEST_DEFAULT_GRACE)
+    }
+
+    fn choose_grace(&self, held: &HeldLock<'_>, context: &Context) -> Duration {
+        let longest = held.longest_grace();
+        if self.grace.is_none() && longest < DEFAULT_GRACE {
+            context
+                .notify(&format!("--grace is shortened to {:.1} s, to fit the TTL", longest.as_secs_f64()));
+            return longest;
+        }
+        self.grace.unwrap_or(DEFAULT_GRACE)
     }
 }
 
@@ -81,7 +103,7 @@ pub(in crate::cli) async fn run_command(
     held: &mut HeldLock<'_>,
     request: &LockRequest,
     argv: &[OsString],
-    grace: Duration,
+    options: &LockOptions,
     signals: &mut CaughtSignals,
     context: &Context,
 ) -> CommandEnd {
@@ -93,7 +115,7 @@ pub(in crate::cli) async fn run_command(
         ("LOCK_SESSION", held.session_id()),
         ("LOCK_HOLDER", request.holder.clone()),
     ];
-    let command = GuardedCommand { argv, variables: &variables, grace };
+    let command = GuardedCommand { argv, variables: &variables, grace: options.choose_grace(held, context) };
     let ended = held.run(&command, signals, &|text| context.notify(text)).await;
     ended.unwrap_or_else(|error| CommandEnd::NotStarted(error.to_string()))
 }

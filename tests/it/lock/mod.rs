@@ -229,6 +229,17 @@ fn clients_of_zookeeper_exclude_each_other() {
     runtime.block_on(wake_one_of_many(&cluster, BackendKind::Zookeeper));
 }
 
+#[test]
+fn the_default_grace_fits_a_short_session_limit_of_zookeeper() {
+    let cluster = Cluster::zookeeper(ZOOKEEPER, 1, &["--server-arg=maxSessionTimeout=10000"]);
+    let run = |options: &[&str]| {
+        let output = lock_exec(&cluster, options, &["true"]).output();
+        CommandResult::new("lock exec".into(), &output.expect("quorate starts"))
+    };
+    run(&["job"]).exits(0).says(&["at most 10 s", "shortened to 2.9 s"]);
+    run(&["--grace=5s", "job"]).exits(125).says(&["leaves no 5 s"]);
+}
+
 /// A third of the holders is connected to it. The short grace leaves time for a busy machine.
 fn outlast_frozen_follower(cluster: &Cluster) {
     let report = cluster.wait_for_quorum_state("healthy").json();

@@ -67,12 +67,16 @@ fn usable_time(ttl: Duration) -> Duration {
     (ttl - ttl / DRIFT_PARTS).saturating_sub(RESERVE)
 }
 
+/// The longest grace that [`check_timing`] accepts.
+pub(super) fn find_longest_grace(ttl: Duration, shortest_renewal: Duration) -> Duration {
+    let first_answer = (ttl / RENEWALS_PER_TTL).max(shortest_renewal);
+    usable_time(ttl).saturating_sub(first_answer + ttl / ATTEMPT_PARTS + shortest_renewal)
+}
+
 /// Whether one renewal can fail and be repeated before the command is asked to end. No renewal is faster than `shortest_renewal`.
 /// The error says what to choose instead.
 pub fn check_timing(ttl: Duration, shortest_renewal: Duration, grace: Duration) -> Result<(), String> {
-    let first_answer = (ttl / RENEWALS_PER_TTL).max(shortest_renewal);
-    let renewing = first_answer + ttl / ATTEMPT_PARTS + shortest_renewal;
-    let longest = usable_time(ttl).saturating_sub(renewing);
+    let longest = find_longest_grace(ttl, shortest_renewal);
     if grace <= longest && !longest.is_zero() {
         return Ok(());
     }

@@ -77,6 +77,11 @@ impl<'s> HeldLock<'s> {
         self.session.id()
     }
 
+    /// For the TTL that the servers have granted.
+    pub fn longest_grace(&self) -> Duration {
+        super::deadline::find_longest_grace(self.renewal.ttl, self.session.shortest_renewal())
+    }
+
     /// Runs a command. When this returns, the command and all that it started have ended.
     pub async fn run(
         &mut self,
