@@ -941,7 +941,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l assume-dead -d 'Members that will not come back' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l snapshot -d 'Recover from this snapshot, or from a repository' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from plan" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
@@ -988,7 +988,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l assume-dead -d 'Members that will not come back' -r
-complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]' -r
+complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l replace -d 'New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l snapshot -d 'Recover from this snapshot, or from a repository' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l to-time -d 'Moment of a repository [default: the newest]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand recover; and __fish_seen_subcommand_from run" -l to-revision -d 'With a repository: the last revision, raft index or zxid' -r
@@ -1148,7 +1148,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_su
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
-complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l grace -d 'Time between TERM and KILL when the lock is lost' -r
+complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l grace -d 'Time between TERM and KILL when the lock is lost [default: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l max-wait -d 'Maximum wait for the lock; 0 does not wait [default: no limit]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand lock; and __fish_seen_subcommand_from exec" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -1235,7 +1235,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_s
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l kubeconfig -d 'Kubeconfig for k8s:// [default: $KUBECONFIG, ~/.kube/config, or the pod\'s own account]' -r -F
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l context -d 'Context of the kubeconfig [default: its current one]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l ttl -d 'How long the cluster keeps the lock if this machine is silent' -r
-complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l grace -d 'Time between TERM and KILL when the lock is lost' -r
+complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l grace -d 'Time between TERM and KILL when the lock is lost [default: 5s]' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l every -d 'Run COMMAND once in each period, on whichever machine leads' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l endpoints -d 'Client URLs of one cluster, separated by commas; instead of TARGET' -r
 complete -c quorate -n "__fish_quorate_using_subcommand elect; and __fish_seen_subcommand_from run" -l config -d 'Config file [default: $QUORATE_CONFIG, ./quorate.toml, $XDG_CONFIG_HOME/quorate/config.toml]' -r -F
@@ -1412,6 +1412,7 @@ complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_
 always\t'Always'
 never\t'Never'"
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l insecure-skip-tls-verify -d 'Connect even if a server\'s certificate is invalid; `check` still reports it'
+complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l sudo -d 'Become root with sudo after the SSH login'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -l all -d 'All clusters in the config file'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -s v -l verbose -d 'Show more, such as checks that passed and all rows of long lists'
 complete -c quorate -n "__fish_quorate_using_subcommand config; and __fish_seen_subcommand_from init" -s h -l help -d 'Print help (see more with \'--help\')'

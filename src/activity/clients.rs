@@ -55,7 +55,7 @@ pub(super) async fn count_sockets(
     }
     if listeners.is_empty() {
         return Err(
-            "its sockets were not found: run quorate as root, or as the user of the server".to_owned()
+            "its sockets were not found: run quorate as root or as the user of the server, or add `sudo = true` to its `host`".to_owned()
         );
     }
     let programs = name_programs(server, &now, &listeners, run).await;

@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 /// The version is not written: released readers reject unknown keys.
-const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 7);
+const CONFIG_FORMAT: StoredFormat = StoredFormat::with_number("the config file", 8);
 
 /// A checked config file.
 #[derive(Debug, Default)]
@@ -336,8 +336,14 @@ impl ConfigSource<'_> {
         let host = match raw.host {
             None => None,
             Some(host) => Some(match (host.get_ref().local, host.get_ref().ssh.clone()) {
+                (true, None) if host.get_ref().sudo => {
+                    let message = format!("clusters.{cluster}.members.{name}.host: `sudo` needs `ssh`");
+                    return Err(self
+                        .failure_at(host.span(), message)
+                        .hint("for this machine, remove `sudo`, and run quorate itself with sudo"));
+                }
                 (true, None) => HostSpec::Local,
-                (false, Some(ssh)) => HostSpec::Ssh(ssh),
+                (false, Some(ssh)) => HostSpec::over_ssh(ssh, host.get_ref().sudo),
                 _ => {
                     let message =
                         format!("clusters.{cluster}.members.{name}.host: one of `local` and `ssh` is needed");

@@ -46,6 +46,9 @@ pub(super) struct RawCluster {
     /// Machine of `docker://`, such as `ssh://root@10.0.0.1`; default: `$DOCKER_HOST`, else this one
     #[schemars(with = "Option<String>")]
     pub(super) docker_host: Option<Spanned<String>>,
+    /// `true` to run `docker` or `podman` with `sudo` on `docker_host`
+    #[schemars(with = "Option<bool>")]
+    pub(super) docker_sudo: Option<Spanned<bool>>,
     /// Certificates for the connections
     #[serde(default)]
     pub(super) tls: RawTls,
@@ -178,6 +181,9 @@ pub(super) struct RawHost {
     pub(super) local: bool,
     /// Destination for `ssh`, such as `root@10.0.0.1`
     pub(super) ssh: Option<String>,
+    /// `true` to become root with `sudo` after the SSH login; sudo must not ask for a password
+    #[serde(default)]
+    pub(super) sudo: bool,
     /// `true` to reach the member's URLs through that machine, also if the server listens only on its loopback
     #[serde(default)]
     pub(super) tunnel: bool,

@@ -92,9 +92,9 @@ pub(super) fn write_steps(plan: &Plan, page: &mut Page) {
         if let Some(danger) = &step.danger {
             write_line(page, "     ", &format!("Danger: {danger}"));
         }
-        for argv in &step.commands {
+        for line in plan.format_commands(step) {
             // One line, so that it can be copied.
-            writeln!(page, "     $ {}", escape(&shell_join(argv)));
+            writeln!(page, "     $ {}", escape(&line));
         }
     }
 }
@@ -163,7 +163,7 @@ pub fn write_plan_markdown(plan: &Plan, page: &mut Page) {
             Undo::NotNeeded(why) | Undo::Impossible(why) => why,
         };
         writeln!(page, "- undo: {}", md(undo));
-        write_code_block(&step.commands.iter().map(|argv| shell_join(argv)).collect::<Vec<_>>(), page);
+        write_code_block(&plan.format_commands(step), page);
     }
 }
 
@@ -397,6 +397,7 @@ pub fn removal_command(plan: &Plan, left: &Leftover) -> String {
     let command = shell_join(&["rm".to_owned(), "-r".to_owned(), left.path.display().to_string()]);
     match plan.hosts.get(&left.host) {
         Some(HostSpec::Ssh(_)) => format!("on {}: {command}", left.host),
+        Some(HostSpec::SshSudo(_)) => format!("on {}: sudo {command}", left.host),
         Some(HostSpec::Container(_)) => format!("on the volume of {}: {command}", left.host),
         Some(HostSpec::Local) | None => command,
     }

@@ -6,15 +6,17 @@ use super::machines::{
 use super::toml_text::{quote_key, quote_path, quote_string};
 use crate::address::redact_user;
 use crate::cli::files::check_destination;
+use crate::cli::runs::explain_refusal;
 use crate::cli::settings::{hide_argument, load_settings};
-use crate::cli::{Context, TargetArgs};
+use crate::cli::{Context, TargetArgs, block_on};
 use crate::config::parse_config;
 use crate::config::values::parse_endpoint;
 use crate::facts::{Facts, Member};
 use crate::failure::Failure;
-use crate::host::HostSpec;
+use crate::host::{HOST_TIMEOUT, HostSpec, Hosts};
 use crate::render::escape;
 use crate::service::ServiceManager;
+use crate::site::gather::check_sudo;
 use crate::target::{Auth, Containers, DeclaredMember, Target};
 use crate::value::format_count;
 use clap::Args;
@@ -35,14 +37,20 @@ use std::path::{Path, PathBuf};
 #[command(after_long_help = "Examples:\n  \
     quorate config init              # the cluster of the server on this machine\n  \
     quorate config init --ssh root   # also look at the other members' machines\n  \
+    quorate config init --ssh ops --sudo   # the same without a root login\n  \
     quorate config init etcd://10.0.0.1:2379 --name prod-etcd --to -\n\n\
-    Exit codes: 0 written · 2 failed · 4 the file exists · 64 usage or configuration")]
+    Exit codes: 0 written · 2 failed · 4 the file exists, or sudo refuses · 64 usage or configuration")]
 pub(in crate::cli) struct InitArgs {
     #[command(flatten)]
     target: TargetArgs,
     /// User for SSH to the machines of the other members
     #[arg(long, value_name = "USER")]
     ssh: Option<String>,
+    /// Become root with sudo after the SSH login
+    ///
+    /// sudo must not ask for a password. If quorate does not run as root, it also uses SSH for a member on this machine.
+    #[arg(long, requires = "ssh")]
+    sudo: bool,
     /// Name of the cluster in the file [default: name of its system]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
@@ -70,7 +78,9 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
         facts.common.members.clear();
     }
     replace_loopback_endpoints(target, &mut facts.common.members)?;
-    let hosts = choose_hosts(target, &facts, args.ssh.as_deref());
+    let hosts = choose_hosts(target, &facts, args);
+    block_on(async { check_sudo(&Hosts::new(HOST_TIMEOUT), hosts.values()).await })?
+        .map_err(|refusal| explain_refusal(&refusal, target, context))?;
     let machines = inspect_machines(target, &hosts)?;
     let name = args.name.clone().unwrap_or_else(|| target.backend.name().to_owned());
     let text = draw_config(
@@ -85,6 +95,12 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
     parse_config(&text, &args.to).map_err(|invalid| {
         Failure::failed(format!("nothing was written, because the file would be invalid: {invalid}"))
     })?;
+    if let Some(user) = args.ssh.as_deref().filter(|user| *user != "root" && !args.sudo) {
+        context.notify(&format!(
+            "hint: restarts and recoveries usually need root on the hosts: add --sudo if {} may use sudo there",
+            escape(user)
+        ));
+    }
     if to_stdout {
         context.print(text.as_bytes())?;
         return Ok(0);
@@ -124,14 +140,15 @@ fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, Machi
 }
 
 /// Where each member runs: on this machine if its server was found here, else behind SSH.
-fn choose_hosts(target: &Target, facts: &Facts, ssh: Option<&str>) -> BTreeMap<String, HostSpec> {
-    let local = |member: &Member| {
-        let declared = target.members.get(&member.name)?;
-        declared.host.clone()
+fn choose_hosts(target: &Target, facts: &Facts, args: &InitArgs) -> BTreeMap<String, HostSpec> {
+    let choose = |member: &Member| {
+        let known = target.members.get(&member.name).and_then(|declared| declared.host.clone());
+        let login = args.ssh.as_ref().zip(find_machine_name(member));
+        let remote = login.map(|(user, machine)| HostSpec::over_ssh(format!("{user}@{machine}"), args.sudo));
+        let is_root_there = known == Some(HostSpec::Local) && rustix::process::geteuid().is_root();
+        if args.sudo && !is_root_there { remote.or(known) } else { known.or(remote) }
     };
-    let remote = |member: &Member| Some(HostSpec::Ssh(format!("{}@{}", ssh?, find_machine_name(member)?)));
-    let members = facts.common.members.iter();
-    members.filter_map(|member| Some((member.label(), local(member).or_else(|| remote(member))?))).collect()
+    facts.common.members.iter().filter_map(|member| Some((member.label(), choose(member)?))).collect()
 }
 
 fn draw_config(
@@ -162,6 +179,11 @@ fn draw_config(
         Some(containers) => text.push_str(&draw_access(containers)),
         None => text.push_str(&draw_credentials(target)),
     }
+    let sudo_login = hosts
+        .values()
+        .filter(|host| host.uses_sudo())
+        .find_map(|host| host.ssh_destination()?.rsplit_once('@'));
+    let sudo_user = sudo_login.map(|(user, _)| user);
     for member in &members {
         // etcd allows several members with one name. What was found under that name may belong to any of them.
         let is_unique = members.iter().filter(|other| other.label() == member.label()).count() == 1;
@@ -171,7 +193,7 @@ fn draw_config(
             let _ = writeln!(text, "endpoint = {}", quote_string(&url));
         }
         text.push_str("# zone = \"…\"   # its failure domain, such as the data centre or the rack\n");
-        text.push_str(&draw_machine(member, hosts.get(&label), machines.get(&label)));
+        text.push_str(&draw_machine(member, hosts.get(&label), machines.get(&label), sudo_user));
     }
     text
 }
@@ -233,24 +255,28 @@ fn draw_credentials(target: &Target) -> String {
 }
 
 /// What a recovery needs: found, or as an example to be completed.
-fn draw_machine(member: &Member, host: Option<&HostSpec>, found: Option<&MachineAnswer>) -> String {
+fn draw_machine(
+    member: &Member,
+    host: Option<&HostSpec>,
+    found: Option<&MachineAnswer>,
+    sudo_user: Option<&str>,
+) -> String {
     let machine = find_machine_name(member);
+    let destination = format!("{}@{}", sudo_user.unwrap_or("root"), machine.as_deref().unwrap_or("HOST"));
+    let example = draw_host(&HostSpec::over_ssh(destination, sudo_user.is_some()));
     let why = match (host, found) {
-        (Some(host), Some(Ok(server))) => return draw_server(host, &server.member, machine.as_deref()),
+        (Some(host), Some(Ok(server))) => {
+            return draw_server(host, &server.member, machine.map(|_| example.as_str()));
+        }
         (_, Some(Err(why))) => why.lines().next().unwrap_or_default(),
         _ => "its machine was not searched: use --ssh USER",
     };
-    let example = HostSpec::Ssh(format!("root@{}", machine.as_deref().unwrap_or("HOST")));
-    let example = draw_host(&example);
     format!("# {}\n# host = {example}\n# data_dir = \"…\"\n# service = {{ systemd = \"…\" }}\n", escape(why))
 }
 
-fn draw_server(host: &HostSpec, server: &DeclaredMember, machine: Option<&str>) -> String {
-    let elsewhere = match (host, machine) {
-        (HostSpec::Local, Some(machine)) => {
-            let remote = HostSpec::Ssh(format!("root@{machine}"));
-            format!("   # in a copy for another machine: {}", draw_host(&remote))
-        }
+fn draw_server(host: &HostSpec, server: &DeclaredMember, remote: Option<&str>) -> String {
+    let elsewhere = match (host, remote) {
+        (HostSpec::Local, Some(remote)) => format!("   # in a copy for another machine: {remote}"),
         _ => String::new(),
     };
     let mut text = format!("host = {}{elsewhere}\n", draw_host(host));
@@ -278,6 +304,7 @@ fn draw_server(host: &HostSpec, server: &DeclaredMember, machine: Option<&str>) 
 fn draw_host(host: &HostSpec) -> String {
     match host {
         HostSpec::Local => "{ local = true }".to_owned(),
+        HostSpec::SshSudo(destination) => format!("{{ ssh = {}, sudo = true }}", quote_string(destination)),
         HostSpec::Ssh(destination) | HostSpec::Container(destination) => {
             format!("{{ ssh = {} }}", quote_string(destination))
         }

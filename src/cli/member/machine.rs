@@ -13,6 +13,7 @@ use crate::maintain::members::{Joining, Machine, plan_joining};
 use crate::maintain::observe::{check_hold, find_sites, inspect_machine};
 use crate::membership::{ChangeOutcome, MembershipChange, has_same_urls};
 use crate::plan::driver::Timeouts;
+use crate::plan::refusal::Refusal;
 use crate::plan::{Plan, Purpose};
 use crate::profile::JoinMethod;
 use crate::render;
@@ -73,6 +74,21 @@ struct Machines {
     before_hold: Option<String>,
 }
 
+/// Why nothing can be done on the machines.
+enum NoMachines {
+    /// Only the member list is changed then.
+    Unusable(String),
+    Refused(Refusal),
+}
+
+impl From<String> for NoMachines {
+    fn from(why: String) -> NoMachines {
+        NoMachines::Unusable(why)
+    }
+}
+
+const LIST_ONLY_HINT: &str = "or change only the member list, with --list-only";
+
 /// Gives each member its container as its machine.
 pub(super) fn declare_containers(
     subject: &mut ObservedCluster,
@@ -104,13 +120,18 @@ pub(super) fn change_with_machine(
         .transpose()?;
     let machines = match found.transpose() {
         Ok(Some(machines)) => machines,
+        Err(NoMachines::Refused(refusal)) => {
+            return Err(
+                crate::cli::runs::explain_refusal(&refusal, &subject.target, context).hint(LIST_ONLY_HINT)
+            );
+        }
         other => {
             let order = ChangeRequest { changes: &new.list_changes(new.listed_name), word: &word, how };
             let mut report = forecast_changes(subject, &order, true, context)?;
             if report.first_refusal().is_some() && !options.list_only {
                 advise_to_empty_by_hand(&mut report, subject, new, &order, context)?;
             }
-            let machine_skipped = other.err();
+            let machine_skipped = if let Err(NoMachines::Unusable(why)) = other { Some(why) } else { None };
             if let Some(why) = machine_skipped.as_ref().filter(|_| !how.dry_run) {
                 context.notify(&format!("warning: only the member list can be changed: {why}"));
             }
@@ -152,7 +173,7 @@ pub(super) fn change_with_machine(
         hold: hold.as_ref(),
     };
     let plan = plan_joining(&run.upkeep, &list_requests(&report), &joining)
-        .map_err(|refusal| run.refuse(&refusal).hint("or change only the member list, with --list-only"))?;
+        .map_err(|refusal| run.refuse(&refusal).hint(LIST_ONLY_HINT))?;
     let progress = RunProgress::new(&plan, &[]);
     if how.output == OutputFormat::Table {
         context.print_page(|page| {
@@ -207,12 +228,11 @@ fn advise_to_empty_by_hand(
     Ok(())
 }
 
-/// The error says why nothing can be done on the machine of the new member.
 async fn find_machines(
     subject: &ObservedCluster,
     new: &NewServer<'_>,
     options: &MachineOptions,
-) -> Result<Machines, String> {
+) -> Result<Machines, NoMachines> {
     let ObservedCluster { target, facts, .. } = subject;
     let volumes = target.containers.as_ref().map(|containers| containers.volumes.clone());
     let hosts = Hosts::new(options.limits.host_timeout).with_volumes(volumes);
@@ -228,20 +248,24 @@ async fn find_machines(
     let model_name = model.map(|member| member.name.as_str()).filter(|name| *name != new.name);
     let names: Vec<&str> = [new.name].into_iter().chain(old_name).chain(model_name).collect();
     let mut sites = find_sites(target, &names, &hosts, FileReading::None).await;
+    // The model is only read.
+    let used = sites.iter().filter(|(name, site)| Some(name.as_str()) != model_name || site.spec.uses_sudo());
+    crate::site::check_logins(used.map(|(_, site)| site)).map_err(NoMachines::Refused)?;
     let site =
         sites.remove(new.name).ok_or_else(|| format!("the config file has no `data_dir` of {}", new.name))?;
     let endpoint = target.members.get(new.name).and_then(|member| member.endpoint.clone());
     let addresses: Vec<String> = new.peer_urls.iter().cloned().chain(endpoint).collect();
     let machine = inspect_machine(target, site, &addresses, &hosts).await;
     if let Some(why) = machine.find_silence() {
-        return Err(why.to_owned());
+        return Err(why.to_owned().into());
     }
     let has_old_data = |old: &&Member| old.name == new.name && machine.identity.as_ref() == Some(&old.id);
     if new.old.filter(has_old_data).is_some() && new.find_same_member().is_none() {
         return Err(format!(
             "it gets other peer URLs, but the config file still has the old machine of {}",
             new.name
-        ));
+        )
+        .into());
     }
     let server_id = match target.backend.profile().members.joining {
         JoinMethod::AsLearner | JoinMethod::ByGossip => None,

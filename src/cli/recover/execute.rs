@@ -11,6 +11,7 @@ use crate::cli::runs::{
 };
 use crate::consent::{Consent, ConsentError, ConsentRequest};
 use crate::failure::Failure;
+use crate::host::Hosts;
 use crate::plan::driver::Timeouts;
 use crate::plan::executor::{CheckResult, Driver};
 use crate::plan::journal::{self, Journal, StepProgress};
@@ -20,6 +21,7 @@ use crate::plan::{AnyOperation, MemberOutcome, Plan, Purpose};
 use crate::quote;
 use crate::recover::trial::needs_backup_login;
 use crate::render::{self, Page, Style};
+use crate::site::gather::check_sudo;
 use crate::site::takeover::{find_missing_input, is_missing_file};
 use crate::snapshot::OpenedBackup;
 use crate::suggest::suggest_command;
@@ -63,7 +65,8 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     declare_volumes(&mut target)?;
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     let copies = SharedRuns { target: &target, host_timeout: args.hosts.host_timeout };
-    let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)?;
+    let found = find_run(&copies, &run_dirs, args.run.as_deref(), way.name(), context)
+        .inspect_err(|_| copies.warn_about_sudo(context))?;
     let plan = found.plan.clone();
     if !plan.purpose.is_recovery() && journal::is_over(found.lines()) {
         let state = crate::report::upkeep::name_run_state(found.lines());
@@ -79,6 +82,7 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     if way == RunMode::Resume {
         check_inputs(&found, args, &target, &run_dirs)?;
     }
+    check_sudo_of_steps(&found, way, &copies, context)?;
     let backup_login = args.backup_login.read_login(&target)?;
     if backup_login.is_none() && needs_backup_login(&plan) {
         context.notify("warning: this run began with --backup-password-file or --backup-token-file: add it, if a login is refused");
@@ -105,6 +109,25 @@ pub(super) fn continue_run(args: &ResumeArgs, way: RunMode, context: &Context) -
     let ended = work.run_to_end(journal, &consent, &run_dirs, context);
     remove_unused_copies(&target, context);
     ended.map_err(|failure| args.backup_login.add_logins_to_hints(&args.target, failure))
+}
+
+/// Only the hosts with work to do: a broken sudo elsewhere must not keep a member stopped.
+fn check_sudo_of_steps(
+    found: &FoundRun,
+    way: RunMode,
+    copies: &SharedRuns<'_>,
+    context: &Context,
+) -> Result<(), Failure> {
+    let steps =
+        found.plan.steps.iter().filter(|step| match journal::step_progress(found.lines(), &step.id) {
+            StepProgress::NotStarted | StepProgress::Undone => way != RunMode::Rollback,
+            // The rollback of upkeep leaves finished members alone.
+            StepProgress::Done => found.plan.purpose.is_recovery(),
+            _ => true,
+        });
+    let specs = steps.filter_map(|step| found.plan.hosts.get(&step.host));
+    crate::cli::block_on(async { check_sudo(&Hosts::new(copies.host_timeout), specs).await })?
+        .map_err(|refusal| crate::cli::runs::explain_refusal(&refusal, copies.target, context))
 }
 
 /// A run that was taken over lacks the commands and the files of its first operator. That must show before a member is stopped.

@@ -70,7 +70,7 @@ struct PlanningArgs {
     /// Needed only where quorate cannot see that. The plan records this as your statement.
     #[arg(long, hide_short_help = true)]
     assume_paused: bool,
-    /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST]
+    /// New machine in the place of a lost one: OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo]
     ///
     /// OLD is then taken for dead. On the new machine, etcd must be installed with a unit that starts it as NAME.
     #[arg(long, value_name = "OLD=NAME,URL", value_parser = replacement::parse_replacement)]

@@ -22,25 +22,25 @@ pub(super) struct Replacement {
     pub(super) peer_url: String,
     /// SSH destination, if it is not the host of the URL.
     pub(super) ssh: Option<String>,
+    pub(super) sudo: bool,
 }
 
 /// Reads `n2=n4,https://10.0.0.7:2380,ssh=root@10.0.0.7`.
 pub(super) fn parse_replacement(text: &str) -> Result<Replacement, String> {
     let expected =
-        || "write OLD=NAME,PEER_URL[,ssh=USER@HOST], such as n2=n4,https://10.0.0.7:2380".to_owned();
+        || "write OLD=NAME,PEER_URL[,ssh=USER@HOST][,sudo], such as n2=n4,https://10.0.0.7:2380".to_owned();
     let (old, rest) = text.split_once('=').ok_or_else(expected)?;
-    let mut parts = rest.split(',');
+    let mut parts = rest.split(',').peekable();
     let (Some(name), Some(url)) = (parts.next(), parts.next()) else { return Err(expected()) };
     if old.is_empty() || name.is_empty() || !url.contains("://") {
         return Err(expected());
     }
     Address::parse_endpoint(url, false, 1)?;
-    let ssh = match parts.next() {
-        None => None,
-        Some(option) => Some(option.strip_prefix("ssh=").ok_or_else(expected)?.to_owned()),
-    };
+    let ssh =
+        parts.next_if(|option| option.starts_with("ssh=")).map(|option| option["ssh=".len()..].to_owned());
+    let sudo = parts.next_if_eq(&"sudo").is_some();
     match parts.next() {
-        None => Ok(Replacement { old: old.into(), name: name.into(), peer_url: url.into(), ssh }),
+        None => Ok(Replacement { old: old.into(), name: name.into(), peer_url: url.into(), ssh, sudo }),
         Some(_) => Err(expected()),
     }
 }
@@ -70,9 +70,11 @@ impl Replacement {
     fn host(&self) -> HostSpec {
         let host = Address::parse(&self.peer_url, false, 1).map(|address| address.host).unwrap_or_default();
         match &self.ssh {
-            Some(destination) => HostSpec::Ssh(destination.clone()),
-            None if matches!(host.as_str(), "127.0.0.1" | "::1" | "localhost") => HostSpec::Local,
-            None => HostSpec::Ssh(host),
+            Some(destination) => HostSpec::over_ssh(destination.clone(), self.sudo),
+            None if !self.sudo && matches!(host.as_str(), "127.0.0.1" | "::1" | "localhost") => {
+                HostSpec::Local
+            }
+            None => HostSpec::over_ssh(host, self.sudo),
         }
     }
 
@@ -126,6 +128,8 @@ mod tests {
         assert_eq!(parsed.host(), HostSpec::Ssh("root@n4".into()));
         let parsed = parse_replacement("n2=n4,https://10.0.0.7:2380").expect("right");
         assert_eq!(parsed.host(), HostSpec::Ssh("10.0.0.7".into()));
+        let parsed = parse_replacement("n2=n4,https://10.0.0.7:2380,ssh=ops@n4,sudo").expect("right");
+        assert_eq!(parsed.host(), HostSpec::SshSudo("ops@n4".into()));
         for wrong in [
             "n2",
             "n2=n4",

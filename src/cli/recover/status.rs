@@ -75,6 +75,9 @@ pub(super) fn show_status(args: &StatusArgs, context: &Context) -> Result<u8, Fa
     let _helpers = target.as_ref().map(HelperGuard::new);
     let copies = target.as_ref().map(|target| SharedRuns { target, host_timeout: STATUS_TIMEOUT });
     let mut foreign = copies.as_ref().map(|copies| copies.list(None)).transpose()?.unwrap_or_default();
+    if let Some(copies) = copies.as_ref().filter(|_| foreign.is_empty()) {
+        copies.warn_about_sudo(context);
+    }
     foreign.retain(|stored| {
         is_held_elsewhere(stored, &run_dirs)
             && (!stored.is_over() || known.contains(&stored.entry.run) || args.all)

@@ -15,7 +15,7 @@ use crate::plan::upkeep_lock::UpkeepLock;
 use crate::plan::{Phase, Plan};
 use crate::render::{self, Page, Style};
 use crate::target::Target;
-use crate::{interrupt, private, quote};
+use crate::{interrupt, private};
 
 const WAIT_FOR_HOLDER: &str = "try again when that run has ended, or ask its operator to stop it";
 
@@ -207,14 +207,15 @@ impl RunSession<'_> {
     fn find_command_after_start(&self, id: &str) -> Option<String> {
         let mut later = self.plan.steps.iter().skip_while(|step| step.phase != Phase::Start);
         let step = later.find(|step| step.id == id && step.phase == Phase::Swap)?;
-        Some(format!("`{}` on {}", quote::shell_join(step.commands.first()?), step.host))
+        Some(format!("`{}` on {}", self.plan.format_commands(step).first()?, step.host))
     }
 
     /// The command and the host of a step that stops a server.
     fn find_stop_command(&self, id: &str) -> Option<String> {
         let step = self.plan.find_step(id)?;
         let crate::plan::AnyOperation::StopService(stop) = &step.action else { return None };
-        Some(format!("`{}` on {}", stop.service.stop_command(), step.host))
+        let user = if self.plan.uses_sudo_on(&step.host) { " as root" } else { "" };
+        Some(format!("`{}` on {}{user}", stop.service.stop_command(), step.host))
     }
 
     /// Nothing is done of which there would be no record.

@@ -12,6 +12,7 @@ use crate::plan::runs::RunDirs;
 use crate::plan::shared::{self, SharedJournal, StoredRun, open_store};
 use crate::private;
 use crate::recover::planning::{QUERY_TIMEOUT, observe_options};
+use crate::site::gather::check_sudo;
 use crate::site::gather::declare_containers;
 use crate::site::takeover::{AdoptedRun, OwnCluster, adopt_run};
 use crate::target::Target;
@@ -50,6 +51,21 @@ impl<'a> SharedRuns<'a> {
     pub(in crate::cli) fn list(&self, plan: Option<&Plan>) -> Result<Vec<StoredRun>, Failure> {
         let deadline = Deadline::after(self.host_timeout * 2);
         block_on(async { open_store(self.target, &self.open_hosts(), plan).read_runs(deadline).await })
+    }
+
+    /// Copies on a host whose sudo refuses are not listed.
+    pub(in crate::cli) fn warn_about_sudo(&self, context: &Context) {
+        let declared = self.target.members.values().filter_map(|member| member.host.as_ref());
+        let Ok(Err(refusal)) = block_on(async { check_sudo(&self.open_hosts(), declared).await }) else {
+            return;
+        };
+        for reason in refusal.list_reasons() {
+            let warning = format!(
+                "warning: runs of other operators may be missing: {}. {}",
+                reason.why, reason.instead
+            );
+            context.notify(&crate::render::escape(&warning));
+        }
     }
 
     /// Only to be shown.

@@ -12,7 +12,7 @@ const NO_PORT: u16 = 1;
 pub(super) fn open_tunnels(cluster: &ClusterConfig) -> Result<Dialer, Failure> {
     let mut dialer = Dialer::default();
     for (name, member) in cluster.members.iter().filter(|(_, member)| member.has_tunnel) {
-        let Some(HostSpec::Ssh(destination)) = &member.host else { continue };
+        let Some(destination) = member.host.as_ref().and_then(HostSpec::ssh_destination) else { continue };
         let urls = member.endpoint.iter().chain(&member.metrics).chain(&member.admin);
         let parse = |url: &String| {
             let address = Address::parse(url.rsplit("://").next().unwrap_or(url), false, NO_PORT).ok();

@@ -7,7 +7,7 @@ use crate::quote::shell_join;
 use std::fmt::Write as _;
 
 impl ScriptSet<'_> {
-    pub(super) fn render_end(&self, own: &[(usize, &Step)]) -> String {
+    pub(super) fn render_end(&self, own: &[(usize, &Step)], sudo: &str) -> String {
         let mut text = String::new();
         let mut made = Vec::new();
         for (_, step) in own {
@@ -20,7 +20,7 @@ impl ScriptSet<'_> {
             };
             if let Some((what, to)) = aside.filter(|(_, to)| to.to_string_lossy().contains(".quorate-")) {
                 let line = format!(
-                    "{what}: {}. To delete it when you no longer need it: {}",
+                    "{what}: {}. To delete it when you no longer need it: {sudo}{}",
                     escape(&to.display().to_string()),
                     escape(&shell_join(&["rm".into(), "-r".into(), to.display().to_string()]))
                 );

@@ -21,6 +21,11 @@ use std::path::PathBuf;
 const SHELL_LIBRARY: &str = include_str!("lib.sh");
 const ETCD_LIBRARY: &str = include_str!("etcd.sh");
 
+const REQUIRE_ROOT: &str = r#"[ "$(id -u)" = 0 ] || stop 4 "this script needs root: sudo sh $0 $*"
+# The state can be in the home of the user who called sudo. Directories of root would lock that user out there.
+sudo -n -u "${SUDO_USER:-root}" mkdir -p -- "$state" 2>/dev/null || true
+"#;
+
 /// One host's script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Script {
@@ -67,7 +72,13 @@ pub fn render_order(plan: &Plan, scripts: &[Script]) -> String {
         escape(&plan.run_id)
     );
     for script in scripts {
-        let _ = writeln!(text, "- on {}: `sh {}`", escape(&script.host), script.file);
+        let _ = writeln!(
+            text,
+            "- on {}: `{}sh {}`",
+            escape(&script.host),
+            sudo_prefix(plan, &script.host),
+            script.file
+        );
     }
     let _ = writeln!(
         text,
@@ -78,7 +89,16 @@ pub fn render_order(plan: &Plan, scripts: &[Script]) -> String {
          new cluster: run it in the reverse order.",
         escape(&plan.cluster_id)
     );
+    if scripts.iter().any(|script| plan.uses_sudo_on(&script.host)) {
+        text.push_str(
+            "\nsudo clears the environment, so give variables after it: `sudo env CONFIRM=… sh …`.\n",
+        );
+    }
     text
+}
+
+fn sudo_prefix(plan: &Plan, host: &str) -> &'static str {
+    if plan.uses_sudo_on(host) { "sudo " } else { "" }
 }
 
 /// Who does what.
@@ -148,9 +168,12 @@ impl<'a> ScriptSet<'a> {
         );
         let order: Vec<String> =
             self.hosts.iter().map(|host| format!("{} on {}", self.file_name(host), escape(host))).collect();
-        let _ = writeln!(text, "#   sh {file}            run the steps, or continue after an interruption");
-        let _ = writeln!(text, "#   sh {file} status     show which steps are done; changes nothing");
-        let _ = writeln!(text, "#   sh {file} rollback   restore the old state, if no client has written");
+        let sudo = sudo_prefix(plan, host);
+        let _ =
+            writeln!(text, "#   {sudo}sh {file}            run the steps, or continue after an interruption");
+        let _ = writeln!(text, "#   {sudo}sh {file} status     show which steps are done; changes nothing");
+        let _ =
+            writeln!(text, "#   {sudo}sh {file} rollback   restore the old state, if no client has written");
         let _ = writeln!(text, "#\n# Order: {}.", order.join(", then "));
         text.push_str(
             "# It asks for the id of the lost cluster, or takes it from CONFIRM. It stops if a step or a condition\n\
@@ -338,7 +361,8 @@ impl<'a> ScriptSet<'a> {
             }
             let _ = writeln!(back, "    undo {id} {} {what}", step.settle_s);
         }
-        let end = self.render_end(own);
+        let end = self.render_end(own, sudo_prefix(self.plan, host));
+        let require_root = if self.plan.uses_sudo_on(host) { REQUIRE_ROOT } else { "" };
         format!(
             "{gates}
 run() {{
@@ -355,7 +379,7 @@ rollback() {{
 status() {{
 {show}}}
 
-mkdir -p -- \"$state\"
+{require_root}mkdir -p -- \"$state\"
 exec 9>>\"$journal\"
 flock -w 15 9 || stop 4 \"this script is already running\"
 command -v \"$ETCDCTL\" >/dev/null || stop 4 \"$ETCDCTL is missing: set ETCDCTL to its path\"

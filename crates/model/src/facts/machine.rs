@@ -9,6 +9,9 @@ use std::collections::BTreeMap;
 pub struct MemberMachine {
     /// Its ssh destination; `None` for the machine that looked.
     pub ssh: Option<String>,
+    /// Whether that login becomes root through sudo.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub uses_sudo: bool,
     pub activity: Observed<ServerActivity>,
     /// The client URL in its settings, where it was found on the machine that looked.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -148,6 +148,7 @@ fn find_turns<'a>(
         ));
     }
     let turns: Vec<_> = members.iter().map(|member| (*member, &sites[&member.name])).collect();
+    crate::site::check_logins(turns.iter().map(|(_, site)| *site))?;
     for (at, (member, site)) in turns.iter().enumerate() {
         let name = member.label();
         let refuse = |why: String, instead: &str| Err(Refusal::new(RefusalRule::NoSite, why, instead));

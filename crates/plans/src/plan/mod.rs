@@ -6,6 +6,7 @@
 mod client_writes;
 pub(crate) mod own_keys;
 pub(crate) mod condition;
+mod command_lines;
 mod container_ref;
 mod copies;
 pub mod driver;
@@ -70,7 +71,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
-pub const PLAN_SCHEMA: &str = CONTAINER_RECOVERY_SCHEMA;
+pub const PLAN_SCHEMA: &str = SUDO_SCHEMA;
+/// Of any plan with a host that is used through sudo.
+pub const SUDO_SCHEMA: &str = "quorate.plan/v8";
 /// Of a recovery in pods or containers.
 pub const CONTAINER_RECOVERY_SCHEMA: &str = "quorate.plan/v7";
 /// Of a new member in a pod or a container.
@@ -93,7 +96,8 @@ pub const LOCAL_HOST: &str = "localhost";
 #[serde(deny_unknown_fields)]
 pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
-    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them. Each has all fields of the versions before it.
+    /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
+    /// `quorate.plan/v8` if a host is used through sudo. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -143,9 +147,12 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Fills in the hash.
+    /// Fills in the hash, and raises the schema if a host needs that.
     #[must_use]
     pub fn with_hash(mut self) -> Plan {
+        if self.hosts.values().any(HostSpec::uses_sudo) {
+            SUDO_SCHEMA.clone_into(&mut self.schema);
+        }
         self.hash = self.compute_hash();
         self
     }

@@ -59,6 +59,14 @@ fn refuse_without_address(situation: &Situation) -> Option<Refusal> {
     is_lost.then(|| refuse_unproven_members(situation, &unseen))
 }
 
+/// A host on which rights are missing is running, and may have the newest data. Scripts are run by another user than the one
+/// who reads the hosts.
+pub(super) fn check_host_rights(situation: &Situation) -> Result<(), Refusal> {
+    crate::site::check_logins(
+        situation.sites.values().filter(|site| !situation.for_scripts || site.spec.uses_sudo()),
+    )
+}
+
 /// A slow host is not an absent one: without it, the plan would leave its member out, or set its data aside unread.
 pub(super) fn check_hosts_answer(situation: &Situation) -> Result<(), Refusal> {
     let slow = situation.sites.iter().find_map(|(name, site)| Some((name, site.timed_out.as_ref()?)));
@@ -167,7 +175,7 @@ pub(super) fn refuse_silent_server(name: &str, site: Option<&Site>) -> Refusal {
         return Refusal::new(RefusalRule::RunsSilent, is, format!("{instead}{loopback}"));
     };
     let stop = site.service.stop_command();
-    let instead = format!("Stop it first: `{stop}` on {}. Then make the plan again.", site.host);
+    let instead = format!("Stop it first: `{stop}` on {}. Then make the plan again.", site.describe_shell());
     Refusal::new(RefusalRule::RunsSilent, format!("{is}, and {lost}"), instead)
 }
 

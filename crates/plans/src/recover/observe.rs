@@ -159,7 +159,7 @@ pub(super) async fn complete_situation(
 }
 
 fn has_remote_hosts(target: &Target) -> bool {
-    target.members.values().any(|member| matches!(member.host, Some(HostSpec::Ssh(_))))
+    target.members.values().any(|member| matches!(member.host, Some(HostSpec::Ssh(_) | HostSpec::SshSudo(_))))
 }
 
 /// Whether there may be something to recover: then what is on other hosts is worth being copied to be read.

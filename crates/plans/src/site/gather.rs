@@ -17,7 +17,7 @@ pub use consul::{read_consul_landmarks, read_consul_members};
 pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;
-pub use rights::list_missing_rights;
+pub use rights::{check_sudo, list_missing_rights};
 pub use server::find_data_dirs;
 pub use stopped::{count_log_files, inspect_as_stopped};
 pub use zookeeper_files::{find_other_histories, read_server_files};
@@ -157,6 +157,9 @@ async fn inspect_site(
     let trace = ProcessSpec { program: program.into(), path: data_dir.to_owned(), data_dir: None };
     let service = ServiceSpec { manager, standing: ServiceState::Commands, trace };
     let mut site = Site::unread(backend, spec.clone(), service, data_dir.to_owned());
+    if !rights::inspect_login(hosts, &mut site).await {
+        return site;
+    }
     match hosts.open(&spec) {
         Ok(host) if host.is_local() && !crate::os::IS_LINUX => {
             site.running = Observed::unknown(crate::os::NO_LOCAL_SERVERS)

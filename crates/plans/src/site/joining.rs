@@ -51,7 +51,7 @@ pub(crate) fn refuse_start(why: String, repair: &str, site: &Site) -> Result<(),
     Err(Refusal::new(
         RefusalRule::CannotStart,
         why,
-        format!("{repair} on {}. Then make the plan again.", site.host),
+        format!("{repair} on {}. Then make the plan again.", site.describe_shell()),
     ))
 }
 

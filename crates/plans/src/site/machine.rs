@@ -240,6 +240,7 @@ async fn look_at_machine(
     let unread = unread.unwrap_or(UNKNOWN_LOG);
     let mut machine = MemberMachine {
         ssh: (*at != HostSpec::Local).then(|| at.name()),
+        uses_sudo: at.uses_sudo(),
         activity,
         endpoint: None,
         log: Observed::unknown(unread),

@@ -22,6 +22,7 @@ use crate::host::HostSpec;
 use crate::host::cgroup::ProcessOrigin;
 use crate::host::launch::manifest::Probe;
 use crate::offline::EtcdFiles;
+use crate::plan::refusal::Refusal;
 use crate::plan::{Ownership, ServiceSpec};
 use crate::service::ServiceManager;
 use std::path::PathBuf;
@@ -38,6 +39,8 @@ pub struct Site {
     pub running: Observed<bool>,
     /// What its host did not answer in time. Such a host may be slow, and is not taken for absent.
     pub timed_out: Option<String>,
+    /// Why the login on its host cannot do the work of a plan. Such a host is running, and is not taken for absent.
+    pub login_refusal: Option<Refusal>,
     /// Seconds since its machine started, while its service may still be about to start its server by itself.
     pub about_to_start_s: Option<u64>,
     /// What holds its database though its service says that it does not run, as a phrase.
@@ -101,6 +104,7 @@ impl Site {
             service,
             running: Observed::unknown("its host was not queried"),
             timed_out: None,
+            login_refusal: None,
             about_to_start_s: None,
             locked_by: None,
             process: None,
@@ -129,6 +133,11 @@ impl Site {
             consul: ConsulSite::default(),
         }
     }
+}
+
+/// One refusal for all of these places whose login lacks rights.
+pub fn check_logins<'a>(sites: impl IntoIterator<Item = &'a Site>) -> Result<(), Refusal> {
+    Refusal::join(sites.into_iter().filter_map(|site| site.login_refusal.clone()).map(Err))
 }
 
 /// Why the declared service is not that of the server.

@@ -35,7 +35,7 @@ pub(crate) fn check_mount_owners<'a>(
             format!(
                 "Run `{}` on {}. Then make the plan again.",
                 shell_join(&["chown".into(), to, dir.clone()]),
-                site.host
+                site.describe_shell()
             ),
         ));
     }
@@ -73,7 +73,11 @@ impl Site {
             ),
             _ => {
                 let verb = if problem.fault.is_harmful() { "must not start" } else { "would not come back" };
-                let place = if self.is_over_ssh() { format!("On {}: ", self.host) } else { String::new() };
+                let place = if self.is_over_ssh() {
+                    format!("On {}: ", self.describe_shell())
+                } else {
+                    String::new()
+                };
                 (format!("{name} {verb}: {}", problem.why), format!("{place}{}", problem.instead))
             }
         };
@@ -84,13 +88,13 @@ impl Site {
         match (&self.service.manager, &self.service.standing) {
             (ServiceManager::Systemd(unit), ServiceState::Unit(word)) if word.starts_with("masked") => {
                 let unmask = shell_join(&["systemctl".into(), "unmask".into(), unit.0.clone()]);
-                format!("Run `{unmask}` on {}. It does not start the service; quorate starts it.", self.host)
+                format!("Run `{unmask}` on {}. It does not start the service; quorate starts it.", self.describe_shell())
             }
             (_, ServiceState::WithoutKubelet) if self.about_to_start_s.is_some() => {
                 "Its machine has just started: make the plan again in some seconds.".into()
             }
             (_, ServiceState::WithoutKubelet) => {
-                format!("Run `systemctl start kubelet` on {}. Then make a new plan.", self.host)
+                format!("Run `systemctl start kubelet` on {}. Then make a new plan.", self.describe_shell())
             }
             _ => "Write a unit file for it, or declare `start`, `stop` and `status` commands as `service` of that member."
                 .into(),

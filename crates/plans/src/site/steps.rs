@@ -27,7 +27,12 @@ impl Site {
     }
 
     pub(crate) fn is_over_ssh(&self) -> bool {
-        matches!(self.spec, crate::host::HostSpec::Ssh(_))
+        self.spec.ssh_destination().is_some()
+    }
+
+    /// Where advice is to be typed, after the word "on".
+    pub(crate) fn describe_shell(&self) -> String {
+        if self.spec.uses_sudo() { format!("{} as root", self.host) } else { self.host.clone() }
     }
 
     pub(crate) fn is_container(&self) -> bool {

@@ -6,13 +6,16 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+/// Follows the reason why something could not be read over SSH.
+pub const LACKS_ROOT: &str = " (the SSH user is not root: add `sudo = true` to `host` in the config file)";
+
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
     #[error("{0}: no such file, directory or process")]
     NotFound(HostOperation),
     #[error("{0}: it already exists")]
     Exists(HostOperation),
-    #[error("{0}: permission denied")]
+    #[error("{}: permission denied{}", .0, if .0.lacks_root { LACKS_ROOT } else { "" })]
     Permission(HostOperation),
     /// Of the device, or of the user's quota.
     #[error("{0}: no space left")]
@@ -25,6 +28,9 @@ pub enum HostError {
     /// ssh could not connect or lost the connection. A change may have happened.
     #[error("{host} cannot be reached: {reason}")]
     Unreachable { host: String, reason: String },
+    /// The machine is running, and the command was not started.
+    #[error("{}. {}", .0, .0.advise())]
+    Sudo(super::ssh::SudoRefusal),
     #[error("{operation}: not finished after {}, but it may still finish", humantime::format_duration(*after))]
     TimedOut { operation: HostOperation, after: Duration },
     /// A command with an exit code other than 0.
@@ -56,6 +62,8 @@ pub struct HostOperation {
     pub doing: &'static str,
     /// What it acts on, for display only: bytes of a path that are not UTF-8 are lost.
     pub what: String,
+    /// Set if it was denied to an SSH user other than root.
+    pub(super) lacks_root: bool,
 }
 
 impl fmt::Display for HostOperation {
@@ -66,7 +74,7 @@ impl fmt::Display for HostOperation {
 
 impl HostOperation {
     pub(super) fn new(host: &str, doing: &'static str, what: impl fmt::Display) -> HostOperation {
-        HostOperation { host: host.to_owned(), doing, what: what.to_string() }
+        HostOperation { host: host.to_owned(), doing, what: what.to_string(), lacks_root: false }
     }
 
     pub fn on_path(host: &str, doing: &'static str, path: &Path) -> HostOperation {

@@ -24,7 +24,7 @@ pub mod ssh;
 pub mod trusted;
 pub mod volumes;
 
-pub use error::{HostError, HostOperation};
+pub use error::{HostError, HostOperation, LACKS_ROOT};
 pub use pool::{HOST_TIMEOUT, Hosts};
 pub use process::{Process, ProcessId, ProcessStat, Signal};
 
@@ -155,6 +155,11 @@ pub trait Host: Send + Sync {
     /// The user who runs operations and commands.
     async fn user_id(&self, deadline: Deadline) -> Result<u32, HostError>;
 
+    /// The user who logs in, if commands run through sudo.
+    async fn sudo_user_id(&self, _: Deadline) -> Result<Option<u32>, HostError> {
+        Ok(None)
+    }
+
     /// All processes except kernel threads and zombies, with the environment variables whose names begin with one of
     /// `prefixes`. A process that exits in the meantime is omitted.
     async fn list_processes(&self, prefixes: &[&str], deadline: Deadline) -> Result<Vec<Process>, HostError>;
@@ -238,23 +243,42 @@ pub trait Host: Send + Sync {
 }
 
 /// How a machine is reached.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[derive(
+    Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize, schemars::JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum HostSpec {
     /// This machine.
     Local,
     /// Through the system's ssh.
     Ssh(String),
+    /// Through the system's ssh, and then as root through sudo. The commands of its steps need root.
+    SshSudo(String),
     /// The volumes of this pod or container.
     Container(String),
 }
 
 impl HostSpec {
+    pub fn over_ssh(destination: String, sudo: bool) -> HostSpec {
+        if sudo { HostSpec::SshSudo(destination) } else { HostSpec::Ssh(destination) }
+    }
+
+    pub fn ssh_destination(&self) -> Option<&str> {
+        match self {
+            HostSpec::Ssh(destination) | HostSpec::SshSudo(destination) => Some(destination),
+            HostSpec::Local | HostSpec::Container(_) => None,
+        }
+    }
+
+    pub fn uses_sudo(&self) -> bool {
+        matches!(self, HostSpec::SshSudo(_))
+    }
+
     /// What the steps of a plan call it.
     pub fn name(&self) -> String {
         match self {
             HostSpec::Local => "localhost".to_owned(),
-            HostSpec::Ssh(name) | HostSpec::Container(name) => name.clone(),
+            HostSpec::Ssh(name) | HostSpec::SshSudo(name) | HostSpec::Container(name) => name.clone(),
         }
     }
 }
@@ -263,7 +287,10 @@ impl HostSpec {
 pub fn open_host(declared: &HostSpec) -> Result<Box<dyn Host>, HostError> {
     Ok(match declared {
         HostSpec::Local => Box::new(local::LocalHost),
-        HostSpec::Ssh(destination) => Box::new(ssh::SshHost::new(destination, ssh::SshOptions::default())?),
+        HostSpec::Ssh(destination) | HostSpec::SshSudo(destination) => {
+            let options = ssh::SshOptions { sudo: declared.uses_sudo(), ..ssh::SshOptions::default() };
+            Box::new(ssh::SshHost::new(destination, options)?)
+        }
         HostSpec::Container(name) => return Err(refuse_without_platform(name)),
     })
 }

@@ -17,8 +17,7 @@ pub const HOST_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Hosts {
     /// The least time for a login, and for each query.
     timeout: Duration,
-    /// By their ssh destination.
-    remote: RefCell<BTreeMap<String, Rc<dyn Host>>>,
+    remote: RefCell<BTreeMap<HostSpec, Rc<dyn Host>>>,
     volumes: Option<Arc<VolumeHosts>>,
 }
 
@@ -37,17 +36,18 @@ impl Hosts {
     pub fn open(&self, spec: &HostSpec) -> Result<Rc<dyn Host>, HostError> {
         let destination = match (spec, &self.volumes) {
             (HostSpec::Local, _) => return Ok(Rc::new(LocalHost)),
-            (HostSpec::Ssh(destination), _) => destination,
+            (HostSpec::Ssh(destination) | HostSpec::SshSudo(destination), _) => destination,
             (HostSpec::Container(name), Some(volumes)) => return Ok(Rc::new(volumes.open(name))),
             (HostSpec::Container(name), None) => return Err(super::refuse_without_platform(name)),
         };
         let mut remote = self.remote.borrow_mut();
-        if let Some(host) = remote.get(destination) {
+        if let Some(host) = remote.get(spec) {
             return Ok(Rc::clone(host));
         }
-        let options = SshOptions { host_timeout: Some(self.timeout), ..SshOptions::default() };
+        let options =
+            SshOptions { host_timeout: Some(self.timeout), sudo: spec.uses_sudo(), ..SshOptions::default() };
         let host: Rc<dyn Host> = Rc::new(SshHost::new(destination, options)?);
-        remote.insert(destination.clone(), Rc::clone(&host));
+        remote.insert(spec.clone(), Rc::clone(&host));
         Ok(host)
     }
 }

@@ -8,9 +8,11 @@ mod connection;
 mod reply;
 mod script;
 mod shell;
+mod sudo;
 mod transport;
 mod tunnel;
 
+pub use sudo::SudoRefusal;
 pub use tunnel::{add_tunnels, open_tunnel};
 
 use super::child::{ChildInput, OutputSink};
@@ -44,11 +46,19 @@ pub struct SshOptions {
     /// For work that a slow host must not end: a login and each query get at least this time, whatever their deadline is, and
     /// the time that the login took is added to every deadline. It needs `share`.
     pub host_timeout: Option<Duration>,
+    /// Whether commands run as root, through sudo.
+    pub sudo: bool,
 }
 
 impl Default for SshOptions {
     fn default() -> Self {
-        SshOptions { program: PathBuf::from("ssh"), config: None, share: true, host_timeout: None }
+        SshOptions {
+            program: PathBuf::from("ssh"),
+            config: None,
+            share: true,
+            host_timeout: None,
+            sudo: false,
+        }
     }
 }
 
@@ -101,8 +111,21 @@ impl SshHost {
             124 => Err(TimeLimit::until_deadline(deadline).timeout_error(operation.clone())),
             // `timeout`, `env` or `sh` is missing.
             126 | 127 => Err(operation.clone().refused_error(String::from_utf8_lossy(&output.stderr).trim())),
-            _ => Err(operation.clone().error_from_stderr(&output.stderr)),
+            _ => match operation.clone().error_from_stderr(&output.stderr) {
+                HostError::Permission(denied) if script != script::USER => {
+                    let lacks_root = self.user_id(deadline).await.is_ok_and(|user| user != 0);
+                    Err(HostError::Permission(HostOperation { lacks_root, ..denied }))
+                }
+                error => Err(error),
+            },
         }
+    }
+
+    async fn query_user(&self, script: &str, deadline: Deadline) -> Result<u32, HostError> {
+        let operation = HostOperation::new(&self.destination, "ask for", "the user");
+        let printed = self.run_script(&operation, script, &[], ChildInput::Nothing, deadline).await?;
+        let uid = std::str::from_utf8(&printed).ok().and_then(|text| text.trim().parse().ok());
+        uid.ok_or_else(|| unexpected_reply(operation))
     }
 
     /// Runs a script whose first argument is a path.
@@ -263,10 +286,14 @@ impl Host for SshHost {
     }
 
     async fn user_id(&self, deadline: Deadline) -> Result<u32, HostError> {
-        let operation = HostOperation::new(&self.destination, "ask for", "the user");
-        let printed = self.run_script(&operation, script::USER, &[], ChildInput::Nothing, deadline).await?;
-        let uid = std::str::from_utf8(&printed).ok().and_then(|text| text.trim().parse().ok());
-        uid.ok_or_else(|| unexpected_reply(operation))
+        self.query_user(script::USER, deadline).await
+    }
+
+    async fn sudo_user_id(&self, deadline: Deadline) -> Result<Option<u32>, HostError> {
+        if !self.options.sudo {
+            return Ok(None);
+        }
+        self.query_user(script::SUDO_USER, deadline).await.map(Some)
     }
 
     async fn list_processes(&self, prefixes: &[&str], deadline: Deadline) -> Result<Vec<Process>, HostError> {

@@ -13,12 +13,12 @@ pub(super) async fn judge_process(
     host: &dyn Host,
     process: &Process,
     command: &LaunchCommand,
-    user: u32,
+    users: &[u32],
     deadline: Deadline,
 ) -> Result<ProcessOrigin, String> {
     let origin =
         find_process_origin(host, process.id.pid, deadline).await.map_err(|error| error.to_string())?;
-    let is_trusted = |uid: u32| uid == 0 || uid == user;
+    let is_trusted = |uid: u32| uid == 0 || users.contains(&uid);
     match &origin {
         // User 0 in a container is any tenant of the machine, but only root starts other containers than pods.
         ProcessOrigin::Pod | ProcessOrigin::Container => return Ok(origin),

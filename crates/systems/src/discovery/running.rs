@@ -26,7 +26,9 @@ pub(super) async fn find_running_servers(
     deadline: Deadline,
 ) -> Result<RunningServers, HostError> {
     let processes = host.list_processes(&VARIABLES, deadline).await?;
-    let user = host.user_id(deadline).await?;
+    let mut users = vec![host.user_id(deadline).await?];
+    // A server that a command has started through sudo stays in the session of the user who logged in.
+    users.extend(host.sudo_user_id(deadline).await?);
     let mut found = RunningServers::default();
     for process in &processes {
         let command = LaunchCommand::from_process(process);
@@ -35,7 +37,7 @@ pub(super) async fn find_running_servers(
             continue;
         }
         let pid = process.id.pid;
-        match (system, origin::judge_process(host, process, &command, user, deadline).await) {
+        match (system, origin::judge_process(host, process, &command, &users, deadline).await) {
             (Some(system), Ok(ProcessOrigin::Pod)) => found.in_pods.push((system, pid)),
             (Some(system), Ok(origin)) => found
                 .servers

@@ -132,7 +132,8 @@ fn describe(
         LastStep::Nothing => String::new(),
     };
     let is_on_machine = !found.fix.is_empty() || found.then == LastStep::Start;
-    let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}:"));
+    let user = if machine.uses_sudo { " as root" } else { "" };
+    let place = machine.ssh.as_ref().filter(|_| is_on_machine).map(|host| format!("On {host}{user}:"));
     let steps: Vec<String> =
         place.into_iter().chain([found.fix, last_step]).filter(|step| !step.is_empty()).collect();
     let message = match (&found.line, found.is_known) {

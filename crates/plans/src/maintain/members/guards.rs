@@ -60,7 +60,11 @@ impl Joining<'_> {
             let why = format!("a server already runs on {} and listens at {address}", site.host);
             return refuse(
                 why,
-                format!("If no client needs it, stop it: `{}`.", site.service.stop_command()),
+                format!(
+                    "If no client needs it, stop it: `{}` on {}.",
+                    site.service.stop_command(),
+                    site.describe_shell()
+                ),
             );
         }
         self.check_log_is_known(site)?;

@@ -18,7 +18,7 @@ pub(super) use choose::find_highest_revision;
 pub use given_snapshot::GivenSnapshot;
 pub(super) use unapplied::check_replay;
 
-use super::lost_members::{check_hosts_answer, describe_assumed_dead};
+use super::lost_members::{check_host_rights, check_hosts_answer, describe_assumed_dead};
 use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};
 use crate::plan::refusal::{Refusal, RefusalRule};
@@ -37,6 +37,7 @@ pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let common = membership::determine_membership(situation);
     several_clusters::refuse_several_clusters(situation, &common)?;
     if situation.replaces_data || !quorum::assess_quorum(&common).state.is_serving() {
+        check_host_rights(situation)?;
         check_hosts_answer(situation)?;
         check_declarations(&situation.sites, &common)?;
         other_runs::refuse_second_run(situation)?;

@@ -128,5 +128,8 @@ fn to_command_line(site: &Site, argvs: &[Vec<String>]) -> String {
     match &site.spec {
         HostSpec::Local | HostSpec::Container(_) => line.join(" && "),
         HostSpec::Ssh(destination) => shell_join(&["ssh".to_owned(), destination.clone(), line.join(" && ")]),
+        HostSpec::SshSudo(destination) => {
+            shell_join(&["ssh".to_owned(), destination.clone(), format!("sudo {}", line.join(" && sudo "))])
+        }
     }
 }

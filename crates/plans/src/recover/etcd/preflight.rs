@@ -89,7 +89,7 @@ pub(super) fn program_source(site: &Site) -> Option<String> {
         "Wait until the kubelet has started etcd again, which can take 5 minutes, and make a new plan. Or copy its \
          programs from the image of its pod. On {}: `ctr -n k8s.io images mount {image} /mnt && cp /mnt/usr/local/bin/etcd* /usr/local/bin/ \
          && ctr -n k8s.io images unmount --rm /mnt`",
-        site.host
+        site.describe_shell()
     ))
 }
 

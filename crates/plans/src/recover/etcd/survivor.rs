@@ -180,7 +180,7 @@ impl<'a> Survivor<'a> {
             HostSpec::Local | HostSpec::Container(_) => {
                 (&site.program, program_source(site).unwrap_or_else(|| "Set `program` of that member in the config file to its etcd.".into()))
             }
-            HostSpec::Ssh(_) => (
+            HostSpec::Ssh(_) | HostSpec::SshSudo(_) => (
                 here,
                 "Its files are copied to this machine for this step: put etcd of the same version on the PATH here, \
                  or run quorate on its host."

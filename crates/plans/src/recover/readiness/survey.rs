@@ -169,6 +169,9 @@ async fn survey_member(
                    `quorate config init --ssh root` finds them.";
         return (None, vec![Obstacle { why: situation.explain_no_site(name), fix: fix.to_owned() }]);
     };
+    if let Some(refusal) = &site.login_refusal {
+        return (None, Obstacle::list(refusal));
+    }
     if let Some(why) = site.running.reason() {
         return (None, vec![explain_unusable_host(site, why)]);
     }

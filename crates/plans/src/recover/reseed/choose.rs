@@ -12,7 +12,7 @@ use crate::quorum;
 use crate::quote::shell_join;
 use crate::recover::earlier_runs::UnfinishedRun;
 use crate::recover::lost_members::{
-    check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
+    check_host_rights, check_hosts_answer, check_quorum_state, check_startable_members, refuse_silent_server,
     refuse_starting_server, refuse_unproven_members, resolve_assumed_dead,
 };
 use crate::recover::situation::Situation;
@@ -22,6 +22,9 @@ use crate::site::declarations::check_declarations;
 pub(super) fn choose_members(situation: &Situation) -> Result<ReseedChoice<'_>, Refusal> {
     let common = &situation.facts.common;
     let quorum = quorum::assess_quorum(common);
+    if situation.replaces_data || !quorum.state.is_serving() {
+        check_host_rights(situation)?;
+    }
     check_quorum_state(situation, &quorum)?;
     check_hosts_answer(situation)?;
     // Before the members: while the kubelet pauses, the server that is left looks lost.
@@ -167,7 +170,7 @@ fn advise_to_end_run(run: &UnfinishedRun, situation: &Situation) -> String {
     format!(
         " If the cluster has had a quorum since then, mark that recovery as finished: `{command}` on {}. Then make the plan \
          again.",
-        site.host
+        site.describe_shell()
     )
 }
 

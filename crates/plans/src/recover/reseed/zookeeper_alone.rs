@@ -81,7 +81,7 @@ fn check_writable(config: &ServerConfig, survivor: &StoppedSurvivor<'_>) -> Resu
             user.uid,
             dir.display()
         ),
-        format!("Run `{own}` on {}. Then make the plan again.", site.host),
+        format!("Run `{own}` on {}. Then make the plan again.", site.describe_shell()),
     ))
 }
 

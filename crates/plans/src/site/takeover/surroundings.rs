@@ -82,7 +82,7 @@ impl OwnCluster {
         for member in target.members.values().chain(&found) {
             urls.extend(member.endpoint.iter().chain(&member.peers.guessed_urls).cloned());
             urls.extend(member.peers.members.values().flat_map(|listed| listed.peer_urls.clone()));
-            if let Some(HostSpec::Ssh(destination)) = &member.host {
+            if let Some(destination) = member.host.as_ref().and_then(HostSpec::ssh_destination) {
                 urls.extend(destination.rsplit('@').next().map(str::to_owned));
             }
         }

@@ -2,6 +2,7 @@
 //! in a private directory; where that does not work, ssh logs in for each of them.
 
 use super::shell::{RemoteShell, ShellError};
+use super::sudo::{self, SudoRefusal};
 use crate::deadline::Deadline;
 use crate::host::CommandOutput;
 use std::ffi::{OsStr, OsString};
@@ -15,6 +16,9 @@ use tokio::sync::Mutex;
 /// Maximum path length of a socket, minus the suffix that ssh adds while it creates one.
 const SOCKET_PATH_LIMIT: usize = crate::os::SOCKET_PATH_BYTES - 17;
 
+/// For so long, a sudo that has refused is not asked again: it logs each attempt, and may send a mail about it.
+const REFUSED_FOR: Duration = Duration::from_secs(5);
+
 /// Dropping it ends the login and removes the directory.
 #[derive(Debug, Default)]
 pub(super) struct SharedConnection {
@@ -24,6 +28,7 @@ pub(super) struct SharedConnection {
     login_time: OnceLock<Duration>,
     /// Set if the host lets ssh log in, but does not run a shell that reads commands.
     has_no_shell: OnceLock<()>,
+    refusal: Mutex<Option<(SudoRefusal, Deadline)>>,
     dir: OnceLock<Option<TempDir>>,
 }
 
@@ -31,6 +36,7 @@ pub(super) struct SharedConnection {
 pub(super) struct Login<'a> {
     pub(super) ssh: &'a (dyn Fn() -> Command + Sync),
     pub(super) destination: &'a str,
+    pub(super) sudo: bool,
 }
 
 impl SharedConnection {
@@ -74,6 +80,10 @@ impl SharedConnection {
         if self.has_no_shell.get().is_some() {
             return Ok(None);
         }
+        let mut last_refusal = self.refusal.lock().await;
+        if let Some((refusal, _)) = last_refusal.as_ref().filter(|(_, until)| !until.remaining().is_zero()) {
+            return Err(ShellError::Sudo(refusal.clone()));
+        }
         let mut command = (login.ssh)();
         if let Some(socket) = self.find_socket() {
             // A killed ssh leaves its socket, and the next one would not replace it.
@@ -82,9 +92,15 @@ impl SharedConnection {
             command.arg(control_path_option(socket));
         }
         // It ends when quorate does, also if quorate is killed: the shell then reads the end of the pipe.
-        command.arg("--").arg(login.destination).arg("sh");
+        let shell = if login.sudo { sudo::wrap_line(OsStr::new("sh")) } else { "sh".into() };
+        command.arg("--").arg(login.destination).arg(shell);
         match RemoteShell::start(command).await {
-            Err(ShellError::Ended(output)) if output.code != 255 => {
+            Err(ShellError::Ended(mut output)) if output.code != 255 => {
+                if login.sudo && !sudo::take_root_mark(&mut output) {
+                    let refusal = SudoRefusal::new(login.destination, &output);
+                    *last_refusal = Some((refusal.clone(), Deadline::after(REFUSED_FOR)));
+                    return Err(ShellError::Sudo(refusal));
+                }
                 let _ = self.has_no_shell.set(());
                 Ok(None)
             }

@@ -58,6 +58,8 @@ pub(super) const LOCKS: &str = r#"stat -L -c '%d %i' -- "$1" && cat /proc/locks"
 
 pub(super) const USER: &str = "id -u";
 
+pub(super) const SUDO_USER: &str = r#"echo "$SUDO_UID""#;
+
 /// $1 path, $2 its directory, $3 mode, $4 length. `ln` fails if the name exists.
 pub(super) const WRITE: &str = r#"
 umask 077

@@ -21,6 +21,7 @@ pub(super) enum ShellError {
     NotStarted(io::Error),
     /// With the exit code and the message of ssh.
     Ended(CommandOutput),
+    Sudo(super::SudoRefusal),
 }
 
 /// Dropping it kills ssh.

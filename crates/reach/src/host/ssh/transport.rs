@@ -2,7 +2,7 @@
 
 use super::connection::Login;
 use super::shell::ShellError;
-use super::{SshHost, script};
+use super::{SshHost, SudoRefusal, script, sudo};
 use crate::deadline::Deadline;
 use crate::host::child::{self, ChildInput, OutputSink};
 use crate::host::local::TimeLimit;
@@ -64,7 +64,9 @@ impl SshHost {
     /// For a command that the caller talks to. It has a connection of its own.
     pub fn open_command(&self, words: &[&OsStr], deadline: Deadline) -> Command {
         let mut ssh = self.ssh_command(deadline);
-        ssh.arg("--").arg(&self.destination).arg(quote::shell_join_quoted(words));
+        let line = quote::shell_join_quoted(words);
+        let line = if self.options.sudo { sudo::wrap_line_unmarked(&line) } else { line };
+        ssh.arg("--").arg(&self.destination).arg(line);
         ssh
     }
 
@@ -80,7 +82,11 @@ impl SshHost {
         }
         let limit = self.options.host_timeout.map_or(deadline, Deadline::after);
         let timeout = TimeLimit::until_deadline(limit);
-        let login = Login { ssh: &|| self.ssh_command(limit), destination: &self.destination };
+        let login = Login {
+            ssh: &|| self.ssh_command(limit),
+            destination: &self.destination,
+            sudo: self.options.sudo,
+        };
         let took = limit.run(self.shared.log_in(&login)).await;
         let took = took.ok_or_else(|| timeout.timeout_error(operation.clone()))?;
         let took = took.map_err(|error| self.describe_shell_error(error))?;
@@ -108,15 +114,25 @@ impl SshHost {
             if let (ChildInput::Nothing, OutputSink::Kept(limit), false) =
                 (&command.input, &command.sink, command.may_start_daemon)
             {
-                let login = Login { ssh: &|| self.ssh_command(deadline), destination: &self.destination };
+                let login = Login {
+                    ssh: &|| self.ssh_command(deadline),
+                    destination: &self.destination,
+                    sudo: self.options.sudo,
+                };
                 if let Some(output) = self.shared.run_line(&login, &line, *limit).await? {
                     return Ok(output);
                 }
             }
             ssh.args(self.shared.command_options());
         }
+        let line = if self.options.sudo { sudo::wrap_line(&line) } else { line };
         ssh.arg("--").arg(&self.destination).arg(line);
-        child::run_child(ssh, command.input, command.sink).await.map_err(ShellError::NotStarted)
+        let mut output =
+            child::run_child(ssh, command.input, command.sink).await.map_err(ShellError::NotStarted)?;
+        if self.options.sudo && !sudo::take_root_mark(&mut output) && output.code != 255 {
+            return Err(ShellError::Sudo(SudoRefusal::new(&self.destination, &output)));
+        }
+        Ok(output)
     }
 
     pub(super) fn ssh_command(&self, deadline: Deadline) -> Command {
@@ -150,6 +166,7 @@ impl SshHost {
 
     fn describe_shell_error(&self, error: ShellError) -> HostError {
         let reason = match error {
+            ShellError::Sudo(refusal) => return HostError::Sudo(refusal),
             ShellError::NotStarted(error) => {
                 format!("cannot start {}: {error}", self.options.program.display())
             }

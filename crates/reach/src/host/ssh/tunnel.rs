@@ -29,7 +29,8 @@ echo "$why" >&2 && exit 1
 /// For so long, a port that has accepted a connection is not tried again. A port that has refused one always is.
 const OPEN_FOR: Duration = Duration::from_secs(1);
 
-/// Routes these addresses through the machine. It logs in with the first connection.
+/// Routes these addresses through the machine. It logs in with the first connection, and never uses sudo: a member must not
+/// look unreachable because sudo refuses.
 pub fn add_tunnels(mut dialer: Dialer, destination: &str, addresses: &[Address]) -> io::Result<Dialer> {
     let host = Arc::new(SshHost::new(destination, SshOptions::default()).map_err(io::Error::other)?);
     for address in addresses {

@@ -28,8 +28,12 @@ pub(super) async fn read_history(
         run_script(host, JOURNAL, &arguments, deadline)
     );
     let shown = String::from_utf8_lossy(&shown?).into_owned();
+    let is_hidden = !host.is_local()
+        && journal.as_ref().is_ok_and(Vec::is_empty)
+        && host.user_id(deadline).await.is_ok_and(|user| user != 0);
+    let hint = if is_hidden { crate::host::LACKS_ROOT } else { "" };
     let journal = journal.and_then(|text| match text.is_empty() {
-        true => Err("the journal has no line of it that this user may read".to_owned()),
+        true => Err(format!("the journal has no line of it that this user may read{hint}")),
         false => Ok(LogTail {
             command: command_line("journalctl -n 50 -u", &[unit]),
             text,
