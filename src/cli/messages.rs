@@ -5,7 +5,7 @@ use crate::render::{display_width, wrap};
 const LABELS: [&str; 4] = ["error: ", "hint: ", "warning: ", "note: "];
 
 /// After a colon, these begin a command that goes on to the end of the line.
-const PROGRAMS: [&str; 13] = [
+const PROGRAMS: [&str; 14] = [
     "apt",
     "chmod",
     "chown",
@@ -15,6 +15,7 @@ const PROGRAMS: [&str; 13] = [
     "kubectl",
     "mkdir",
     "mv",
+    "podman",
     "rm",
     "ssh",
     "sudo",

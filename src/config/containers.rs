@@ -12,6 +12,7 @@ pub struct ContainerPlace {
     pub url: PlatformUrl,
     pub access: ApiAccess,
     pub docker_host: Option<String>,
+    pub docker_sudo: bool,
 }
 
 impl ConfigSource<'_> {
@@ -46,6 +47,11 @@ impl ConfigSource<'_> {
                 ));
             }
         }
+        if let Some(sudo) = raw.docker_sudo.as_ref().filter(|_| raw.docker_host.is_none()) {
+            return Err(self
+                .failure_at(sudo.span(), format!("clusters.{name}.docker_sudo: it needs `docker_host`"))
+                .hint("for containers on this machine, run quorate itself with sudo"));
+        }
         if let Some(host) = raw.docker_host.as_ref().filter(|host| !host.get_ref().starts_with("ssh://")) {
             return Err(self
                 .failure_at(
@@ -70,6 +76,7 @@ impl ConfigSource<'_> {
         Ok(url.map(|url| ContainerPlace {
             url,
             access,
+            docker_sudo: raw.docker_sudo.as_ref().is_some_and(|sudo| *sudo.get_ref()),
             docker_host: raw.docker_host.clone().map(Spanned::into_inner),
         }))
     }

@@ -85,8 +85,7 @@ impl<'a> ContainerSearch<'a> {
             kubeconfig: given.kubeconfig.or_else(|| place.access.kubeconfig.clone()),
             context: given.context.or_else(|| place.access.context.clone()),
         };
-        let mut found =
-            self.search(&place.url, &access, place.docker_host.as_deref(), declared.auth.is_none())?.clusters;
+        let mut found = self.search(&place.url, &access, Some(place), declared.auth.is_none())?.clusters;
         found.retain(|cluster| cluster.target.backend == declared.backend);
         let [cluster] = <[FoundCluster; 1]>::try_from(found).map_err(|found| {
             let (url, system) = (&declared.endpoints[0], declared.backend.name());
@@ -148,7 +147,7 @@ impl<'a> ContainerSearch<'a> {
         &mut self,
         url: &PlatformUrl,
         access: &ApiAccess,
-        docker_host: Option<&str>,
+        declared: Option<&crate::config::ContainerPlace>,
         needs_token: bool,
     ) -> Result<FoundClusters, Failure> {
         let limit = self.args.search_timeout.unwrap_or(SEARCH_TIMEOUT);
@@ -178,7 +177,10 @@ impl<'a> ContainerSearch<'a> {
                 let variable = if *program == "docker" { "DOCKER_HOST" } else { "CONTAINER_HOST" };
                 let search = DockerSearch {
                     program,
-                    engine_url: docker_host.or(self.context.var(variable)),
+                    engine_url: declared
+                        .and_then(|place| place.docker_host.as_deref())
+                        .or(self.context.var(variable)),
+                    sudo: declared.is_some_and(|place| place.docker_sudo),
                     name: name.as_deref(),
                 };
                 block_on(docker::find_clusters(&search, Deadline::after(limit)))?

@@ -121,6 +121,10 @@ impl HeldCluster {
         }
         let (kind, create) = match self.is_stateful_set {
             true => ("pod", "Scale the StatefulSet up to its old size"),
+            false if self.place.starts_with("podman://") => (
+                "container",
+                "Create the containers again, and start none: `podman compose create --no-recreate`, or `podman create`",
+            ),
             false => (
                 "container",
                 "Create the containers again, and start none: `docker compose create --no-recreate`",

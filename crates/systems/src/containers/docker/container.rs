@@ -26,6 +26,14 @@ impl Container {
         self.name() == name || name.len() >= 12 && read_text(&self.0["Id"]).starts_with(name)
     }
 
+    pub(super) fn is_of_podman(&self) -> bool {
+        self.0["OCIRuntime"].is_string()
+    }
+
+    pub(super) fn find_project_dir(&self) -> Option<&str> {
+        self.find_label("project.working_dir")
+    }
+
     fn find_label(&self, key: &str) -> Option<&str> {
         self.0["Config"]["Labels"][format!("com.docker.compose.{key}")].as_str()
     }
@@ -74,7 +82,13 @@ impl Container {
 
     pub(super) fn read_activity(&self) -> ServerActivity {
         match self.state() {
-            "running" | "paused" => ServerActivity::Running,
+            "running" | "paused" | "stopping" => ServerActivity::Running,
+            // podman has no state for the moment between a crash and the next start.
+            "stopped" | "initialized"
+                if self.read_restart_policy() != "no" && self.0["State"]["StoppedByUser"] != true =>
+            {
+                ServerActivity::Restarting
+            }
             "restarting" => ServerActivity::Restarting,
             _ => ServerActivity::Stopped,
         }
@@ -110,7 +124,7 @@ impl Container {
     pub(super) fn read_restart_policy(&self) -> String {
         let policy = &self.0["HostConfig"]["RestartPolicy"];
         match (read_text(&policy["Name"]), policy["MaximumRetryCount"].as_u64()) {
-            ("", _) => "no".to_owned(),
+            ("" | "never", _) => "no".to_owned(),
             ("on-failure", Some(count @ 1..)) => format!("on-failure:{count}"),
             (name, _) => name.to_owned(),
         }
@@ -128,11 +142,20 @@ impl Container {
             }
         });
         let host = &self.0["HostConfig"];
-        let single = [("user", &self.0["Config"]["User"]), ("userns", &host["UsernsMode"])]
-            .map(|(option, value)| (option, read_text(value)));
+        let user = ("user", read_text(&self.0["Config"]["User"]));
         let groups = read_words(&host["GroupAdd"]).map(|group| ("group-add", group));
-        let given = single.into_iter().chain(groups).filter(|(_, value)| !value.is_empty());
+        let given =
+            groups.chain([user]).chain(self.list_namespace_options()).filter(|(_, value)| !value.is_empty());
         given.map(|(option, value)| format!("--{option}={value}")).chain(volumes).collect()
+    }
+
+    /// podman reports `keep-id` and `auto` as `private`, with the ids that it has chosen.
+    fn list_namespace_options(&self) -> Vec<(&str, &str)> {
+        let host = &self.0["HostConfig"];
+        let users = read_words(&host["IDMappings"]["UidMap"]).map(|ids| ("uidmap", ids));
+        let groups = read_words(&host["IDMappings"]["GidMap"]).map(|ids| ("gidmap", ids));
+        let maps: Vec<_> = users.chain(groups).collect();
+        if maps.is_empty() { vec![("userns", read_text(&host["UsernsMode"]))] } else { maps }
     }
 
     fn list_mounts(&self) -> impl Iterator<Item = (&Path, DataStorage)> {

@@ -29,6 +29,8 @@ pub struct DockerSearch<'a> {
     pub program: &'static str,
     /// Of the engine, if the user names one.
     pub engine_url: Option<&'a str>,
+    /// For a URL `ssh://…`.
+    pub sudo: bool,
     /// A compose project or a container; `None` for all.
     pub name: Option<&'a str>,
 }
@@ -92,12 +94,12 @@ pub async fn find_clusters(search: &DockerSearch<'_>, deadline: Deadline) -> Res
 impl DockerSearch<'_> {
     /// The context of the command can be one over ssh too.
     async fn open_engine(&self, deadline: Deadline) -> Result<(Engine, Listing), String> {
-        let engine = Engine::open(self.program, self.engine_url)?;
+        let engine = Engine::open(self.program, self.engine_url, self.sudo)?;
         let listing = engine.list_containers(deadline).await?;
         if !listing.engine_url.starts_with("ssh://") || engine.find_ssh().is_some() {
             return Ok((engine, listing));
         }
-        let engine = Engine::open(self.program, Some(&listing.engine_url))?;
+        let engine = Engine::open(self.program, Some(&listing.engine_url), false)?;
         let listing = engine.list_containers(deadline).await?;
         Ok((engine, listing))
     }
@@ -132,7 +134,8 @@ async fn read_server(
 /// `cp` needs no program in the image, and reads a stopped container too. Empty if there is no such file.
 async fn copy_out(engine: &Engine, container: &Container, path: &Path, deadline: Deadline) -> Vec<u8> {
     let source = format!("{}:{}", container.name(), path.display());
-    let follow = (engine.program == "docker").then_some("-L");
+    // `docker` can be a script that calls podman, which has no such option.
+    let follow = (engine.program == "docker" && !container.is_of_podman()).then_some("-L");
     let argv: Vec<&str> =
         [engine.program, "cp"].into_iter().chain(follow).chain([source.as_str(), "-"]).collect();
     engine.run(&argv, None, deadline).await.map(|output| output.stdout).unwrap_or_default()

@@ -22,8 +22,9 @@ const MAX_LIST_BYTES: u64 = 64 << 20;
 
 /// Prints the address of the engine and the user, then all containers. A container can be removed between two commands.
 const LIST_CONTAINERS: &str = r#"
-ids=$("$1" ps --all --quiet --no-trunc) || exit
-if [ "$1" = docker ]; then docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null || echo; else echo; fi
+ids=$("$1" --log-level=error ps --all --quiet --no-trunc) || exit
+[ "$1" = docker ] && url=$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null) || url=
+echo "$url"
 echo "$(id -u) $(uname -n)"
 [ -z "$ids" ] || "$1" container inspect $ids || true
 "#;
@@ -32,6 +33,8 @@ echo "$(id -u) $(uname -n)"
 pub(super) struct Engine {
     pub(super) program: &'static str,
     ssh: Option<Arc<SshHost>>,
+    /// Only over ssh.
+    sudo: bool,
     tunnels: Mutex<BTreeMap<Address, Arc<dyn Route>>>,
 }
 
@@ -46,14 +49,16 @@ pub(super) struct Listing {
 
 impl Engine {
     /// With `ssh://…`, the command runs on that machine. Otherwise it runs here, and follows its own variables and context.
-    pub(super) fn open(program: &'static str, url: Option<&str>) -> Result<Engine, String> {
+    pub(super) fn open(program: &'static str, url: Option<&str>, sudo: bool) -> Result<Engine, String> {
         let destination = url.filter(|url| url.starts_with("ssh://"));
         // podman has the path of its socket in the URL.
         let destination = destination.map(|url| url.splitn(4, '/').take(3).collect::<Vec<_>>().join("/"));
-        let ssh =
-            destination.map(|destination| SshHost::new(&destination, SshOptions::default()).map(Arc::new));
+        let ssh = destination.map(|destination| {
+            SshHost::new(&destination, SshOptions { sudo, ..SshOptions::default() }).map(Arc::new)
+        });
         Ok(Engine {
             program,
+            sudo,
             ssh: ssh.transpose().map_err(|error| error.to_string())?,
             tunnels: Mutex::default(),
         })
@@ -70,6 +75,7 @@ impl Engine {
             .map(|destination| ["ssh", destination])
             .into_iter()
             .flatten()
+            .chain(self.sudo.then_some("sudo"))
             .chain([self.program]);
         words.chain(arguments.iter().copied()).map(str::to_owned).collect()
     }

@@ -2,6 +2,8 @@
 
 use super::DockerCluster;
 use super::container::Container;
+use super::obstacles::list_obstacles;
+use super::units::list_units;
 use crate::consent::Consent;
 use crate::deadline::Deadline;
 use crate::facts::ServerActivity;
@@ -16,13 +18,21 @@ use std::time::Duration;
 
 const PROGRAM: &str = "quorate-helper";
 
+const NO_RESTART: &str = "no";
+
+const UPDATE_ATTEMPTS: u32 = 20;
+const UPDATE_PAUSE: Duration = Duration::from_millis(150);
+
 /// The input is an archive with the helper, of $2 bytes. Requests follow when the helper has answered.
+/// podman's `--rm` also removes an anonymous volume that was given by name, if the member's container is gone by then.
 const START_HELPER: &str = r#"
-engine=$1 bytes=$2
-shift 2
-id=$("$engine" create "$@" </dev/null) || exit
-head -c "$bytes" | "$engine" cp - "$id:/" >&2 || { "$engine" rm --volumes "$id" >/dev/null; exit 1; }
-exec "$engine" start --attach --interactive "$id"
+engine=$1 bytes=$2 cleanup=$3
+shift 3
+id=$("$engine" --log-level=error create "$cleanup" "$@" </dev/null) || exit
+head -c "$bytes" | "$engine" --log-level=error cp - "$id:/" >&2 || { "$engine" rm "$id" >/dev/null; exit 1; }
+[ "$cleanup" != --rm ] || exec "$engine" --log-level=error start --attach --interactive "$id"
+"$engine" --log-level=error start --attach --interactive "$id"
+"$engine" rm --force "$id" >/dev/null 2>&1
 "#;
 
 /// By the name of the container.
@@ -44,30 +54,6 @@ fn pack_helper(program: &[u8]) -> std::io::Result<Vec<u8>> {
     archive.into_inner()
 }
 
-fn find_obstacle(container: &Container) -> Option<HoldObstacle> {
-    let name = container.name();
-    let (why, instead) = if container.0["HostConfig"]["AutoRemove"] == true {
-        (
-            "was started with --rm: a stop would remove it",
-            "Save a snapshot of it, and create the containers again without --rm.",
-        )
-    } else if container.0["Config"]["Labels"]["com.docker.swarm.service.id"].is_string() {
-        (
-            "is a task of a swarm, which would replace it",
-            "`quorate runbook show pods` says what is safe by hand.",
-        )
-    } else if container.state() == "paused" {
-        ("is paused", "Let it continue with `unpause`: that may bring the quorum back.")
-    } else {
-        return None;
-    };
-    Some(HoldObstacle {
-        kind: ObstacleKind::Other,
-        why: format!("the container {name} {why}"),
-        instead: instead.into(),
-    })
-}
-
 impl DockerCluster {
     /// Returns its output.
     async fn order(&self, arguments: &[&str], deadline: Deadline) -> Result<String, String> {
@@ -84,6 +70,40 @@ impl DockerCluster {
         *self.fresh_until.lock().await = Deadline::after(Duration::ZERO);
         changed.map(drop)
     }
+
+    /// podman takes only one container. Both engines fail if its process ends during the call, as it does in a crash loop.
+    async fn set_restart_policy(&self, name: &str, policy: &str, deadline: Deadline) -> Result<(), String> {
+        let words = ["update", &format!("--restart={policy}"), "--", name];
+        let mut changed = self.change(&words, deadline).await;
+        for _ in 1..UPDATE_ATTEMPTS {
+            if changed.is_ok() || deadline.remaining() <= UPDATE_PAUSE {
+                break;
+            }
+            tokio::time::sleep(UPDATE_PAUSE).await;
+            changed = self.change(&words, deadline).await;
+        }
+        changed
+    }
+
+    async fn find_fixed_policy(&self, deadline: Deadline) -> Result<Option<HoldObstacle>, String> {
+        let members = self.list_members();
+        let containers = members.iter().map(|member| &member.container);
+        let with_policy =
+            containers.filter(|one| one.is_of_podman() && one.read_restart_policy() != NO_RESTART);
+        let names: Vec<&str> = with_policy.map(Container::name).collect();
+        if names.is_empty() {
+            return Ok(None);
+        }
+        // Before 4.3, there is no such command.
+        let help = self.engine.run(&[self.engine.program, "update", "--help"], None, deadline).await?;
+        Ok((!String::from_utf8_lossy(&help.stdout).contains("--restart")).then(|| HoldObstacle {
+            kind: ObstacleKind::Other,
+            why: format!("this podman cannot switch off the restart policy of {}", names.join(", ")),
+            instead: "Upgrade to podman 5.1 or later. Or save a snapshot, create these containers again with the same volumes and \
+                      without a restart policy, and start only the containers that have their data."
+                .into(),
+        }))
+    }
 }
 
 #[async_trait]
@@ -92,7 +112,7 @@ impl ContainerRuntime for DockerCluster {
         self.place.clone()
     }
 
-    async fn check_hold(&self, _: Deadline) -> Result<HoldCheck, String> {
+    async fn check_hold(&self, deadline: Deadline) -> Result<HoldCheck, String> {
         let members = self.refresh_members().await;
         let containers = || members.iter().map(|member| &member.container);
         let describe = |one: &Container| {
@@ -106,14 +126,19 @@ impl ContainerRuntime for DockerCluster {
         };
         let before = serde_json::to_string(&containers().map(describe).collect::<Before>())
             .map_err(|error| error.to_string())?;
-        Ok(HoldCheck { before, obstacles: containers().filter_map(find_obstacle).collect() })
+        let (units, fixed) =
+            tokio::try_join!(list_units(&self.engine, deadline), self.find_fixed_policy(deadline))?;
+        let obstacles = containers()
+            .filter_map(|one| Some(list_obstacles(one, &units).into_iter().next()?.into_hold_obstacle(one)));
+        Ok(HoldCheck { before, obstacles: obstacles.chain(fixed).collect() })
     }
 
     async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
         let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
-        let words: Vec<&str> =
-            ["update", "--restart=no", "--"].into_iter().chain(before.keys().map(String::as_str)).collect();
-        self.change(&words, deadline).await
+        for (name, _) in before.iter().filter(|(_, one)| one.restart != NO_RESTART) {
+            self.set_restart_policy(name, NO_RESTART, deadline).await?;
+        }
+        Ok(())
     }
 
     async fn release(
@@ -125,7 +150,9 @@ impl ContainerRuntime for DockerCluster {
     ) -> Result<(), String> {
         let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
         for (name, ContainerBefore { restart, runs }) in &before {
-            self.change(&["update", &format!("--restart={restart}"), "--", name], deadline).await?;
+            if restart != NO_RESTART {
+                self.set_restart_policy(name, restart, deadline).await?;
+            }
             if *runs {
                 self.change(&["start", "--", name], deadline).await?;
             }
@@ -166,11 +193,12 @@ impl ContainerRuntime for DockerCluster {
         let architecture =
             self.order(&["image", "inspect", "--format={{.Architecture}}", "--", image], deadline).await?;
         let archive = pack_helper(find_helper_program(&architecture)?).map_err(|error| error.to_string())?;
+        let cleanup = if member.is_of_podman() { "--image-volume=ignore" } else { "--rm" };
         let mut words: Vec<String> =
-            ["sh", "-c", START_HELPER, "sh", self.engine.program, &archive.len().to_string()]
+            ["sh", "-c", START_HELPER, "sh", self.engine.program, &archive.len().to_string(), cleanup]
                 .map(str::to_owned)
                 .into();
-        let fixed = "--interactive --rm --network=none --no-healthcheck --log-driver=none --workdir=/ --security-opt=label=disable";
+        let fixed = "--interactive --network=none --no-healthcheck --log-driver=none --workdir=/ --security-opt=label=disable";
         words.extend(fixed.split(' ').map(str::to_owned));
         words.extend([format!("--label={HELPER_LABEL}={name}"), format!("--entrypoint=/{PROGRAM}")]);
         words.extend(member.list_helper_options());
@@ -180,6 +208,6 @@ impl ContainerRuntime for DockerCluster {
         Ok(Box::new(stream))
     }
 
-    /// Each has ended with its input, and the engine removes it.
+    /// Each has ended with its input, and is removed then.
     async fn remove_helpers(&self, _: Deadline) {}
 }

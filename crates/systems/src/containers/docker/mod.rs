@@ -4,6 +4,9 @@ mod container;
 mod discover;
 mod engine;
 mod hold;
+mod obstacles;
+mod ports;
+mod units;
 
 pub use discover::{DockerSearch, find_clusters};
 
@@ -22,6 +25,7 @@ use crate::target::{ContainerInstance, ContainerLimits, Platform};
 use async_trait::async_trait;
 use container::Container;
 use engine::Engine;
+use ports::PortAccess;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::net::IpAddr;
@@ -33,16 +37,10 @@ const FRESH_FOR: Duration = Duration::from_secs(2);
 
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The engine passes on the server's standard error as its own.
-const READ_LOG: &str = r#""$1" logs --tail "$2" "$3" 2>&1 | tail -c 524288"#;
-const COPY_LOG: &str = r#""$1" logs --timestamps --since "$2" "$3" 2>&1 | tail -c 67108864"#;
-
-#[derive(Debug)]
-enum PortAccess {
-    OwnAddress,
-    /// On this host.
-    Published(String),
-}
+/// The engine passes on the server's standard error as its own, so its warnings are switched off.
+const READ_LOG: &str = r#""$1" --log-level=error logs --tail "$2" "$3" 2>&1 | tail -c 524288"#;
+const COPY_LOG: &str =
+    r#""$1" --log-level=error logs --timestamps --since "$2" "$3" 2>&1 | tail -c 67108864"#;
 
 struct MemberContainer {
     container: Container,
@@ -119,24 +117,7 @@ impl Network for DockerCluster {
                 format!("the container {name} is {}", container.state()),
             ));
         }
-        match (&self.access, container.find_ip(), container.find_published(port)) {
-            (PortAccess::OwnAddress, Some(ip), _) => self.engine.connect(&ip.to_string(), port).await,
-            (PortAccess::Published(machine), _, Some(("" | "0.0.0.0" | "::", port))) => {
-                self.engine.connect(machine, port).await
-            }
-            (PortAccess::OwnAddress, _, Some(("" | "0.0.0.0" | "::", port))) => {
-                self.engine.connect("127.0.0.1", port).await
-            }
-            (PortAccess::Published(machine), _, Some((ip, port)))
-                if machine == "127.0.0.1" || !ip.starts_with("127.") =>
-            {
-                self.engine.connect(ip, port).await
-            }
-            _ => Err(Trouble::new(
-                TroubleKind::HostUnreachable,
-                format!("the container {name} does not publish port {port}"),
-            )),
-        }
+        self.connect_to_port(container, port).await
     }
 }
 
@@ -281,9 +262,14 @@ impl Platform for DockerCluster {
     }
 
     async fn check_restart(&self, name: &str, deadline: Deadline) -> Result<(), String> {
-        match self.read_instance(name, deadline).await?.state.as_str() {
-            "paused" => Err("it is paused".to_owned()),
-            _ => Ok(()),
+        let members = self.refresh_members().await;
+        let member =
+            members.iter().find(|member| member.container.name() == name).ok_or("its container is gone")?;
+        let units = units::list_units(&self.engine, deadline).await?;
+        let found = obstacles::list_obstacles(&member.container, &units);
+        match found.iter().find(|obstacle| obstacle.forbids_restart) {
+            Some(obstacle) => Err(format!("it {}. {}", obstacle.why, obstacle.instead)),
+            None => Ok(()),
         }
     }
 

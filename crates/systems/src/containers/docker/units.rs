@@ -1,0 +1,64 @@
+//! Units of systemd that run a container in the foreground. When the container stops, such a unit removes it or starts it again.
+
+use super::container::Container;
+use super::engine::Engine;
+use crate::deadline::Deadline;
+
+/// Those of the system and of the user. A machine without systemd has none.
+const SHOW_UNITS: &str = r"
+for manager in --system --user; do
+    systemctl $manager show --all --property=Id,Type,ActiveState,UnitFileState,WorkingDirectory,ExecStart '*.service' 2>/dev/null
+    echo
+done
+";
+
+#[derive(Debug)]
+pub(super) struct EngineUnit {
+    pub(super) name: String,
+    /// Of its `ExecStart`.
+    words: Vec<String>,
+    dir: String,
+}
+
+pub(super) async fn list_units(engine: &Engine, deadline: Deadline) -> Result<Vec<EngineUnit>, String> {
+    let output = engine.run(&["sh", "-c", SHOW_UNITS], None, deadline).await?;
+    if output.code != 0 || output.truncated {
+        return Err("the units of systemd cannot be listed".to_owned());
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).split("\n\n").filter_map(EngineUnit::parse).collect())
+}
+
+impl EngineUnit {
+    /// `None` if it calls no engine, does not watch what it starts, or is switched off.
+    pub(super) fn parse(shown: &str) -> Option<EngineUnit> {
+        let read = |key: &str| shown.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+        let command = read("ExecStart")?.split_once("argv[]=")?.1.split(" ; ").next()?;
+        let unit = EngineUnit {
+            name: read("Id")?.to_owned(),
+            words: command.split([' ', '=']).map(str::to_owned).collect(),
+            dir: read("WorkingDirectory").unwrap_or_default().to_owned(),
+        };
+        let is_off = matches!(read("ActiveState"), Some("inactive" | "failed"))
+            && read("UnitFileState") != Some("enabled");
+        let calls_engine = unit.has_word(&["docker", "podman", "docker-compose", "podman-compose"]);
+        (calls_engine && !is_off && read("Type") != Some("oneshot")).then_some(unit)
+    }
+
+    fn has_word(&self, names: &[&str]) -> bool {
+        self.words.iter().any(|word| names.contains(&word.rsplit('/').next().unwrap_or(word)))
+    }
+
+    pub(super) fn runs_container(&self, container: &Container) -> bool {
+        let mut started = self.words.iter().skip_while(|word| *word != "start");
+        started.any(|word| container.is_named(word))
+            || self.words.windows(2).any(|pair| pair[0] == "--name" && container.is_named(&pair[1]))
+    }
+
+    /// Such a unit ends when the last container of the project stops.
+    pub(super) fn runs_project(&self, container: &Container) -> bool {
+        let mut files = container.find_compose_file().into_iter().flat_map(|files| files.split(','));
+        let is_own = container.find_project_dir() == Some(self.dir.as_str())
+            || files.any(|file| self.words.iter().any(|word| word == file));
+        is_own && self.has_word(&["up"]) && !self.has_word(&["-d", "--detach", "--wait"])
+    }
+}
