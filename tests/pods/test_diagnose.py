@@ -3,7 +3,7 @@ import json
 
 import test_secured
 from harness import ROOT, SLOW, Clusters, Pods, failures, on, wait
-from test_docker import Project
+from test_docker import OnPodman, Project
 
 # These do not depend on how busy the machine of the test is.
 CAUSES_OF_LOAD = {"write-load", "client-load", "memory-use", "restarts", "settings-drift", "peer-links", "repeated-errors", "certificate-names"}
@@ -92,18 +92,22 @@ class InPods(Pods, Diagnosed):
 
 class InContainers(Project, Diagnosed):
     def test_etcd_here_and_over_ssh(self):
-        self.start("etcd", "docker://store")
+        self.start("etcd", "store")
         self.assert_all_views(NO_SHELL)
         self.use_ssh()
         self.assert_all_views(NO_SHELL)
-        on("docker1", "docker pause store-etcd3-1")
+        self.order("pause store-etcd3-1")
         found = self.diagnose()["diagnosis"]
         self.assertEqual({one["member"] for one in found["unread"] if one["topic"] == "requests"}, {"etcd3"})
 
     def test_zookeeper_and_consul(self):
-        self.start("others", "docker://others --backend zookeeper")
+        self.start("others", "others --backend zookeeper")
         # Its output is discarded.
         self.assert_all_views(["log"])
-        self.target = "docker://others-consul2-1"
+        self.target = f"{self.engine}://others-consul2-1"
         self.wait_until_healthy()
         self.assert_all_views()
+
+
+class InContainersOnPodman(OnPodman, InContainers):
+    pass

@@ -1,38 +1,45 @@
 """Recoveries of compose projects."""
-from harness import failures, on, wait
-from test_docker import Project
+from harness import failures, wait
+from test_docker import OnPodman, Project
 
 POLICY = '{{or .HostConfig.RestartPolicy.Name "no"}}'
 NAMES = {"etcd": "store-etcd{}-1", "zookeeper": "others-zoo{}-1", "consul": "others-consul{}-1"}
 
 
-class Recovery(Project):
+class Losses(Project):
     def begin(self, system):
         self.system = system
-        on("docker1", "rm -rf ~/.local/state/quorate")
+        self.on_machine("rm -rf ~/.local/state/quorate")
         self.containers = [NAMES[system].format(number) for number in (1, 2, 3)]
         self.services = [name.split("-")[1] for name in self.containers]
-        self.start("etcd" if system == "etcd" else "others", f"docker://{self.containers[2]}", *self.services)
+        self.start("etcd" if system == "etcd" else "others", self.containers[2], *self.services)
         self.policies = self.inspect(POLICY)
-        return self.start_writer("docker1", system, self.list_addresses()[2])()
+        return self.write_keys()
+
+    def write_keys(self):
+        return self.start_writer(self.machine, self.system, self.list_addresses()[2])()
+
+    def assert_kept(self, keys):
+        self.assert_keys(self.machine, self.system, self.list_addresses(), keys)
 
     def inspect(self, template):
-        return on("docker1", f"docker inspect --format '{template}' {' '.join(self.containers)}").stdout.split()
+        return self.order(f"inspect --format '{template}' {' '.join(self.containers)}").split()
 
     def list_addresses(self):
         return self.inspect("{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}")
 
     def lose(self, count, verb):
         lost = " ".join(self.containers[:count])
-        on("docker1", f"""set -e; volumes=$(docker inspect --format '{{{{range .Mounts}}}}{{{{.Name}}}} {{{{end}}}}' {lost})
-            docker rm --force {lost}; docker volume rm $volumes; {self.compose} {verb} {' '.join(self.services[:count])}""")
+        at_once = "--time 0" if self.engine == "podman" else ""
+        self.on_machine(f"""set -e; volumes=$({self.engine} inspect --format '{{{{range .Mounts}}}}{{{{.Name}}}} {{{{end}}}}' {lost})
+            {self.engine} rm --force {at_once} {lost}; {self.engine} volume rm $volumes; {self.compose} {verb} {' '.join(self.services[:count])}""")
 
     def recover(self, keys, options=""):
         self.run_here(f"quorate recover run {self.target} {options} --yes")
         self.wait_until_healthy()
-        self.assert_keys("docker1", self.system, self.list_addresses(), keys)
+        self.assert_kept(keys)
         self.assertEqual(self.inspect(POLICY), self.policies)
-        wait("the helpers are gone", lambda: len(on("docker1", "docker ps --all --quiet").stdout.split()) == 3, 20)
+        wait("the helpers are gone", lambda: not self.order("ps --all --quiet --filter label=quorate.recovery/helper"), 20)
 
     def recover_twice(self, system, verb):
         """From the survivor, then from a backup, then back to that while it serves."""
@@ -41,15 +48,19 @@ class Recovery(Project):
         self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
         self.recover(keys)
         # Consul takes no snapshot while its last entry is a change of members.
-        keys |= self.start_writer("docker1", system, self.list_addresses()[2])()
+        keys |= self.write_keys()
         saved = self.keep_snapshot()
         self.run_here(f"quorate drill run readiness {self.target} --snapshot {saved}")
         self.lose(3, "create")
         self.recover(keys, f"--snapshot {saved}")
         self.recover(keys, f"--snapshot {saved} --replace-data")
 
+
+class Recovery(Losses):
+    bring_back = "up --detach"
+
     def test_etcd(self):
-        self.recover_twice("etcd", "up --detach")
+        self.recover_twice("etcd", self.bring_back)
 
     def test_zookeeper(self):
         self.recover_twice("zookeeper", "create")
@@ -62,21 +73,21 @@ class Recovery(Project):
         self.lose(2, "create")
         cluster = self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
         remedies = [finding["remedy"] for finding in failures(cluster, "start-failure")]
-        self.assertEqual(["Do not start it" in remedy and "docker start" not in remedy for remedy in remedies], [True, True], remedies)
+        self.assertEqual(["Do not start it" in remedy and f"{self.engine} start" not in remedy for remedy in remedies], [True, True], remedies)
 
     def test_a_removed_container_whose_volume_is_left(self):
         self.begin("etcd")
-        on("docker1", f"docker rm --force {self.containers[0]} {self.containers[1]} && docker volume rm store_etcd1")
+        self.order(f"rm --force {self.containers[0]} {self.containers[1]} && {self.engine} volume rm store_etcd1")
         self.wait_for("the survivor misses its leader", lambda cluster: any(one["role"] == "leaderless" for one in cluster["members"]))
         refusal = " ".join(self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr.split())
         self.assertNotIn("--assume-dead=", refusal)
-        on("docker1", refusal.split("`")[1].replace("docker compose", self.compose))
+        self.on_machine(refusal.split("`")[1].replace(f"{self.engine} compose", self.compose))
         self.assertIn("its data is intact", self.run_here(f"quorate recover run {self.target} --yes", codes=[4]).stderr)
 
-    def test_etcd_over_ssh(self):
+    def test_etcd_over_ssh_with_sudo(self):
         keys = self.begin("etcd")
-        self.lose(2, "up --detach")
-        self.use_ssh()
+        self.lose(2, self.bring_back)
+        self.use_ssh("ops")
         self.recover(keys)
 
     def test_a_member_that_has_lost_its_volume_is_replaced(self):
@@ -84,5 +95,38 @@ class Recovery(Project):
         self.lose(1, "up --detach")
         self.run_here(f"quorate member replace {self.target} etcd1 --yes")
         self.wait_until_healthy()
-        self.assert_keys("docker1", "etcd", self.list_addresses(), keys)
+        self.assert_keys(self.machine, "etcd", self.list_addresses(), keys)
         self.assertEqual(self.inspect(POLICY), self.policies)
+
+    def test_an_update_that_meets_a_crash_is_repeated(self):
+        """The engine fails only if the process ends within milliseconds of the call, so a wrapper fails every other call."""
+        keys = self.begin("etcd")
+        self.lose(2, self.bring_back)
+        real = self.on_machine(f"command -v {self.engine}").stdout.strip()
+        wrapper = f"/usr/local/sbin/{self.engine}"
+        self.addCleanup(self.on_machine, f"rm -f {wrapper} /tmp/failed /tmp/repeated")
+        self.on_machine(f"cat >{wrapper}; chmod +x {wrapper}", stdin=f"""#!/bin/sh
+            case $2 in --restart=*) mv /tmp/failed /tmp/repeated || {{ touch /tmp/failed; echo container not running >&2; exit 1; }} ;; esac
+            exec {real} "$@"
+        """)
+        self.recover(keys)
+        self.on_machine("test -e /tmp/repeated")
+
+    def test_a_container_that_a_unit_watches_is_left_alone(self):
+        self.begin("etcd")
+        self.addCleanup(self.on_machine, "systemctl stop watcher; systemctl reset-failed")
+        self.order(f"stop {self.containers[2]}")
+        self.on_machine(f"systemd-run --unit watcher -p Restart=always -p TimeoutStopSec=1 {self.engine} start --attach {self.containers[2]}")
+        self.wait_until_healthy()
+        starts = self.list_starts()
+        self.assertIn("unit watcher.service", self.refusal("restart"))
+        self.assertEqual(self.list_starts(), starts)
+        self.lose(2, "create")
+        self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
+        self.assertIn("unit watcher.service", self.refusal("recover run"))
+        self.assertEqual(self.inspect(POLICY), self.policies)
+
+
+class RecoveryOnPodman(OnPodman, Recovery):
+    # On podman, two empty members that are started can join the survivor, and then no recovery is needed.
+    bring_back = "create"
