@@ -99,11 +99,11 @@ pub(super) fn write_steps(plan: &Plan, page: &mut Page) {
     }
 }
 
-/// What the confirmation repeats, in less than a screen: the loss, the source, and the point of no return.
+/// What the confirmation repeats, in less than a screen: the loss, the source, the point of no return, and what to stop first.
 pub fn write_risks(plan: &Plan, page: &mut Page) {
     page.style.width.get_or_insert(DEFAULT_WIDTH);
     write_loss(plan, REPEATED_ENTRIES, page);
-    for sentence in plan.source.iter().chain(&plan.rollback_limit) {
+    for sentence in plan.source.iter().chain(&plan.rollback_limit).chain(plan.list_advice_before()) {
         write_line(page, "", sentence);
     }
 }

@@ -394,10 +394,16 @@ impl RunSession<'_> {
             None if self.plan.replaces_data() => "Check that your clients connect again.",
             None => "Keep the lost machines off until their old data is gone.",
         };
-        format!(
-            "Next:\n  1. Check the cluster: {}\n  2. {old}\n  3. Restart clients that cache, and take a backup:\n     \
-             `quorate runbook show after-recovery`\n",
-            suggest("check")
-        )
+        let mut steps = vec![format!("Check the cluster: {}", suggest("check"))];
+        // Before an operator is resumed, which would start the application.
+        steps.extend(self.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
+        steps.push(old.to_owned());
+        steps.push(
+            "Restart clients that cache, and take a backup:\n     `quorate runbook show after-recovery`"
+                .to_owned(),
+        );
+        let lines: Vec<String> =
+            steps.iter().zip(1..).map(|(step, number)| format!("  {number}. {step}\n")).collect();
+        format!("Next:\n{}", lines.concat())
     }
 }

@@ -53,7 +53,7 @@ fn go_back(cluster: &Cluster, snapshot: &str, option: &str) -> CommandResult {
 #[test]
 fn the_plan_names_a_vault_that_goes_back_too() {
     let cluster = start("consul", "1.14.11", 1);
-    assert!(put(&cluster, "vault/core/keyring"));
+    assert!(put(&cluster, "vault/core/keyring") && put(&cluster, "vault/core/seal-config"));
     let good = make_mistake(&cluster);
     cluster
         .run(&["recover", "plan", "--snapshot", &good, "--replace-data"])

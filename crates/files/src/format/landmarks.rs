@@ -1,7 +1,7 @@
 //! Collects [`Landmarks`] from a stream of writes, in bounded memory: the oldest keys, which last longest, and those with the
 //! lowest hashes, which are spread over all times. Manifests contain these hashes, so they must never change.
 
-use crate::facts::{Landmark, Landmarks, SampleLimits};
+use crate::facts::{ApplicationKeys, Landmark, Landmarks, SampleLimits};
 use std::collections::BTreeMap;
 
 /// How many keys a sample keeps.
@@ -79,11 +79,17 @@ pub struct LandmarkSampler {
     /// Also by the position of creation: two namespaces of Consul can have one name.
     marks: BTreeMap<(KeyHash, u64), Landmark>,
     last_write: u64,
+    pub(super) applications: ApplicationKeys,
 }
 
 impl Default for LandmarkSampler {
     fn default() -> LandmarkSampler {
-        LandmarkSampler { limits: SampleLimits::ALL, marks: BTreeMap::new(), last_write: 0 }
+        LandmarkSampler {
+            limits: SampleLimits::ALL,
+            marks: BTreeMap::new(),
+            last_write: 0,
+            applications: ApplicationKeys::default(),
+        }
     }
 }
 
@@ -128,6 +134,7 @@ impl LandmarkSampler {
             marks,
             has_other_data: false,
             last_write: Some(self.last_write),
+            applications: self.applications,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Foreign bytes and text to values. Pure: no I/O, bounded, total on any input.
 
+pub mod applications;
 pub mod base64;
 pub mod changes;
 pub mod consul;

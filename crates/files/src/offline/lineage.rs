@@ -65,6 +65,7 @@ impl StoredLandmarks {
             marks,
             has_other_data: true,
             last_write: self.last_write,
+            ..Landmarks::default()
         })
     }
 }

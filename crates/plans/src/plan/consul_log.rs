@@ -32,7 +32,7 @@ pub(super) async fn require_log_store(host: &dyn Host, raft_dir: &Path) -> Resul
 }
 
 /// The files of a WAL that have entries, the oldest first.
-pub(super) async fn list_segments(host: &dyn Host, raft_dir: &Path) -> Result<Vec<PathBuf>, String> {
+pub(crate) async fn list_segments(host: &dyn Host, raft_dir: &Path) -> Result<Vec<PathBuf>, String> {
     let dir = raft_dir.join(ConsulLogStore::Wal.entry_name());
     let names = list_names(host, &dir).await?;
     Ok(names.iter().filter(|name| is_segment_name(name)).map(|name| dir.join(name)).collect())

@@ -48,7 +48,7 @@ impl Situation {
         MemberData { name: member.label(), landmarks }
     }
 
-    fn find_backup_landmarks(&self) -> Option<&Landmarks> {
+    pub(super) fn find_backup_landmarks(&self) -> Option<&Landmarks> {
         match (&self.etcd.backup, self.files_backup.as_ref().map(|backup| &backup.files)) {
             (Some(given), _) => Some(&given.copy.database.as_ref()?.landmarks),
             (None, Some(FileFacts::Zookeeper(files))) => Some(&files.landmarks),

@@ -111,8 +111,11 @@ pub(super) async fn complete_situation(
             zookeeper.other_histories = gather::find_other_histories(hosts, &sites, &copies, members).await;
         }
         BackendKind::Consul => {
-            if operator.snapshot.is_some() && !operator.replaces_data && may_need_recovery(&facts) {
-                gather::read_consul_landmarks(hosts, &mut sites).await;
+            if !operator.replaces_data && may_need_recovery(&facts) {
+                match operator.snapshot {
+                    Some(_) => gather::read_consul_landmarks(hosts, &mut sites).await,
+                    None => gather::read_consul_survivor(hosts, &mut sites, &copies).await,
+                }
             }
             lock_use =
                 Consul::open(target.clone())?.fetch_lock_use(&facts, Deadline::after(QUERY_TIMEOUT)).await;

@@ -9,7 +9,7 @@ use crate::profile::RecoveryMethod;
 /// A refusal also lists what would be refused next, once the operator has supplied what it asks for.
 pub fn plan_recovery(situation: &Situation) -> Result<Plan, Refusal> {
     let mut refusal = match plan_for_system(situation) {
-        Ok(plan) => return Ok(plan),
+        Ok(plan) => return Ok(situation.advise_on_applications(plan)),
         Err(refusal) => refusal,
     };
     let mut supplied = situation.clone();

@@ -24,7 +24,7 @@ pub struct ConsulSite {
     pub has_last_seen_file: bool,
     /// The time in it.
     pub last_seen: Option<jiff::Timestamp>,
-    /// Of its snapshot, with the writes in its log. Read only where a backup may take the place of its data.
+    /// Of its snapshot, with the writes in its log. Read only after a loss of the quorum.
     pub landmarks: Option<Result<(Landmarks, KeyWrites), String>>,
 }
 

@@ -13,7 +13,7 @@ mod server;
 mod stopped;
 mod rights;
 
-pub use consul::{read_consul_landmarks, read_consul_members};
+pub use consul::{read_consul_landmarks, read_consul_members, read_consul_survivor};
 pub use contained::declare_containers;
 pub use copies::read_copies;
 pub use logs::find_logs;

@@ -3,7 +3,8 @@
 
 use super::kinds::{CA_ROOT, KEY_VALUE, REGISTER};
 use super::log_queries::{ConsulWrite, parse_write, read_sound_log};
-use crate::facts::{KeyWrites, Landmark};
+use crate::facts::{ApplicationKeys, KeyWrites, Landmark};
+use crate::format::applications::{ValueShape, forget_tree, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, VALUE_HEAD_BYTES, checksum_value};
 use crate::format::raft::log_entries::StoredEntry;
 use crate::format::raft::log_store::LogStore;
@@ -20,14 +21,14 @@ pub(super) fn is_client_data(kind: u8) -> bool {
     CLIENT_KINDS.contains(&kind)
 }
 
-/// Returns the checksum of the next value, and shows all of it to `each`.
+/// Returns the checksum and the shape of the next value, and shows all of it to `each`.
 pub(super) fn read_value(
     reader: &mut MsgpackReader<'_>,
     each: &mut dyn FnMut(&[u8]),
-) -> Result<u32, MsgpackError> {
+) -> Result<(u32, ValueShape), MsgpackError> {
     let length = match reader.read_token()? {
         Token::Bytes(length) => length,
-        other => return reader.skip_token(other).map(|()| checksum_value(&[], 0)),
+        other => return reader.skip_token(other).map(|()| (checksum_value(&[], 0), ValueShape::Other)),
     };
     let mut head = [0; VALUE_HEAD_BYTES];
     let mut filled = 0;
@@ -37,7 +38,7 @@ pub(super) fn read_value(
         filled += taken;
         each(piece);
     })?;
-    Ok(checksum_value(&head[..filled], length))
+    Ok((checksum_value(&head[..filled], length), ValueShape::classify(&head[..filled])))
 }
 
 /// Every sample has it.
@@ -48,17 +49,21 @@ pub(super) fn sample_root(sampler: &mut LandmarkSampler, id: &[u8], created: u64
     }
 }
 
-/// The entries after an index. Fails if the log is damaged.
-pub fn read_log_keys(store: &LogStore<'_>, after: u64) -> Result<KeyWrites, String> {
+/// The entries after an index; `applications` is brought up to date with them. Fails if the log is damaged.
+pub fn read_log_keys(
+    store: &LogStore<'_>,
+    after: u64,
+    applications: &mut ApplicationKeys,
+) -> Result<KeyWrites, String> {
     let mut found = KeyWrites { after, ..KeyWrites::default() };
-    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, entry))?;
+    let log = read_sound_log(store, after, &mut |entry| add_entry(&mut found, applications, entry))?;
     if !log.holes.iter().all(|(_, to)| *to <= after) || log.first > Some(after.saturating_add(1)) {
         return Err(format!("its log does not have all entries after index {after}"));
     }
     Ok(KeyWrites { until: log.last.unwrap_or(after), ..found })
 }
 
-fn add_entry(found: &mut KeyWrites, entry: &StoredEntry) {
+fn add_entry(found: &mut KeyWrites, applications: &mut ApplicationKeys, entry: &StoredEntry) {
     let (Some(index), Some((kind, mut request)), 0) = (entry.index, entry.command.split_first(), entry.kind)
     else {
         return;
@@ -69,10 +74,10 @@ fn add_entry(found: &mut KeyWrites, entry: &StoredEntry) {
     let reader = &mut MsgpackReader::new(&mut request);
     let read = match kind {
         _ if entry.chunk => Err(reader.damage_here("it is a part of a command")),
-        KEY_VALUE => add_key_request(found, index, reader),
+        KEY_VALUE => add_key_request(found, applications, index, reader),
         TRANSACTION => read_field(reader, b"Ops", &mut |reader| {
             reader.read_array(&mut |reader| {
-                read_field(reader, b"KV", &mut |reader| add_key_request(found, index, reader))
+                read_field(reader, b"KV", &mut |reader| add_key_request(found, applications, index, reader))
             })
         }),
         CA_ROOT => read_field(reader, b"Roots", &mut |reader| {
@@ -94,26 +99,46 @@ fn add_entry(found: &mut KeyWrites, entry: &StoredEntry) {
 
 fn add_key_request(
     found: &mut KeyWrites,
+    applications: &mut ApplicationKeys,
     index: u64,
     reader: &mut MsgpackReader<'_>,
 ) -> Result<(), MsgpackError> {
-    read_field(reader, b"DirEnt", &mut |reader| {
-        let mut key = None;
-        let mut value = None;
-        reader.read_map(&mut |reader, name| {
-            match name {
-                b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
-                b"Value" => value = Some(read_value(reader, &mut |_| {})?),
-                _ => return Ok(false),
+    let mut verb = None;
+    let mut key = None;
+    let mut value = None;
+    reader.read_map(&mut |reader, name| {
+        match name {
+            // The second is its name in a transaction.
+            b"Op" | b"Verb" => verb = reader.read_bytes(MAX_KEY_BYTES)?,
+            b"DirEnt" => {
+                reader.read_map(&mut |reader, name| {
+                    match name {
+                        b"Key" => key = reader.read_bytes(MAX_KEY_BYTES)?,
+                        b"Value" => value = Some(read_value(reader, &mut |_| {})?),
+                        _ => return Ok(false),
+                    }
+                    Ok(true)
+                })?;
             }
-            Ok(true)
-        })?;
-        if let Some(key) = key.as_deref().and_then(KeyHash::new) {
-            found.writes.insert((index, key.to_tag(), value));
-            found.has_data = true;
+            _ => return Ok(false),
         }
-        Ok(())
-    })
+        Ok(true)
+    })?;
+    let Some(key) = key else { return Ok(()) };
+    let (checksum, shape) = value.unzip();
+    match verb.as_deref() {
+        // A conditional write may have failed, so it never hides an application.
+        Some(b"cas") if shape == Some(ValueShape::Other) => {}
+        Some(b"set" | b"cas") => note_key(applications, &key, Some(shape.unwrap_or_default())),
+        Some(b"delete") => note_key(applications, &key, None),
+        Some(b"delete-tree") => forget_tree(applications, &key),
+        _ => {}
+    }
+    if let Some(key) = KeyHash::new(&key) {
+        found.writes.insert((index, key.to_tag(), checksum));
+        found.has_data = true;
+    }
+    Ok(())
 }
 
 /// Gives one field of the next map to `read`.

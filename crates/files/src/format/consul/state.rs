@@ -8,6 +8,7 @@ use super::kinds::{
 };
 use super::landmarks::{MAX_KEY_BYTES, is_client_data, read_value, sample_root};
 use crate::facts::{ConsulCatalog, ConsulMeshCa, ConsulRecords, ConsulSecrets, ConsulSnapshot, Landmark};
+use crate::format::applications::note_key;
 use crate::format::landmarks::{KeyHash, LandmarkSampler};
 use crate::format::raft::msgpack::{FieldHandler, MsgpackError, MsgpackReader, Token};
 use std::collections::BTreeMap;
@@ -161,6 +162,8 @@ impl StateSummary {
             Ok(true)
         })?;
         let Some(key) = key else { return Err(reader.damage_here("a key that ends here has no name")) };
+        let (value, shape) = value.unzip();
+        note_key(&mut self.sampler.applications, &key, Some(shape.unwrap_or_default()));
         if pem.found {
             self.keys.count_private_key(&key);
         }

@@ -2,6 +2,7 @@
 
 use super::revision::{KeyValue, Row, RowChange};
 use crate::facts::{KeyWrites, Landmarks};
+use crate::format::applications::{ValueShape, note_key};
 use crate::format::bbolt::{Cursor, Database};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, checksum_value};
 use crate::format::source::{Damage, Source};
@@ -11,6 +12,7 @@ use std::collections::BTreeSet;
 pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
     match row.change {
         RowChange::Put(kv) => {
+            note_key(&mut sampler.applications, kv.key, Some(ValueShape::classify(kv.value)));
             let Some(key) = KeyHash::new(kv.key) else { return };
             let mut mark =
                 key.to_landmark(kv.create_revision.cast_unsigned(), kv.mod_revision.cast_unsigned());
@@ -22,6 +24,7 @@ pub fn sample_row(sampler: &mut LandmarkSampler, row: &Row<'_>) {
             }
         }
         RowChange::Delete(key) => {
+            note_key(&mut sampler.applications, key, None);
             if let Some(key) = KeyHash::new(key) {
                 sampler.delete(key);
             }

@@ -5,6 +5,7 @@ use super::nodes::is_session;
 use super::snapshot::SnapshotNode;
 use super::txn::{TxnHeader, TxnKind, TxnOperation};
 use crate::facts::Landmark;
+use crate::format::applications::{ValueShape, note_key};
 use crate::format::landmarks::{KeyHash, LandmarkSampler, SHIPPER_LOCK_PREFIX};
 
 /// `None` for a node of quorate. The lock of a shipper can be below a chroot.
@@ -19,6 +20,7 @@ pub(super) fn sample_node(sampler: &mut LandmarkSampler, node: &SnapshotNode<'_>
         && !is_session(node.owner)
         && let Some(key) = hash_path(node.path)
     {
+        note_key(&mut sampler.applications, node.path, Some(ValueShape::classify(node.value)));
         let mark = key.to_landmark(node.created.0, node.modified.0.cast_unsigned());
         sampler.note_write(mark.modified);
         sampler.put(key, Landmark { tag: key.to_unique_tag(node.created_ms.cast_unsigned()), ..mark });
@@ -51,16 +53,21 @@ fn sample_operation(sampler: &mut LandmarkSampler, operation: &TxnOperation, hea
     let zxid = header.zxid.0;
     match operation.kind {
         TxnKind::Create | TxnKind::CreateContainer | TxnKind::CreateTtl => {
+            note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
             let tag = key.to_unique_tag(header.time_ms.cast_unsigned());
             sampler.delete(key);
             sampler.put(key, Landmark { tag, ..key.to_landmark(zxid, zxid) });
         }
         TxnKind::SetData => {
+            note_key(&mut sampler.applications, &operation.path, Some(operation.shape));
             if let Some(mark) = sampler.find_mut(key) {
                 mark.modified = mark.modified.max(zxid);
             }
         }
-        TxnKind::Delete | TxnKind::DeleteContainer => sampler.delete(key),
+        TxnKind::Delete | TxnKind::DeleteContainer => {
+            note_key(&mut sampler.applications, &operation.path, None);
+            sampler.delete(key);
+        }
         // One that fails changes nothing.
         TxnKind::Multi if operation.parts.iter().all(|part| part.kind != TxnKind::Error) => {
             operation.parts.iter().for_each(|part| sample_operation(sampler, part, header));

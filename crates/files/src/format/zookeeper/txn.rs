@@ -2,6 +2,7 @@
 
 use super::jute::JuteReader;
 use super::names::Zxid;
+use crate::format::applications::ValueShape;
 
 /// Transactions in one `multi` that are decoded.
 const MAX_PARTS: usize = 10_000;
@@ -46,6 +47,7 @@ pub struct TxnOperation {
     pub path: Vec<u8>,
     /// Length of the value, where it brings one.
     pub value: Option<u64>,
+    pub shape: ValueShape,
     /// The operations of a `multi`, the ephemeral nodes that a closing session takes along.
     pub parts: Vec<TxnOperation>,
     /// More of them than are listed.
@@ -126,12 +128,18 @@ impl TxnOperation {
             kind,
             path: Vec::new(),
             value: None,
+            shape: ValueShape::Other,
             parts: Vec::new(),
             more_parts: 0,
             number: None,
             nth_child: None,
             acl: None,
         }
+    }
+
+    fn describe_value(&mut self, value: &[u8]) {
+        self.value = Some(value.len() as u64);
+        self.shape = ValueShape::classify(value);
     }
 }
 
@@ -179,7 +187,7 @@ fn decode_operation(kind: i32, jute: &mut JuteReader<'_>) -> Option<TxnOperation
         5 | 16 => {
             let kind = if kind == 5 { TxnKind::SetData } else { TxnKind::Reconfig };
             let mut made = decode_path(kind, jute)?;
-            made.value = Some(jute.read_bytes()?.len() as u64);
+            made.describe_value(jute.read_bytes()?);
             jute.read_int()?;
             Some(made)
         }
@@ -225,7 +233,7 @@ fn read_acl<'a>(jute: &mut JuteReader<'a>) -> Option<&'a [u8]> {
 
 fn decode_create(kind: i32, jute: &mut JuteReader<'_>) -> Option<TxnOperation> {
     let mut made = decode_path(TxnKind::Create, jute)?;
-    made.value = Some(jute.read_bytes()?.len() as u64);
+    made.describe_value(jute.read_bytes()?);
     made.acl = TxnAcl::unless_open(read_acl(jute)?, 0);
     match kind {
         19 => made.kind = TxnKind::CreateContainer,

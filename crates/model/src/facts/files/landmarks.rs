@@ -1,6 +1,7 @@
-//! A bounded sample of the keys in some files, by which two states of a cluster are recognised as one history. It has hashes
-//! and positions, and no key or value. A position is a revision, a zxid or a raft index.
+//! A bounded sample of the keys in some files, by which two states of a cluster are recognised as one history. Its marks have
+//! hashes and positions, and no key or value. A position is a revision, a zxid or a raft index.
 
+use super::ApplicationKeys;
 use std::collections::BTreeSet;
 
 /// A live key.
@@ -54,6 +55,8 @@ pub struct Landmarks {
     pub has_other_data: bool,
     /// Where a client last created or changed a key; 0 if none did, and `None` if that is not known.
     pub last_write: Option<u64>,
+    /// Among all keys, not only those of the sample. They are never stored.
+    pub applications: ApplicationKeys,
 }
 
 impl Landmarks {

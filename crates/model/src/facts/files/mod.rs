@@ -1,5 +1,6 @@
 //! Files on disk, with or without a running server: `inspect` shows them, `check --snapshot` judges them.
 
+mod applications;
 mod consul;
 mod etcd;
 mod etcd_database;
@@ -7,6 +8,7 @@ mod etcd_log;
 mod landmarks;
 mod zookeeper;
 
+pub use applications::*;
 pub use consul::*;
 pub use etcd::*;
 pub use etcd_database::*;

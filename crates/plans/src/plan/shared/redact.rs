@@ -21,7 +21,8 @@ pub(crate) fn visit_fields(value: &mut Value, visit: &mut impl FnMut(&str, &mut 
 
 /// JSON of a plan that still has every field.
 pub(crate) fn redact_plan(plan: &Plan) -> Vec<u8> {
-    let mut plan = Plan { notes: Vec::new(), kept: Vec::new(), hash: String::new(), ..plan.clone() };
+    let mut plan =
+        Plan { notes: plan.copy_known_advice(), kept: Vec::new(), hash: String::new(), ..plan.clone() };
     plan.source = plan.source.filter(|_| plan.purpose.is_recovery());
     plan.members.iter_mut().for_each(|member| member.add = None);
     plan.steps.iter_mut().for_each(|step| step.commands.clear());

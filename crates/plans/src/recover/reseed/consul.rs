@@ -89,19 +89,12 @@ impl SentData<'_> {
     /// `leaves_out`: whether a lost server is not started again.
     pub(super) fn notes(&self, is_alone: bool, leaves_out: bool) -> Vec<String> {
         if let Some(restored) = &self.restored {
-            let vaults = restored.snapshot.vaults.iter().map(|vault| {
-                format!(
-                    "Vault keeps its data under {}, and goes back to the backup too. Stop every Vault server first. Afterwards it needs \
-                     the unseal keys of that time.",
-                    vault.prefix
-                )
-            });
             let start = format!(
                 "All servers start with the backup, which goes up to {}. New writes get indexes above {}. The servers find \
                  each other by their `retry_join`.",
                 self.position, restored.index
             );
-            return vaults.chain([start]).collect();
+            return vec![start];
         }
         let mut notes = vec![self.describe_uncommitted_entries()];
         if is_alone && leaves_out {

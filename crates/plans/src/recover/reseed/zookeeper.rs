@@ -207,7 +207,7 @@ impl CopiedData<'_> {
             self.accepted_epoch + 1
         );
         let counters = "If writes are lost, node versions and sequence numbers can repeat: tell the owners of clients such \
-                        as Kafka and HBase.";
+                        as HBase.";
         vec![copy, epoch, counters.to_owned()]
     }
 

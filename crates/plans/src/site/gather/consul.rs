@@ -10,7 +10,8 @@ use crate::format::consul::{
 };
 use crate::format::landmarks::LandmarkSampler;
 use crate::host::Host;
-use crate::plan::consul_log::open_consul_log;
+use crate::plan::SeenCopy;
+use crate::plan::consul_log::{list_segments, open_consul_log};
 use crate::plan::server_logs::{fetch_copy, find_consul_snapshot};
 use crate::site::{KEYRING_FILE, Site};
 use crate::target::{DeclaredMember, Secret};
@@ -19,6 +20,9 @@ use crate::trust::SETTINGS_LIMIT;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use std::collections::BTreeMap;
+
+/// Larger files are not fetched only to find applications in them.
+const MAX_SEARCHED_BYTES: u64 = 256 << 20;
 
 pub(super) async fn inspect_consul(
     site: &mut Site,
@@ -103,6 +107,36 @@ pub async fn read_consul_landmarks(hosts: &Hosts, sites: &mut BTreeMap<String, S
     }
 }
 
+/// Of the running server with the newest data, to find the applications in it.
+pub async fn read_consul_survivor(
+    hosts: &Hosts,
+    sites: &mut BTreeMap<String, Site>,
+    copies: &BTreeMap<String, SeenCopy>,
+) {
+    let running = sites.iter_mut().filter(|(_, site)| site.running.known() == Some(&true));
+    if let Some((_, site)) = running.max_by_key(|(name, _)| copies.get(*name).and_then(|copy| copy.position))
+        && measure_stored_state(hosts, site).await.is_some_and(|bytes| bytes <= MAX_SEARCHED_BYTES)
+    {
+        site.consul.landmarks = Some(read_stored_landmarks(hosts, site).await);
+    }
+}
+
+/// Bytes of the log and of the newest snapshot.
+async fn measure_stored_state(hosts: &Hosts, site: &Site) -> Option<u64> {
+    let host = hosts.open(&site.spec).ok()?;
+    let raft_dir = site.data_part();
+    let mut files = list_segments(host.as_ref(), &raft_dir).await.ok()?;
+    files.push(raft_dir.join(site.consul.log_store()?.database_path()));
+    files.extend(
+        find_consul_snapshot(host.as_ref(), &raft_dir).await.ok()?.map(|(_, dir)| dir.join(STATE_FILE)),
+    );
+    let mut bytes = 0_u64;
+    for file in files {
+        bytes = bytes.saturating_add(host.stat(&file, Deadline::after(HOST_TIMEOUT)).await.ok()??.size);
+    }
+    Some(bytes)
+}
+
 async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks, KeyWrites), String> {
     let host = hosts.open(&site.spec).map_err(|error| error.to_string())?;
     let raft_dir = site.data_part();
@@ -121,6 +155,10 @@ async fn read_stored_landmarks(hosts: &Hosts, site: &Site) -> Result<(Landmarks,
         state = snapshot.facts.landmarks;
     }
     let files = open_consul_log(host.as_ref(), &raft_dir).await?;
-    let log = read_log_keys(&files.open_store().map_err(|damage| damage.to_string())?, state.position)?;
+    let log = read_log_keys(
+        &files.open_store().map_err(|damage| damage.to_string())?,
+        state.position,
+        &mut state.applications,
+    )?;
     Ok((state, log))
 }

@@ -55,8 +55,13 @@ pub fn adopt_run(
     let hosts = own.match_hosts(&plan)?;
     let translation = StepTranslation::new(own, &hosts, (&entry.run_dir, run_dir), &plan);
     let steps = plan.steps.iter().map(|step| translation.translate(step)).collect::<Result<_, _>>()?;
-    let mut plan =
-        Plan { cluster: own.name.clone(), steps, hosts: own.list_hosts(), notes: Vec::new(), ..plan };
+    let mut plan = Plan {
+        cluster: own.name.clone(),
+        steps,
+        hosts: own.list_hosts(),
+        notes: plan.copy_known_advice(),
+        ..plan
+    };
     for member in &mut plan.members {
         member.host = member.host.take().and_then(|host| hosts.get(&host).cloned());
         member.urls.retain(|url| own.knows_address(url));

@@ -243,6 +243,7 @@ fn a_multi_that_failed_creates_no_node() {
         kind,
         path: path.into(),
         value: None,
+        shape: crate::format::applications::ValueShape::Other,
         parts,
         more_parts: 0,
         number: None,

@@ -1,0 +1,61 @@
+//! What to do with an application when its data may go back in time. `tests/applications/` follows these sentences.
+//!
+//! A plan keeps them among its notes. They contain nothing from a cluster, so a note that equals one of them can be stored
+//! with the cluster, and taken from there.
+
+use super::Plan;
+use crate::facts::Application;
+
+/// Stored plans are recognised by these two: they must not change.
+const BEFORE: &str = "BEFORE, ";
+const AFTER: &str = "AFTER, ";
+
+pub(crate) fn advise(application: Application) -> [String; 2] {
+    let (before, after, runbook) = match application {
+        Application::Kafka => (
+            "Stop all brokers. On older metadata, they lose acknowledged messages.",
+            "Repair the metadata from the brokers' disks, then start the brokers, and restart their clients",
+            "recover-kafka",
+        ),
+        Application::BookKeeper => (
+            "Stop all bookies, AutoRecovery and the clients. A bookie deletes the ledgers that older metadata lacks.",
+            "Restore the metadata of newer ledgers and skip their ids, then start the bookies and the clients",
+            "recover-bookkeeper",
+        ),
+        Application::Patroni => (
+            "Stop Patroni and PostgreSQL on all nodes, the replicas first. An old leader key promotes a former primary, \
+             and newer transactions are lost.",
+            "Remove the old state with `patronictl remove`, then start the last primary before the other nodes",
+            "recover-patroni",
+        ),
+        Application::Vault => (
+            "Stop every Vault server first. Make sure that you have the unseal keys from the time of the recovered data.",
+            "Start the servers, unseal them with the keys of that time, and repeat later revocations",
+            "recover-vault",
+        ),
+        Application::Kubernetes => (
+            "The API servers can keep running. Stop controllers that must not act on older objects.",
+            "Apply the lost changes again, then start the controllers that you stopped",
+            "after-recovery",
+        ),
+    };
+    let name = application.name();
+    [format!("{BEFORE}{name}: {before}"), format!("{AFTER}{name}: {after}: `quorate runbook show {runbook}`")]
+}
+
+impl Plan {
+    /// What to do with the applications before the confirmation.
+    pub fn list_advice_before(&self) -> impl Iterator<Item = &String> {
+        self.notes.iter().filter(|note| note.starts_with(BEFORE))
+    }
+
+    /// What to do with them when the cluster serves again. Each begins with the name of its application.
+    pub fn list_advice_after(&self) -> impl Iterator<Item = &str> {
+        self.notes.iter().filter_map(|note| note.strip_prefix(AFTER))
+    }
+
+    /// The notes that are word for word advice of this program.
+    pub(crate) fn copy_known_advice(&self) -> Vec<String> {
+        Application::ALL.into_iter().flat_map(advise).filter(|note| self.notes.contains(note)).collect()
+    }
+}
