@@ -1,5 +1,5 @@
 # Two commands for a fresh machine: `make demo` and `make test`. Each does its own set-up.
-.PHONY: demo test test-all test-release test-sweep test-install test-dist test-kubernetes test-pods bench bench-pods dist static site lint completions
+.PHONY: demo test test-all test-release test-sweep test-install test-dist test-kubernetes test-pods test-applications bench bench-pods dist static site lint completions
 
 host = $(shell rustc -vV | sed -n 's/^host: //p')
 
@@ -48,6 +48,12 @@ test-pods:
 	@scripts/setup all
 	bash -c '. scripts/build-settings.sh && cargo build'
 	@scripts/test-pods
+
+# recoveries under Kafka, BookKeeper, Patroni, Vault and an API server. Needs root and micromamba. ARGS: such as kafka.
+test-applications:
+	@scripts/setup applications
+	bash -c '. scripts/build-settings.sh && cargo build'
+	@scripts/test-applications $(ARGS)
 
 # the numbers against etcdctl and fio, side by side. AGAINST=FILE adds another quorate to the cases of repositories.
 bench:
