@@ -35,7 +35,8 @@ fn format_copy_with_sudo(action: &AnyOperation) -> Option<String> {
             Some(format!("{} <{}", over_ssh(&send.host, write), quote(&send.from)))
         }
         AnyOperation::SeedServer(seed) => {
-            let write = format!("sudo mkdir {to} && sudo tar -xC {to}", to = quote(&seed.to));
+            // With `log_input`, the first sudo would read the archive.
+            let write = format!("sudo mkdir {to} </dev/null && sudo tar -xC {to}", to = quote(&seed.to));
             Some(format!("tar -cC {} . | {}", quote(&seed.from), over_ssh(&seed.host, write)))
         }
         _ => None,

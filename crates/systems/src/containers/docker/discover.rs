@@ -225,6 +225,7 @@ fn make_cluster(
         access,
         members: Mutex::new(Arc::new(members.collect())),
         fresh_until: Deadline::after(FRESH_FOR).into(),
+        units: tokio::sync::OnceCell::new(),
     };
     let servers = servers.iter().map(|(container, server)| (container.as_str(), server));
     FoundCluster { target: make_target(name, backend, servers, Arc::new(cluster)), login, unread: Vec::new() }

@@ -22,7 +22,7 @@ const MAX_LIST_BYTES: u64 = 64 << 20;
 
 /// Prints the address of the engine and the user, then all containers. A container can be removed between two commands.
 const LIST_CONTAINERS: &str = r#"
-ids=$("$1" --log-level=error ps --all --quiet --no-trunc) || exit
+ids=$("$1" ps --all --quiet --no-trunc) || exit
 [ "$1" = docker ] && url=$(docker context inspect --format '{{.Endpoints.docker.Host}}' 2>/dev/null) || url=
 echo "$url"
 echo "$(id -u) $(uname -n)"
@@ -124,7 +124,7 @@ impl Engine {
             let why = if output.code == 127 {
                 "it is not installed"
             } else {
-                why.lines().next().unwrap_or_default()
+                why.lines().find(|line| !line.contains("level=warning")).unwrap_or_default()
             };
             return Err(format!("`{}` failed: {}", self.format_command(&["ps"]), redact_credentials(why)));
         }

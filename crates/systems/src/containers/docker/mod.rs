@@ -53,6 +53,8 @@ struct DockerCluster {
     access: PortAccess,
     members: Mutex<Arc<Vec<MemberContainer>>>,
     fresh_until: tokio::sync::Mutex<Deadline>,
+    /// Read once for all members of a restart, whose checks share one deadline.
+    units: tokio::sync::OnceCell<Vec<units::EngineUnit>>,
 }
 
 /// The containers have secrets.
@@ -265,8 +267,8 @@ impl Platform for DockerCluster {
         let members = self.refresh_members().await;
         let member =
             members.iter().find(|member| member.container.name() == name).ok_or("its container is gone")?;
-        let units = units::list_units(&self.engine, deadline).await?;
-        let found = obstacles::list_obstacles(&member.container, &units);
+        let units = self.units.get_or_try_init(|| units::list_units(&self.engine, deadline)).await?;
+        let found = obstacles::list_obstacles(&member.container, units);
         match found.iter().find(|obstacle| obstacle.forbids_restart) {
             Some(obstacle) => Err(format!("it {}. {}", obstacle.why, obstacle.instead)),
             None => Ok(()),
