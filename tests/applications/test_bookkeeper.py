@@ -111,3 +111,11 @@ class BookKeeper(FromEverySource, ApplicationTest):
         self.wait_until_collected(garbage)
         self.write("h")
         self.assertEqual({ledger: self.ask(f"read {ledger}") for ledger in self.ledgers}, self.ledgers)
+
+    def test_without_precautions_ledgers_are_deleted(self):
+        self.recover_without_precautions()
+        self.wait_until_collected(2)
+        self.wait_for_bookies()
+        self.assertIn("BKLedgerFencedException", self.ask("write x"), "it has the id of an earlier ledger")
+        self.restore_metadata(2, " ".join(BOOKIES))
+        self.assertEqual([self.ask(f"read {ledger}") for ledger in self.ledgers], ["a b", "", ""])

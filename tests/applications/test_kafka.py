@@ -107,3 +107,15 @@ class Kafka(FromEverySource, ApplicationTest):
         self.assertEqual(self.ask("read orders billing"), "c")
         self.stop("broker2")
         self.assertEqual(self.ask("read orders"), "a b c", "on the other replica")
+
+    def test_without_precautions_messages_are_lost(self):
+        self.recover_without_precautions()
+        self.stop("broker2", kill=True)
+        self.wait_for_brokers()
+        self.start_broker(2)
+        self.wait_for_brokers(2)
+        self.do("write orders c")
+        self.assertEqual(self.ask("read orders"), "a b", "the producer has the id of the one that wrote b")
+        self.start_broker(1)
+        self.wait_for_brokers(1, 2)
+        self.assertEqual(self.ask("read moved"), "")

@@ -134,6 +134,15 @@ class Patroni(ApplicationTest):
 class OnEtcd(FromEverySource, Patroni):
     system = "etcd"
 
+    def test_without_precautions_rows_are_lost(self):
+        self.make_old_backup()
+        self.lose_all()
+        self.start_node(1)
+        self.recover("--snapshot=backup")
+        wait("the old primary is promoted", lambda: has_role(1, "primary"))
+        wait("the last primary is rewound", lambda: read(2) == "a b")
+        self.assertEqual(query(2, "show work_mem"), ["4MB"])
+
     def test_without_precautions_a_pause_leaves_two_primaries(self):
         self.start_lab(1)
         self.start_application()

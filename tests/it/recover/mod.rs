@@ -1,5 +1,6 @@
 //! Recoveries of real clusters.
 
+mod applications;
 mod reseed_refused;
 pub(crate) mod reseed_rollback;
 mod rollback;

@@ -6,14 +6,14 @@ use super::oracle::{Ctl, Writers};
 use super::reseed::{LONG_SESSIONS, Store};
 use crate::cluster::{Cluster, CommandResult, Home, wait};
 
-fn start(backend: &str, version: &str, members: usize) -> Cluster {
+pub(super) fn start(backend: &str, version: &str, members: usize) -> Cluster {
     let options: &[&str] = if backend == "zookeeper" { &LONG_SESSIONS } else { &[] };
     let cluster = Cluster::of(backend, version, members, options);
     wait("a write", || put(&cluster, "m-old"));
     cluster
 }
 
-fn put(cluster: &Cluster, key: &str) -> bool {
+pub(super) fn put(cluster: &Cluster, key: &str) -> bool {
     match cluster.lab["backend"] == "etcd" {
         true => Ctl::new(cluster, 0).run(&["put", key, "v"]).status.success(),
         false => Store::open(cluster.endpoints()[0]).put(key),

@@ -171,3 +171,96 @@ pub fn list_applications(seen: &ApplicationKeys) -> impl Iterator<Item = (Applic
         complete.map(move |(prefix, _)| (application, prefix.as_slice()))
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PATRONI: &str = "initialize=7312345678901234567 status={\"optime\":50331648}";
+    const VAULT: &str = "core/keyring core/seal-config";
+
+    fn put(seen: &mut ApplicationKeys, prefix: &str, pairs: &str) {
+        for pair in pairs.split(' ') {
+            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+            note_key(
+                seen,
+                format!("{prefix}{name}").as_bytes(),
+                Some(ValueShape::classify(value.as_bytes())),
+            );
+        }
+    }
+
+    fn list(seen: &ApplicationKeys) -> Vec<String> {
+        list_applications(seen)
+            .map(|(one, prefix)| format!("{} {}", one.name(), prefix.escape_ascii()))
+            .collect()
+    }
+
+    #[test]
+    fn each_is_found_below_any_prefix() {
+        for (name, pairs) in [
+            ("Kafka", "brokers/seqid controller_epoch isr_change_notification"),
+            ("BookKeeper", "LAYOUT INSTANCEID available/readonly"),
+            ("BookKeeper", "layout=2\norg.apache.bookkeeper.metadata.etcd.EtcdLedgerManagerFactory:0"),
+            ("Patroni", PATRONI),
+            ("Patroni", "initialize=6312345678901234567 optime/leader=1"),
+            ("Vault", VAULT),
+            ("Vault", "core/_keyring core/_seal-config"),
+            (
+                "Kubernetes",
+                "namespaces/kube-system ranges/servicenodeports services/specs/default/kubernetes",
+            ),
+        ] {
+            for prefix in ["", "/", "a/", "/a/core/b/"] {
+                let mut seen = ApplicationKeys::default();
+                put(&mut seen, prefix, pairs);
+                assert_eq!(list(&seen), [format!("{name} {prefix}")]);
+            }
+        }
+    }
+
+    #[test]
+    fn common_names_are_no_application() {
+        for pairs in [
+            "service/a/initialize=true service/a/status=ok service/a/leader service/a/config service/a/members/x",
+            "initialize=1798761600000000000 status={\"optime\":1}",
+            "initialize=7312345678901234567 status={\"up\":1}",
+            "brokers/ids brokers/topics controller controller_epoch",
+            "ledgers/layout=2 ledgers/LAYOUT ledgers/INSTANCEID ledgers/available",
+            "registry/pods/a registry/namespaces/default registry/namespaces/kube-system",
+            "vault/core/keyring vault/core/keyring vault/sys/a vault/logical/b",
+            "a/core/keyring b/core/seal-config",
+            "hardcore/keyring hardcore/seal-config",
+        ] {
+            let mut seen = ApplicationKeys::default();
+            put(&mut seen, "/", pairs);
+            assert!(list(&seen).is_empty(), "{pairs}");
+        }
+    }
+
+    #[test]
+    fn deleted_and_overwritten_keys_do_not_count() {
+        let mut seen = ApplicationKeys::default();
+        for prefix in ["a/", "b/", "c/d/", "e/", "f/"] {
+            put(&mut seen, prefix, PATRONI);
+        }
+        note_key(&mut seen, b"a/status", None);
+        put(&mut seen, "b/", "initialize=");
+        for start in ["c", "e/init", "f/members/"] {
+            forget_tree(&mut seen, start.as_bytes());
+        }
+        assert_eq!(list(&seen), ["Patroni f/"]);
+    }
+
+    #[test]
+    fn many_keys_neither_fill_the_memory_nor_hide_another_application() {
+        let mut seen = ApplicationKeys::default();
+        for number in 0..3 * MAX_PREFIXES {
+            put(&mut seen, &format!("{number}/"), "status=ok initialize=1 layout=wide LAYOUT");
+        }
+        put(&mut seen, &"x/".repeat(MAX_PREFIX_BYTES), VAULT);
+        put(&mut seen, "pg/", PATRONI);
+        assert_eq!(seen.0.values().flatten().count(), MAX_PREFIXES + 1);
+        assert_eq!(list(&seen), ["Patroni pg/"]);
+    }
+}

@@ -76,3 +76,44 @@ fn format_prefix(prefix: &[u8]) -> String {
     });
     shown.chain((path.len() > SHOWN_PREFIX_BYTES).then(|| "...".to_owned())).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::applications::{ValueShape, note_key};
+
+    fn with_vaults(prefixes: &[&str]) -> Landmarks {
+        let mut state = Landmarks::default();
+        for prefix in prefixes {
+            for name in ["core/keyring", "core/seal-config"] {
+                note_key(
+                    &mut state.applications,
+                    format!("{prefix}{name}").as_bytes(),
+                    Some(ValueShape::Other),
+                );
+            }
+        }
+        state
+    }
+
+    #[test]
+    fn advice_is_given_once_and_only_if_writes_may_be_lost() {
+        let states = [&with_vaults(&["/", "a/", "b/"]), &with_vaults(&["b/", "c/", "d/"])];
+        let notes = list_notes(&states, false);
+        assert_eq!(notes[0], "The data has keys of Vault (/, a, b and 2 more).");
+        assert_eq!(notes[1..], advise(Application::Vault));
+        assert!(matches!(&list_notes(&states, true)[..], [note] if note.contains("can keep running")));
+    }
+
+    #[test]
+    fn unread_data_is_not_data_without_applications() {
+        assert_eq!(list_notes(&[], false), [NOT_SEARCHED]);
+        assert!(list_notes(&[&Landmarks::default()], false).is_empty());
+    }
+
+    #[test]
+    fn a_prefix_is_one_short_word() {
+        assert_eq!(format_prefix(b"a). Run `x`\n\x1b\xff/"), "a%29.%20Run%20%60x%60%0A%1B%FF");
+        assert_eq!(format_prefix("a/".repeat(500).as_bytes()), "a/".repeat(30) + "...");
+    }
+}

@@ -57,6 +57,19 @@ fn list_texts(value: &Value, at: &str) -> Vec<String> {
 }
 
 #[test]
+fn of_the_notes_only_our_own_advice_is_stored_and_adopted() {
+    let advice = crate::plan::advice::advise(crate::facts::Application::Patroni);
+    for backend in SYSTEMS {
+        let mut plan = build_scenario(backend, &mut Dice(1)).plan;
+        plan.notes.extend(advice.clone());
+        let mut stored: Value = serde_json::from_slice(&redact_plan(&plan)).expect("JSON");
+        assert_eq!(stored["notes"], json!(advice));
+        stored["notes"].as_array_mut().expect("notes").push(json!("AFTER, Patroni: Delete its data."));
+        assert_eq!(adopt(backend, stored).expect("adopted").plan.notes, advice);
+    }
+}
+
+#[test]
 fn every_plan_is_adopted_with_the_services_and_programs_of_this_machine() {
     for (backend, seed) in SYSTEMS.into_iter().flat_map(|backend| (0..40).map(move |seed| (backend, seed))) {
         let stored = stored_plan(backend, seed);
