@@ -12,7 +12,8 @@ data:
     cat /certs/$HOSTNAME.key /certs/$HOSTNAME.crt >/tmp/own.pem
     printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 dataDir=$data preAllocSize=1024 admin.enableServer=false '4lw.commands.whitelist=*' \
       secureClientPort=2181 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory ssl.clientAuth=need \
-      ssl.keyStore.location=/tmp/own.pem ssl.trustStore.location=/certs/ca.crt reconfigEnabled=true standaloneEnabled=false >/tmp/zoo.cfg
+      ssl.keyStore.location=/tmp/own.pem ssl.trustStore.location=/certs/ca.crt ssl.trustStore.type=PEM \
+      reconfigEnabled=true standaloneEnabled=false >/tmp/zoo.cfg
     for n in 0 1 2; do
       host=shop-zookeeper-$n.nodes.$NAMESPACE.svc
       [ "$n" != "${HOSTNAME##*-}" ] || host=0.0.0.0

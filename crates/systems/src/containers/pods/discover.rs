@@ -76,7 +76,9 @@ fn shows_server(group: &Value) -> bool {
     let pod = &group["spec"]["template"];
     recognise_pod(pod).is_some_and(|(_, container)| {
         let spec = template::describe_container(pod, &container, &Referenced::default());
-        ServerReader::recognise(&spec).is_some_and(|reader| reader.describe().is_ok())
+        ServerReader::recognise(&spec).is_some_and(|reader| {
+            reader.describe().is_ok() || reader.find_port(&["server", "rpc-server"]).is_some()
+        })
     })
 }
 

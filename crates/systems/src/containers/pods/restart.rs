@@ -37,6 +37,9 @@ impl StatefulSetPods {
 
     /// During a rolling update, the controller deletes pods too, and asks only whether the others are ready.
     pub(super) async fn check_deletion(&self, pod: &str, deadline: Deadline) -> Result<(), String> {
+        if super::group::is_group(&self.set) {
+            return Err(format!("{}; let their operator restart them", super::group::ONLY_READ));
+        }
         let name = read_name(&self.set);
         let set = self.read_set(deadline).await?;
         let strategy = &set["spec"]["updateStrategy"];
