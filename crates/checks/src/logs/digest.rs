@@ -60,6 +60,8 @@ pub struct LogDigest {
     pub(super) notices: Groups,
     /// Whether its first lines are those of a start: then no line is missing before them.
     pub begins_with_start: bool,
+    /// Whether a line has had a time beside that of the collector.
+    has_own_time: bool,
     naming_since: u64,
     /// The lines before and after the last silence.
     silence: Option<(Timestamp, Timestamp)>,
@@ -162,6 +164,15 @@ impl LogDigest {
             } else if -step >= AFTERMATH {
                 self.identity.note_step_back();
             }
+        }
+        // The entry script of a container can take long, and its lines are not those of an earlier run.
+        let is_first_of_server = own.is_some() && !std::mem::replace(&mut self.has_own_time, true);
+        let has_exited = || self.events.find_last(EventKind::Exit).is_some();
+        if is_first_of_server
+            && self.first.is_some_and(|first| time.duration_since(first) > PREAMBLE / 2)
+            && !has_exited()
+        {
+            self.first = None;
         }
         self.first = Some(self.first.map_or(time, |first| first.min(time)));
         self.last = self.last.max(Some(time));
