@@ -67,6 +67,10 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
             .with_value("voters", voters)
             .with_remedy(match facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::AsLearner {
                 true => "A third member is listed as a learner. Once it runs, give it a vote: `quorate member promote`.",
+                false if facts.members.len() > voters && facts.backend.profile().members.joining == JoinMethod::ByGossip => {
+                    "A third server is listed without a vote. If it has just joined, wait until autopilot promotes it. Otherwise add a \
+                     voter: `quorate member add`."
+                }
                 false => "Add a third voter now, while both voters serve: `quorate member add`.",
             }),
         ),
