@@ -348,8 +348,7 @@ fn show_plan(args: &PlanArgs, context: &Context) -> Result<u8, Failure> {
     }
     let target = planning::resolve_target(&args.what.target, context)?;
     let _helpers = HelperGuard::new(&target);
-    let purpose =
-        if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Unattended };
+    let purpose = if args.output == PlanFormat::Script { PlanPurpose::Scripts } else { PlanPurpose::Preview };
     let run_dirs = RunDirs::in_state_dir(context.state_dir())?;
     refuse_newer_run(&run_dirs, &target.name, None)?;
     warn_about_open_upkeep(&target, context);

@@ -49,6 +49,7 @@ pub(super) enum PlanPurpose {
     /// The operator may be asked about members that cannot be seen.
     Interactive,
     Unattended,
+    Preview,
     Scripts,
 }
 
@@ -210,6 +211,7 @@ impl Planner<'_> {
             replacements: &replacements,
             alone: args.alone,
             restart_survivor: args.restart_survivor,
+            is_preview: self.purpose == PlanPurpose::Preview,
             for_scripts: self.purpose == PlanPurpose::Scripts,
             host_timeout: Some(args.hosts.host_timeout),
         };

@@ -59,12 +59,9 @@ fn refuse_without_address(situation: &Situation) -> Option<Refusal> {
     is_lost.then(|| refuse_unproven_members(situation, &unseen))
 }
 
-/// A host on which rights are missing is running, and may have the newest data. Scripts are run by another user than the one
-/// who reads the hosts.
+/// A host on which rights are missing is running, and may have the newest data.
 pub(super) fn check_host_rights(situation: &Situation) -> Result<(), Refusal> {
-    crate::site::check_logins(
-        situation.sites.values().filter(|site| !situation.for_scripts || site.spec.uses_sudo()),
-    )
+    crate::site::check_logins(situation.sites.values())
 }
 
 /// A slow host is not an absent one: without it, the plan would leave its member out, or set its data aside unread.

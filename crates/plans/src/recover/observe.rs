@@ -97,6 +97,10 @@ pub(super) async fn complete_situation(
     here: &Surroundings<'_>,
 ) -> Result<Situation, Failure> {
     let SeenCluster { now, facts, mut sites, copies } = seen;
+    // A person runs these commands, with other rights than the login that reads the hosts.
+    if operator.for_scripts || operator.is_preview {
+        sites.values_mut().filter(|site| !site.spec.uses_sudo()).for_each(|site| site.login_refusal = None);
+    }
     let members = &facts.common.members;
     let run_id = new_run_id(now)?;
     let run_dir = run_dirs.run_dir(&run_id);

@@ -77,6 +77,8 @@ pub struct OperatorInput<'a> {
     pub alone: bool,
     pub restart_survivor: Option<bool>,
     pub for_scripts: bool,
+    /// The plan is only printed.
+    pub is_preview: bool,
     pub host_timeout: Option<Duration>,
 }
 
