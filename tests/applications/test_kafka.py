@@ -83,7 +83,8 @@ class Kafka(FromEverySource, ApplicationTest):
         self.install_command("zookeeper-shell.sh", shlex.join(shell) + ' "$@"')
         for number in 1, 2:
             self.follow("List the replicas", LOG_DIRS=f"{self.dir}/broker{number}")
-        self.follow("Write the repair")
+        self.assertRaisesRegex(AssertionError, "2 of 3", self.follow, "Write the repair", BROKERS="3")
+        self.follow("Write the repair", BROKERS="2")
         self.follow("Apply the repair", ZOOKEEPER=self.connect)
         self.follow("Skip the producer ids", ZOOKEEPER=self.connect)
         wait("no broker", lambda: "[]" in self.follow("Start the brokers", ZOOKEEPER=self.connect))

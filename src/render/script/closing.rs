@@ -46,6 +46,9 @@ impl ScriptSet<'_> {
             "All steps of this host are done.".to_owned()
         };
         let _ = writeln!(text, "    say {}", quote_word(&line));
+        for advice in self.plan.list_advice_after().filter(|_| last) {
+            let _ = writeln!(text, "    say {}", quote_word(advice));
+        }
         text
     }
 }

@@ -91,7 +91,8 @@ pub fn render_order(plan: &Plan, scripts: &[Script]) -> String {
     );
     if scripts.iter().any(|script| plan.uses_sudo_on(&script.host)) {
         text.push_str(
-            "\nsudo clears the environment, so give variables after it: `sudo env CONFIRM=… sh …`.\n",
+            "\nsudo clears the environment, so give variables after it: `sudo env CONFIRM=… sh …`. sudo logs them, so export a \
+             password only in a shell of `sudo -i`.\n",
         );
     }
     text
@@ -362,12 +363,14 @@ impl<'a> ScriptSet<'a> {
             let _ = writeln!(back, "    undo {id} {} {what}", step.settle_s);
         }
         let end = self.render_end(own, sudo_prefix(self.plan, host));
+        let advice: String =
+            self.plan.list_advice_before().map(|line| format!("    say {}\n", quote_word(line))).collect();
         let require_root = if self.plan.uses_sudo_on(host) { REQUIRE_ROOT } else { "" };
         format!(
             "{gates}
 run() {{
     [ \"$(progress over)\" != undone ] || stop 4 'this run was rolled back: make a new plan'
-    agree {}
+{advice}    agree {}
 {go}{end}}}
 
 rollback() {{

@@ -34,7 +34,8 @@ pub(crate) fn advise(application: Application) -> [String; 2] {
             "recover-vault",
         ),
         Application::Kubernetes => (
-            "The API servers can keep running. Stop controllers that must not act on older objects.",
+            "The API servers can keep running if revisions jump; if not, stop the control plane, and restart the kubelets \
+             afterwards. Stop controllers that must not act on older objects.",
             "Apply the lost changes again, then start the controllers that you stopped",
             "after-recovery",
         ),
