@@ -135,7 +135,20 @@ impl ContainerRuntime for DockerCluster {
 
     async fn hold(&self, _: &Consent, hold: &ContainerHold, deadline: Deadline) -> Result<(), String> {
         let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
-        for (name, _) in before.iter().filter(|(_, one)| one.restart != NO_RESTART) {
+        // A policy may have been set since the plan. An old podman can set none, so it is asked only if there is one.
+        let members = self.list_members();
+        let is_needless = |name: &str| {
+            let mut containers = members.iter().map(|member| &member.container);
+            containers.any(|one| {
+                one.name() == name && one.is_of_podman() && one.read_restart_policy() == NO_RESTART
+            })
+        };
+        let names: Vec<&String> = before
+            .iter()
+            .filter(|(name, one)| one.restart != NO_RESTART || !is_needless(name))
+            .map(|(name, _)| name)
+            .collect();
+        for name in names {
             self.set_restart_policy(name, NO_RESTART, deadline).await?;
         }
         Ok(())

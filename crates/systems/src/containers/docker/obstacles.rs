@@ -110,7 +110,8 @@ mod tests {
     #[test]
     fn only_a_unit_that_watches_the_container_owns_it() {
         let labels = json!({ "com.docker.compose.project.working_dir": "/srv" });
-        let cases: [(&str, &str, &[bool]); 9] = [
+        let cases: [(&str, &str, &[bool]); 10] = [
+            ("RemainAfterExit=yes", "docker start etcd1", &[]),
             ("", "/usr/bin/docker start -a etcd1", &[true]),
             ("", "docker run --name=etcd1 etcd", &[true]),
             ("", "docker run --name backup --link etcd1 etcd", &[]),

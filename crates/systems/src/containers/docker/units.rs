@@ -7,7 +7,8 @@ use crate::deadline::Deadline;
 /// Those of the system and of the user. A machine without systemd has none.
 const SHOW_UNITS: &str = r"
 for manager in --system --user; do
-    systemctl $manager show --all --property=Id,Type,ActiveState,UnitFileState,WorkingDirectory,ExecStart '*.service' 2>/dev/null
+    systemctl $manager show --all --property=Id,Type,RemainAfterExit,ActiveState,UnitFileState,WorkingDirectory,ExecStart '*.service' 2>/dev/null ||
+        [ $manager = --user ] || [ ! -d /run/systemd/system ] || exit
     echo
 done
 ";
@@ -41,7 +42,11 @@ impl EngineUnit {
         let is_off = matches!(read("ActiveState"), Some("inactive" | "failed"))
             && read("UnitFileState") != Some("enabled");
         let calls_engine = unit.has_word(&["docker", "podman", "docker-compose", "podman-compose"]);
-        (calls_engine && !is_off && read("Type") != Some("oneshot")).then_some(unit)
+        let stays_attached = unit.has_word(&["-a", "-ai", "--attach"])
+            || unit.has_word(&["run", "up"]) && !unit.has_word(&["-d", "--detach"]);
+        let only_starts =
+            read("Type") == Some("oneshot") || read("RemainAfterExit") == Some("yes") && !stays_attached;
+        (calls_engine && !is_off && !only_starts).then_some(unit)
     }
 
     fn has_word(&self, names: &[&str]) -> bool {
