@@ -30,12 +30,27 @@ pub(super) async fn probe_client_ports(
     let plaintext = async {
         let address = find_plaintext_port(response)?;
         let answers = answers_plaintext(zookeeper, &address, deadline).await;
-        answers.then(|| plaintext_listener(&new_socket(ListenerKind::Client, &address), true))
+        let listener = plaintext_listener(&new_socket(ListenerKind::Client, &address), true);
+        answers.then(|| Listener {
+            loopback: listener.loopback || is_listed_on_loopback(response, address.port),
+            ..listener
+        })
     };
     let probe = || probe_client_tls(zookeeper, address, deadline);
     let tls = zookeeper.connection.reuse(&zookeeper.kept_listeners, address.clone(), is_settled, probe);
     let (tls, plaintext) = futures_util::future::join(tls, plaintext).await;
     std::iter::once(tls).chain(plaintext).collect()
+}
+
+/// A port-forward also reaches a port that the `server.N` lines keep on the loopback.
+fn is_listed_on_loopback(response: &ServerResponse, port: u16) -> bool {
+    let is_loopback =
+        |client: &str| Address::parse(client, false, 0).is_ok_and(|at| at.is_loopback() && at.port == port);
+    let list = response.conf_list.as_ref().or(response.session.config.known());
+    list.is_some_and(|list| {
+        !list.servers.is_empty()
+            && list.servers.values().all(|line| line.client.as_deref().is_some_and(is_loopback))
+    })
 }
 
 /// The plaintext client port of a server that was reached over TLS.
