@@ -1,3 +1,0 @@
-//! The helper for volumes is committed: see scripts/build-helpers.
-
-fn main() {}
