@@ -330,9 +330,8 @@ fn a_rollover_is_no_crash() {
 
 #[test]
 fn a_slow_entry_script_is_not_an_earlier_run() {
-    let script =
-        "2026-01-01T00:00:00.5Z \x1b[38;5;6metcd \x1b[38;5;5m00:00:00.39 \x1b[0mINFO  ==> Preparing\n";
-    let start = r#"2026-01-01T00:00:30.1Z {"level":"info","ts":"2026-01-01T00:00:30.0Z","caller":"etcdmain/etcd.go:73","msg":"Running: ","args":["etcd"]}"#;
+    let script = "2026-01-01T00:00:00.500000000Z \x1b[38;5;6metcd \x1b[38;5;5m00:00:00.39 \x1b[0mINFO  ==> Preparing\n";
+    let start = r#"2026-01-01T00:00:30.100000000Z {"level":"info","ts":"2026-01-01T00:00:30.0Z","caller":"etcdmain/etcd.go:73","msg":"Running: ","args":["etcd"]}"#;
     let history = read_history(&[("a", format!("{script}{start}\n"))]);
     assert_eq!(history.events.iter().map(|event| event.after_silent_end).collect::<Vec<_>>(), [false]);
 }
