@@ -256,7 +256,7 @@ class Traps(Recovery):
         end = self.write()
         self.lose_two()
         self.run_here(f"./interrupt aside-data-etcd-1 {self.target}")
-        self.assertIn("is unfinished", self.run_here(f"quorate drill run readiness {self.target}", codes=[4]).stderr)
+        self.assertIn("recover resume", self.run_here(f"quorate drill run readiness {self.target}", codes=[4]).stderr)
         self.kubectl("delete pod etcd-2 --grace-period=1 --wait=false")
         wait("it is at the gate", lambda: "SchedulingGated" in self.kubectl("get pod etcd-2"))
         self.recover("resume", "--yes")
