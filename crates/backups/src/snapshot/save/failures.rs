@@ -2,6 +2,7 @@
 
 use super::SaveRun;
 use super::choose::{ChooseError, MemberChoice};
+use crate::backend::etcd::recovery::is_login_without_quorum;
 use crate::facts::{Trouble, TroubleKind};
 use crate::failure::{Failure, FailureKind};
 use crate::profile::SnapshotFormat;
@@ -42,7 +43,9 @@ impl SaveRun<'_> {
                 .hint("if the AdminServer runs at another address, set `admin` of the member");
         }
         let failure = Failure::failed(format!("{member} at {endpoint} gives no snapshot: {trouble}"));
-        if is_login_trouble(trouble) {
+        if is_login_without_quorum(trouble) && self.quorum.state != QuorumState::Lost {
+            failure.hint(format!("the password was not refused; {}", check_hint(self.target)))
+        } else if is_login_trouble(trouble) {
             self.hint_credentials(failure)
         } else {
             failure.hint(check_hint(self.target))

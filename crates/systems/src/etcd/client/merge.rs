@@ -89,7 +89,9 @@ pub(super) fn merge_facts(
         auth_enabled: auth::merge_auth_enabled(&responses.auth, &statuses),
         // A login also fails without a quorum, whatever the password.
         login_refused: statuses.iter().find_map(|status| {
-            Some(status.login_refused.as_ref().filter(|why| auth::is_login_refusal(why))?.to_string())
+            let why = status.login_refused.as_ref()?;
+            (auth::is_login_refusal(why) && !super::recovery::is_login_without_quorum(why))
+                .then(|| why.to_string())
         }),
         kubernetes: responses.kubernetes,
         hashes: responses.hashes.unwrap_or_else(|| Observed::unknown(ASKED_ONLY_BY_DEEP)),
