@@ -108,13 +108,15 @@ fn the_stores_that_a_zookeeper_server_names_are_opened() {
          keytool -noprompt -importcert -file ca.pem -keystore trust.jks -storetype JKS -storepass other-secret",
     );
     let (address, dir) = (free_address(), home.path("").display().to_string());
+    let plain = free_address();
     home.file(
         "zoo.cfg",
         &format!(
-            "dataDir {dir}data\nsecureClientPort : {}\nadmin.enableServer=false\n4lw.commands.whitelist=*\n\
+            "dataDir {dir}data\nclientPort={}\nsecureClientPort : {}\nadmin.enableServer=false\n4lw.commands.whitelist=*\n\
              serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n\
              ssl.keyStore.location={dir}server.p12\nssl.keyStore.password=store\\-secret\n\
              ssl.trustStore.location={dir}trust.jks\nssl.trustStore.password=other-secret\n",
+            plain.port(),
             address.port()
         ),
     );
@@ -125,6 +127,11 @@ fn the_stores_that_a_zookeeper_server_names_are_opened() {
     let target =
         format!("zk://{address} --cacert=trust.jks --cert=server.p12 --keystore-password-file=zoo.cfg");
     wait("it serves", || run(&home, &format!("status {target} --timeout=20s"), &[]).code == 0);
+    wait("the TLS port is found from the plain one", || {
+        run(&home, &format!("check zk://{plain} --only=client-tls --timeout=20s"), &[])
+            .stdout
+            .contains("bypasses")
+    });
     let member = format!("{{ endpoint = \"{address}\", host = {{ local = true }} }}");
     home.file(
         "quorate.toml",

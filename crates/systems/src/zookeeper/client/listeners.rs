@@ -12,6 +12,10 @@ use crate::transport::Deadline;
 use crate::transport::address::Address;
 use crate::transport::exchange::{Reply, connect_probe, connect_tls, request_until_closed};
 use crate::transport::tls::{CertificateRequest, ChainCapture, TlsMaterial, anonymous_config};
+use std::time::Duration;
+
+/// A firewall may drop the connection, and a JVM is slow with its first handshake.
+const SECURE_PORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 fn new_socket(kind: ListenerKind, address: &Address) -> Socket {
     Socket::new(kind, address.clone(), "/")
@@ -25,10 +29,13 @@ pub(super) async fn probe_client_ports(
 ) -> Vec<Listener> {
     let address = &response.address;
     if !address.tls {
-        return vec![plaintext_listener(&new_socket(ListenerKind::Client, address), true)];
+        let plaintext = plaintext_listener(&new_socket(ListenerKind::Client, address), true);
+        return std::iter::once(plaintext)
+            .chain(probe_secure_port(zookeeper, response, deadline).await)
+            .collect();
     }
     let plaintext = async {
-        let address = find_plaintext_port(response)?;
+        let address = find_other_port(response)?;
         let answers = answers_plaintext(zookeeper, &address, deadline).await;
         let listener = plaintext_listener(&new_socket(ListenerKind::Client, &address), true);
         answers.then(|| Listener {
@@ -42,6 +49,22 @@ pub(super) async fn probe_client_ports(
     std::iter::once(tls).chain(plaintext).collect()
 }
 
+/// The TLS port of a server that was reached in plaintext, if it presents a certificate.
+async fn probe_secure_port(
+    zookeeper: &Zookeeper,
+    response: &ServerResponse,
+    deadline: Deadline,
+) -> Option<Listener> {
+    let address = find_other_port(response)?;
+    let deadline = zookeeper.connection.credentials.dialer.limit_probe(deadline, SECURE_PORT_TIMEOUT);
+    let probe = || probe_client_tls(zookeeper, &address, deadline);
+    let listener =
+        zookeeper.connection.reuse(&zookeeper.kept_listeners, address.clone(), is_settled, probe).await;
+    // Its clients need not use the host name of the plain port.
+    let listener = Listener { name_mismatch: Observed::Known(None), ..listener };
+    listener.chain.known().is_some_and(|chain| !chain.is_empty()).then_some(listener)
+}
+
 /// A port-forward also reaches a port that the `server.N` lines keep on the loopback.
 fn is_listed_on_loopback(response: &ServerResponse, port: u16) -> bool {
     let is_loopback =
@@ -53,15 +76,13 @@ fn is_listed_on_loopback(response: &ServerResponse, port: u16) -> bool {
     })
 }
 
-/// The plaintext client port of a server that was reached over TLS.
-fn find_plaintext_port(response: &ServerResponse) -> Option<Address> {
-    let settings = [&response.admin.running, &response.conf];
-    let port = settings.iter().find_map(|map| map.known()?.get("clientPort")?.parse::<u16>().ok())?;
-    (port > 0 && port != response.address.port).then(|| Address {
-        tls: false,
-        port,
-        ..response.address.clone()
-    })
+/// The plaintext client port of a server that was reached over TLS, or the other way round.
+fn find_other_port(response: &ServerResponse) -> Option<Address> {
+    let tls = !response.address.tls;
+    let key = if tls { "secureClientPort" } else { "clientPort" };
+    let settings = [&response.admin.running, &response.conf, &response.local.file];
+    let port = settings.iter().find_map(|map| map.known()?.get(key)?.parse::<u16>().ok())?;
+    (port > 0 && port != response.address.port).then(|| Address { tls, port, ..response.address.clone() })
 }
 
 /// A server answers the word only to clients that it accepts.
