@@ -122,6 +122,9 @@ impl ScriptReader<'_> {
     pub(super) fn judge_hook(&self, hook: &Value) -> Observed<bool> {
         let trace = self.trace(hook);
         match trace.texts.iter().any(|text| removes_member(self.backend, text)) {
+            false if hook["httpGet"].is_object() => {
+                Observed::unknown("it sends an HTTP request, whose effect is not known")
+            }
             false if !trace.unread.is_empty() => self.explain_unread(&trace),
             false
                 if trace.has_client && trace.texts.iter().any(|text| text.contains(['$', '`', '<', '|'])) =>

@@ -148,6 +148,8 @@ fn a_script_that_cannot_be_read_is_unknown() {
     assert_eq!(judge(run(&["/opt/bitnami/scripts/etcd/healthcheck.sh"])), Some(QuorumNeed::Always));
     assert_eq!(judge(run(&["sh", "-c", "sleep 1; /own.sh"])), None);
     assert_eq!(judge(run(&["/bin/own"])), None);
+    assert_eq!(reader.judge_hook(&json!({ "httpGet": { "path": "/stop", "port": 8080 } })).known(), None);
+    assert_eq!(reader.judge_hook(&json!({ "sleep": { "seconds": 5 } })).known(), Some(&false));
     assert_eq!(reader.judge_hook(&json!({ "sleep": { "seconds": 5 } })), Observed::Known(false));
     assert_eq!(reader.judge_hook(&run(&["sh", "-c", "sleep 1; own"])).known(), None);
 }
