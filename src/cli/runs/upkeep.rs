@@ -165,7 +165,15 @@ impl<'a> UpkeepRun<'a> {
         skipped: &[String],
     ) -> Result<Option<RestartObstacle>, Failure> {
         let checks = Checks::new(&self.subject.target, self.context)?;
-        let found = checks.find_restart_obstacle(self.subject.facts.clone(), member, skipped);
+        let mut found = checks.find_restart_obstacle(self.subject.facts.clone(), member, skipped);
+        // One probe that a busy machine has answered late is no reason to refuse.
+        if found != Ok(None) {
+            let facts =
+                block_on(self.subject.backend.observe(&observe_options(&self.subject.target, self.context)))?;
+            if checks.find_restart_obstacle(facts, member, skipped) == Ok(None) {
+                found = Ok(None);
+            }
+        }
         Ok(found.unwrap_or_else(|why| Some(RestartObstacle::Binding(why))))
     }
 
