@@ -99,7 +99,7 @@ after() { # $1 the check, $2 what is waited for, $3 the script to run, $4 its ho
     [ "$seen" -eq 0 ] && return 0
     say "not yet: $2 ($why)"
     case $why in
-    *' does not exist') say 'the other host creates this file: copy it here, or create it with touch to confirm that the step is done' ;;
+    *' does not exist') say 'the other host creates this file: copy it here, or create it (mkdir -p, touch) to confirm that the step is done' ;;
     esac
     say "next: run $3 on $4, then run this script again"
     exit 75

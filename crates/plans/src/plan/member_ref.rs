@@ -97,7 +97,9 @@ impl CatchUp {
         let own = own.ok_or_else(|| Delay::Expected(format!("{name} is not reported as up to date")))?;
         let goal = *self.goal.get_or_insert(applied.iter().map(|(_, other)| *other).fold(own, u64::max));
         if own < goal {
-            return Err(Delay::Expected(format!("{name} has applied {own} of {goal} log entries")));
+            return Err(Delay::Expected(format!(
+                "{name} is catching up: it is at {own}, and the others were at {goal}"
+            )));
         }
         check_members_serve(&facts.common, [])
     }

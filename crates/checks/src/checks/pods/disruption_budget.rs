@@ -41,7 +41,7 @@ fn judge(facts: &CommonFacts, _: &Policy, _: Timestamp) -> Outcome {
         let problem = match budgets.iter().min_by_key(|budget| budget.allowed) {
             None => Problem::new(Severity::Warning, "no disruption budget selects its pods: a drain can evict all voters at once"),
             Some(budget) if budget.allowed > tolerated as u64 => {
-                Problem::new(Severity::Warning, "the disruption budget {budget} lets {allowed} pods be evicted at once, but the quorum survives the loss of {tolerated}")
+                Problem::new(Severity::Warning, "the disruption budget {budget} lets {allowed} of its pods be evicted at once, but the quorum survives the loss of {tolerated}")
                     .with_value("budget", budget.name.as_str())
                     .with_value("allowed", budget.allowed)
                     .with_value("tolerated", tolerated)

@@ -218,7 +218,7 @@ fn classify_connect_error(error: &Error) -> Trouble {
     match error {
         Error::NoHosts | Error::Timeout => Trouble::new(
             TroubleKind::ServerError,
-            "the server answers four-letter words but opens no session: it may require authentication",
+            "the server answers four-letter words but opens no session: it may require authentication, or be overloaded",
         ),
         other => classify_session_error(other),
     }
