@@ -27,6 +27,12 @@ class Traits(Recovery):
         [finding] = failures(self.check(f"--kubeconfig {self.make_account('read')}"), "stop-hook")
         self.assertIn("was not read", finding["summary"])
 
+    def test_consul_that_leaves_at_each_stop(self):
+        self.start("consul")
+        self.assertEqual([one["severity"] for one in failures(self.check(), "unsafe-flags")], ["warning"])
+        self.kubectl("label statefulset consul-server chart=consul-helm")
+        self.assertEqual([one["severity"] for one in failures(self.check(), "unsafe-flags")], ["info"])
+
     def test_an_advertised_service_has_not_failed(self):
         self.start("etcd", ('$(POD).$(DOMAIN):2379"', '$(POD).$(DOMAIN):2379,http://etcd.$(NAMESPACE).svc.cluster.local:2379"'))
         self.assertEqual(status(self.check(), "advertised-urls"), {"pass"})

@@ -395,6 +395,14 @@ impl RunSession<'_> {
             None => "Keep the lost machines off until their old data is gone.",
         };
         let mut steps = vec![format!("Check the cluster: {}", suggest("check"))];
+        let chart = self
+            .target
+            .containers
+            .as_ref()
+            .and_then(|containers| containers.platform.describe().find_chart());
+        if chart == Some(crate::facts::KnownChart::HashicorpConsul) {
+            steps.push("With ACLs, a server on a new volume has no agent token.\n     `helm upgrade` runs the chart's job that sets it.".to_owned());
+        }
         // Before an operator is resumed, which would start the application.
         steps.extend(self.plan.list_advice_after().map(|advice| advice.replace(": `", ":\n     `")));
         steps.push(old.to_owned());

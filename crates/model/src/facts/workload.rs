@@ -166,6 +166,10 @@ fn parse_address(url: &str) -> Option<Address> {
 }
 
 impl Workload {
+    pub fn find_chart(&self) -> Option<KnownChart> {
+        self.stateful_set.as_ref()?.chart
+    }
+
     /// Whether its host is one of the containers. quorate connects to no other.
     pub fn has_url(&self, url: &str) -> bool {
         parse_address(url).is_some_and(|address| {

@@ -145,7 +145,7 @@ fn describe_chart(chart: KnownChart) -> (&'static str, &'static str, [Values; 2]
 
 /// A sentence to follow the remedy. An upgrade restarts pods, so there is none while a voter is missing.
 pub fn name_chart_value(finding: &Finding, facts: &CommonFacts) -> Option<String> {
-    let (name, prefix, values) = describe_chart(facts.workload.as_ref()?.stateful_set.as_ref()?.chart?);
+    let (name, prefix, values) = describe_chart(facts.workload.as_ref()?.find_chart()?);
     let (_, text) = values.into_iter().flatten().find(|(checks, _)| checks.contains(&finding.check.slug))?;
     let quorum = crate::quorum::assess_quorum(facts);
     let is_whole = quorum.state.is_serving() && quorum.serving == quorum.voters;

@@ -1,7 +1,7 @@
 //! unsafe-flags for Consul: settings that its agents report.
 
 use crate::checks::consul_helpers::listens_on_loopback_only;
-use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, Member};
+use crate::facts::{CommonFacts, ConsulFacts, ConsulSettings, KnownChart, Member, Workload};
 use crate::finding::{Hazard, Outcome, Problem, Severity, Tally, each_member};
 use crate::policy::Policy;
 use std::collections::BTreeMap;
@@ -15,7 +15,11 @@ struct UnsafeSetting {
     /// Whether the harm comes with the next start.
     spoils_restart: bool,
     remedy: &'static str,
+    /// The chart that relies on it.
+    intended_in: Option<KnownChart>,
 }
+
+const SET_BY_CHART: &str = "The chart sets it for its rollouts. Keep it, and stop only one pod at a time.";
 
 const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
     UnsafeSetting {
@@ -23,6 +27,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Critical, Severity::Critical),
         wrong: |s| s.dev_mode,
         spoils_restart: true,
+        intended_in: None,
         remedy: "Start it without -dev, with a data_dir.",
     },
     UnsafeSetting {
@@ -31,6 +36,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Critical, Severity::Warning),
         wrong: |s| s.remote_script_checks,
         spoils_restart: false,
+        intended_in: None,
         remedy: "Replace enable_script_checks with enable_local_script_checks, or remove it.",
     },
     UnsafeSetting {
@@ -38,6 +44,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Warning, Severity::Info),
         wrong: |s| s.local_script_checks && !s.remote_script_checks && s.acls_enabled == Some(false),
         spoils_restart: false,
+        intended_in: None,
         remedy: "Turn on ACLs, or remove enable_local_script_checks.",
     },
     UnsafeSetting {
@@ -46,6 +53,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Critical, Severity::Warning),
         wrong: |s| !s.remote_exec_disabled,
         spoils_restart: false,
+        intended_in: None,
         remedy: "Remove disable_remote_exec = false from its configuration.",
     },
     UnsafeSetting {
@@ -53,6 +61,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Warning, Severity::Info),
         wrong: |s| s.allow_write_http_from.iter().any(|network| network.ends_with("/0")),
         spoils_restart: false,
+        intended_in: None,
         remedy: "Set allow_write_http_from to only the networks that need to write, for example 127.0.0.0/8.",
     },
     UnsafeSetting {
@@ -61,6 +70,7 @@ const UNSAFE_SETTINGS: &[UnsafeSetting] = &[
         severity: (Severity::Warning, Severity::Warning),
         wrong: |s| s.leave_on_terminate,
         spoils_restart: false,
+        intended_in: Some(KnownChart::HashicorpConsul),
         remedy: "Set leave_on_terminate = false on servers, except if a Kubernetes operator replaces them one at a \
                  time.",
     },
@@ -73,6 +83,7 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
         let settings = tally.need("its settings", &native.settings, Severity::Critical);
         read.extend(settings.map(|settings| (member, settings)));
     });
+    let chart = facts.workload.as_ref().and_then(Workload::find_chart);
     for unsafe_setting in UNSAFE_SETTINGS {
         let wrong = || read.iter().filter(|(_, settings)| (unsafe_setting.wrong)(settings));
         if wrong().next().is_none() {
@@ -82,8 +93,11 @@ pub(super) fn judge(consul: &ConsulFacts, facts: &CommonFacts, _: &Policy) -> Ou
             !listens_on_loopback_only(std::iter::once(*member)) && !allows_only_loopback_writes(settings)
         });
         let severity = if open { unsafe_setting.severity.0 } else { unsafe_setting.severity.1 };
+        let is_intended = unsafe_setting.intended_in.is_some_and(|own| Some(own) == chart);
+        let (severity, remedy) =
+            if is_intended { (Severity::Info, SET_BY_CHART) } else { (severity, unsafe_setting.remedy) };
         let labels: Vec<String> = wrong().map(|(member, _)| member.label()).collect();
-        let problem = Problem::new(severity, unsafe_setting.message).with_remedy(unsafe_setting.remedy);
+        let problem = Problem::new(severity, unsafe_setting.message).with_remedy(remedy);
         let problem = problem.with_hazards(unsafe_setting.spoils_restart.then_some(Hazard::Restart));
         tally.add_problem(problem.on_member(labels.join(", ")));
     }
