@@ -11,12 +11,17 @@ use crate::transport::Deadline;
 use async_trait::async_trait;
 use flate2::Compression;
 use flate2::read::{GzDecoder, GzEncoder};
+use std::cell::RefCell;
 use std::io::Read;
 use std::sync::Arc;
 
 const PLACE: &str = "the StatefulSet";
 
-pub(super) struct AnnotationStore(Arc<dyn JournalNote>);
+pub(super) struct AnnotationStore {
+    note: Arc<dyn JournalNote>,
+    /// The run, the number and the text of the last entry that this process wrote.
+    written: RefCell<Option<(String, u64, String)>>,
+}
 
 /// Two lines of JSON, packed with gzip, in base64. All annotations of an object have 256 KiB together.
 fn pack(entry: &Entry, plan: &[u8]) -> Result<String, String> {
@@ -37,11 +42,28 @@ fn unpack(text: &str) -> Option<(Entry, Vec<u8>)> {
 
 impl AnnotationStore {
     pub(super) fn new(note: Arc<dyn JournalNote>) -> AnnotationStore {
-        AnnotationStore(note)
+        AnnotationStore { note, written: RefCell::default() }
     }
 
     async fn read(&self, deadline: Deadline) -> Option<(Entry, Vec<u8>)> {
-        unpack(&self.0.read_note(deadline).await.ok()??)
+        unpack(&self.note.read_note(deadline).await.ok()??)
+    }
+
+    /// Saves two of four requests at each step. False if the note is no longer the one that this process wrote.
+    async fn replace_own_note(
+        &self,
+        consent: &Consent,
+        entry: &Entry,
+        text: &str,
+    ) -> Result<bool, WriteError> {
+        match self.written.take() {
+            Some((run, number, own)) if run == entry.run && number < entry.number => {
+                let swap =
+                    self.note.swap_note(consent, Some(&own), Some(text), Deadline::after(HOST_TIMEOUT));
+                swap.await.map_err(WriteError::Failed)
+            }
+            _ => Ok(false),
+        }
     }
 
     /// `may_replace` gets the entry that is there.
@@ -53,11 +75,16 @@ impl AnnotationStore {
     ) -> Result<(), WriteError> {
         let deadline = Deadline::after(HOST_TIMEOUT);
         loop {
-            let found = self.0.read_note(deadline).await.map_err(WriteError::Failed)?;
+            let found = self.note.read_note(deadline).await.map_err(WriteError::Failed)?;
             if found.as_deref().and_then(unpack).is_some_and(|(entry, _)| !may_replace(&entry)) {
                 return Err(WriteError::Taken);
             }
-            if self.0.swap_note(consent, found.as_deref(), new, deadline).await.map_err(WriteError::Failed)? {
+            if self
+                .note
+                .swap_note(consent, found.as_deref(), new, deadline)
+                .await
+                .map_err(WriteError::Failed)?
+            {
                 return Ok(());
             }
         }
@@ -83,13 +110,20 @@ impl RunStore for AnnotationStore {
     /// The note of another run is replaced only if that run does not hold the StatefulSet: the note then is a leftover.
     async fn write(&self, consent: &Consent, entry: &Entry, plan: &[u8]) -> Result<(), WriteError> {
         let text = pack(entry, plan).map_err(WriteError::Failed)?;
-        let holding =
-            self.0.find_holding_run(Deadline::after(HOST_TIMEOUT)).await.map_err(WriteError::Failed)?;
-        let may_replace = |found: &Entry| match found.run == entry.run {
-            true => found.number < entry.number,
-            false => holding.as_ref() != Some(&found.run),
-        };
-        self.swap(consent, Some(&text), may_replace).await
+        if !self.replace_own_note(consent, entry, &text).await? {
+            let holding = self
+                .note
+                .find_holding_run(Deadline::after(HOST_TIMEOUT))
+                .await
+                .map_err(WriteError::Failed)?;
+            let may_replace = |found: &Entry| match found.run == entry.run {
+                true => found.number < entry.number,
+                false => holding.as_ref() != Some(&found.run),
+            };
+            self.swap(consent, Some(&text), may_replace).await?;
+        }
+        self.written.replace(Some((entry.run.clone(), entry.number, text)));
+        Ok(())
     }
 
     /// The StatefulSet is then as it was.
