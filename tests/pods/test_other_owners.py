@@ -11,15 +11,13 @@ class OtherOwners(Pods, Diagnosed):
         self.assertEqual(status(cluster, "ephemeral-data"), {"pass"})
         self.assertEqual(status(cluster, "node-spread"), {"fail"})
         self.assertEqual(status(cluster, "claim-retention"), set())
-        for check in ["membership-drift", "split-brain", "advertised-urls", "shared-endpoint", "certificate-names"]:
+        for check in ["membership-drift", "split-brain", "advertised-urls", "shared-endpoint", "certificate-names", "peer-urls"]:
             self.assertEqual(failures(cluster, check), [])
-        # With reconfiguration on, ZooKeeper passes a server's own wildcard line on to the others.
-        self.assertEqual([one for one in failures(cluster, "peer-urls") if "//0.0.0.0:" not in one["summary"]], [])
         self.assert_all_views(unread)
         saved = self.keep_snapshot()
         self.run_here(f"quorate snapshot verify {saved}")
         before = self.list_uids()
-        for command in [f"restart {self.target} --skip peer-urls", f"recover run {self.target} --snapshot {saved} --replace-data"]:
+        for command in [f"restart {self.target}", f"recover run {self.target} --snapshot {saved} --replace-data"]:
             self.assertIn("have no StatefulSet", " ".join(self.run_here(f"quorate {command} --yes", codes=[4]).stderr.split()))
         self.assertEqual(self.list_uids(), before)
 

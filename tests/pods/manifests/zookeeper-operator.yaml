@@ -1,5 +1,6 @@
 # One ZooKeeper pod as an operator makes it, with the traits of Strimzi's: no StatefulSet, a script that writes all settings, client
 # certificates on port 2181, one Secret with a certificate for each pod, and a plain port only on loopback. ORDINAL and OWNER are replaced.
+# Reconfiguration is off: with it, ZooKeeper passes a server's own wildcard line on to the others, and one may then never join.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: start}
@@ -13,7 +14,7 @@ data:
     printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 dataDir=$data preAllocSize=1024 admin.enableServer=false '4lw.commands.whitelist=*' \
       secureClientPort=2181 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory ssl.clientAuth=need \
       ssl.keyStore.location=/tmp/own.pem ssl.trustStore.location=/certs/ca.crt ssl.trustStore.type=PEM \
-      reconfigEnabled=true standaloneEnabled=false >/tmp/zoo.cfg
+      standaloneEnabled=false >/tmp/zoo.cfg
     for n in 0 1 2; do
       host=shop-zookeeper-$n.nodes.$NAMESPACE.svc
       [ "$n" != "${HOSTNAME##*-}" ] || host=0.0.0.0

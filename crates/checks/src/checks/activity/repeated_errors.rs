@@ -23,6 +23,16 @@ const FIND_WAIT: &str = "These lines report waits. If they name a range of keys,
 const MAY_BE_OWN: &str = "These connections come from the container's own loopback, as quorate's probes through a port-forward do. Act only \
     if the message also appears while quorate does not run.";
 
+/// What ZooKeeper logs, without an address, for the probes of its TLS port and of its quorum port.
+const PROBE_TRACES: [&str; 3] = [
+    "Unsuccessful handshake with session 0x0",
+    "Empty client certificate chain",
+    "Unexpected exception in LearnerHandler: java.io.EOFException",
+];
+
+const MAY_BE_PROBE: &str =
+    "Each check of quorate causes this message too. Act only if it also appears while quorate does not run.";
+
 pub(super) const CHECK: Check = Check {
     slug: "repeated-errors",
     family: Family::Activity,
@@ -52,13 +62,13 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
                 && group.first.zip(group.last).is_some_and(lasts)
                 && !activity.history.iter().any(|history| history.is_part_of_start(group, activity.began_at))
         };
-        for group in
-            activity.history.iter().flat_map(|history| &history.messages).filter(goes_on).take(MOST_GROUPS)
-        {
-            // Through a port-forward, the probes of quorate come from there too.
-            let may_be_own = facts.common.workload.is_some() && group.addresses == ["127.0.0.1"];
+        let mut groups: Vec<_> =
+            activity.history.iter().flat_map(|history| &history.messages).filter(goes_on).collect();
+        groups.sort_by_key(|group| explain_own_share(facts, group).is_some());
+        for group in groups.into_iter().take(MOST_GROUPS) {
+            let doubt = explain_own_share(facts, group);
             let problem = Problem::new(
-                if may_be_own { Severity::Info } else { Severity::Warning },
+                if doubt.is_some() { Severity::Info } else { Severity::Warning },
                 "logged {count} times from {first} to {last}{meaning}: {message}",
             )
             .with_value("count", group.count)
@@ -67,13 +77,19 @@ fn judge(facts: &Facts, _: &Policy) -> Outcome {
             .with_value("message", abridge_message(&group.example))
             .with_value("meaning", explain_message(facts, &group.example))
             .with_value("addresses", group.addresses.clone());
-            let problem = Problem {
-                remedy: group.worst_ms.map(|_| FIND_WAIT).or(may_be_own.then_some(MAY_BE_OWN)),
-                ..problem
-            };
+            let problem = Problem { remedy: group.worst_ms.map(|_| FIND_WAIT).or(doubt), ..problem };
             tally.add_problem(problem.on_member(Vec::from_iter(group.members.keys().cloned()).join(", ")));
         }
     })
+}
+
+/// The remedy, if quorate itself may have caused the messages.
+fn explain_own_share(facts: &Facts, group: &MessageGroup) -> Option<&'static str> {
+    if facts.common.workload.is_some() && group.addresses == ["127.0.0.1"] {
+        return Some(MAY_BE_OWN);
+    }
+    let is_trace = PROBE_TRACES.iter().any(|trace| group.example.contains(trace));
+    (is_trace && group.addresses.is_empty()).then_some(MAY_BE_PROBE)
 }
 
 /// What the causes of a failed start know of it. Their fixes are for a member that does not serve.
