@@ -1,7 +1,7 @@
 """Traits of published charts, in our own manifests."""
 import json
 
-from harness import ROOT, SLOW, failures, status
+from harness import ROOT, SLOW, failures, status, wait
 from test_recover import Recovery
 
 WITH_SHELL = ("etcd:local", "etcd-shell:local")
@@ -32,6 +32,34 @@ class Traits(Recovery):
         self.assertEqual([one["severity"] for one in failures(self.check(), "unsafe-flags")], ["warning"])
         self.kubectl("label statefulset consul-server chart=consul-helm")
         self.assertEqual([one["severity"] for one in failures(self.check(), "unsafe-flags")], ["info"])
+
+    def lose_two_after_a_recovery(self):
+        """The empty pair then forms a cluster with another id, beside which the entry script deletes the data."""
+        self.start_chart("etcd-chart-11", ("path: /livez", "path: /readyz"), ("failureThreshold: 5", "failureThreshold: 60"))
+        self.recover_from_survivor()
+        keys = self.write()()
+        self.signal(2, "SIGSTOP")
+        self.lose(0, 1)
+        self.start_writer("node1", "etcd", self.hosts[0])()
+        self.signal(2, "SIGCONT")
+        self.wait_for("it is urgent", lambda cluster: "Recover now" in str(failures(cluster, "empty-members")))
+        return keys
+
+    def test_a_survivor_that_its_probe_restarts_stays_held(self):
+        keys = self.lose_two_after_a_recovery()
+        self.run_here(f"./interrupt keep-evidence {self.target} --assume-dead=etcd-0,etcd-1")
+        self.assertIn("liveness probe", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
+        self.signal(2, "SIGKILL")
+        wait("it has restarted", lambda: self.kubectl("get pod etcd-2 -o 'jsonpath={..restartCount}'") != "0")
+        self.recover("resume", "--yes")
+        self.assert_recovered(keys)
+
+    def test_a_survivor_that_its_entry_script_has_emptied_is_reported(self):
+        self.lose_two_after_a_recovery()
+        self.signal(2, "SIGKILL")
+        [finding] = failures(self.wait_until_healthy(), "empty-members")
+        self.assertEqual(finding["severity"], "critical")
+        self.assertIn("--snapshot FILE", self.recover("plan", codes=[4]).stderr)
 
     def test_an_advertised_service_has_not_failed(self):
         self.start("etcd", ('$(POD).$(DOMAIN):2379"', '$(POD).$(DOMAIN):2379,http://etcd.$(NAMESPACE).svc.cluster.local:2379"'))

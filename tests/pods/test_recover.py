@@ -13,6 +13,12 @@ class Recovery(Pods):
         self.apply(system, RESTRICTED, *changes)
         self.adopt(system)
 
+    def start_chart(self, patch, *changes):
+        self.apply("etcd", ("replicas: 3", "replicas: 0"), *changes, ready=False)
+        self.kubectl(f"patch statefulset etcd --patch-file manifests/{patch}.patch.yaml")
+        self.kubectl("scale statefulset etcd --replicas=3")
+        self.adopt("etcd")
+
     def adopt(self, system):
         self.system = system
         self.hosts = [f"{self.name}-{ordinal}.{SERVICES[system]}.{self.namespace}.svc.cluster.local" for ordinal in range(3)]
@@ -190,12 +196,6 @@ class Traps(Recovery):
         self.assertIn("--assume-dead=etcd-0,etcd-1", self.recover("run", "--yes", codes=[4]).stderr)
         self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
         self.assert_recovered(keys)
-
-    def start_chart(self, patch):
-        self.apply("etcd", ("replicas: 3", "replicas: 0"), ready=False)
-        self.kubectl(f"patch statefulset etcd --patch-file manifests/{patch}.patch.yaml")
-        self.kubectl("scale statefulset etcd --replicas=3")
-        self.adopt("etcd")
 
     def test_a_chart_that_deletes_data_after_a_trial_start(self):
         self.start_chart("etcd-chart-11")

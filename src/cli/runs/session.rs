@@ -316,9 +316,12 @@ impl RunSession<'_> {
                 if self.way == RunMode::Rollback {
                     return failure.hint(format!("{next}: {}", on("rollback")));
                 }
-                failure
-                    .hint(format!("{next}: {}", on("resume")))
-                    .hint(format!("or roll back: {}", on("rollback")))
+                let failure = failure.hint(format!("{next}: {}", on("resume")));
+                let is_final = self.plan.steps.iter().any(|step| {
+                    matches!(step.undo, crate::plan::Undo::Impossible(_))
+                        && journal.step_progress(&step.id) == crate::plan::journal::StepProgress::Done
+                });
+                if is_final { failure } else { failure.hint(format!("or roll back: {}", on("rollback"))) }
             }
         }
     }

@@ -155,7 +155,7 @@ pub(super) async fn complete_situation(
         replaces_data: operator.replaces_data,
         bump: REVISION_BUMP,
         for_scripts: operator.for_scripts,
-        etcd: EtcdSituation { etcdctl: here.etcdctl.clone(), backup: None },
+        etcd: EtcdSituation { etcdctl: here.etcdctl.clone(), ..Default::default() },
         zookeeper,
         consul: ConsulSituation {
             restart_survivor: operator.restart_survivor,

@@ -78,6 +78,8 @@ pub struct EtcdSituation {
     pub etcdctl: Vec<String>,
     /// A snapshot that is to be used instead of what is left.
     pub backup: Option<GivenSnapshot>,
+    /// Empty members serve without the survivor, and its liveness probe may restart it at any moment.
+    pub is_survivor_at_risk: bool,
 }
 
 #[derive(Debug, Clone, Default)]

@@ -2,8 +2,8 @@
 
 use crate::address::Address;
 use crate::facts::{
-    BackendKind, Facts, Member, Observed, QuorumRead, ServerContainer, Trouble, TroubleKind, Workload,
-    is_among_hosts,
+    BackendKind, Facts, Member, Observed, QuorumNeed, QuorumRead, ServerContainer, Trouble, TroubleKind,
+    Workload, is_among_hosts,
 };
 use crate::plan::refusal::{Refusal, RefusalRule};
 use crate::plan::{Position, SeenCopy};
@@ -158,6 +158,18 @@ pub(super) fn choose_members(
         })
     };
     sites.iter().filter_map(choose).collect()
+}
+
+/// See [`crate::recover::situation::EtcdSituation::is_survivor_at_risk`].
+pub(super) fn is_survivor_at_risk(facts: &Facts, workload: &Workload, given_up: &[GivenUp]) -> bool {
+    let serving = list_serving(facts, workload);
+    let is_outside = |one: &ServerContainer| {
+        !serving.contains(&one) && given_up.iter().all(|other| other.container != one.name)
+    };
+    facts.native.etcd().is_some()
+        && workload.stateful_set.as_ref().is_some_and(|set| set.liveness.known() != Some(&QuorumNeed::Never))
+        && given_up.iter().any(|one| one.serves)
+        && workload.containers.iter().any(is_outside)
 }
 
 /// Without a backup, one member must keep its data.

@@ -103,6 +103,7 @@ pub(super) async fn observe_containers(
     }
     target.dialer = target.dialer.without_hosts(given_up.iter().flat_map(|one| one.hosts.clone()).collect());
     given_up.iter().for_each(|one| one.show_as_stopped(&mut sites, &mut copies));
+    let is_survivor_at_risk = given_up::is_survivor_at_risk(&facts, &workload, &given_up);
     // A member that follows their leader moves until they are stopped.
     let followers = given_up::list_serving(&facts, &workload);
     copies.retain(|_, copy| followers.iter().all(|one| one.name != copy.at.host));
@@ -128,8 +129,9 @@ pub(super) async fn observe_containers(
     let missing_dirs = find_missing_dirs(&hosts, &sites).await;
     let seen = SeenCluster { now, facts, sites, copies };
     let operator = OperatorInput { dead: &dead, alone, ..operator };
-    let situation =
+    let mut situation =
         complete_situation(seen, &target, operator, (&hosts, Some(scratch.path())), run_dirs, here).await?;
+    situation.etcd.is_survivor_at_risk = is_survivor_at_risk;
     let paused = paused.into_iter().map(|one| one.why).collect();
     let is_stateful_set = workload.stateful_set.is_some();
     Ok((

@@ -9,6 +9,7 @@ use crate::plan::{
     LOCAL_HOST, MakeDir, Phase, Plan, SeenCopy, Statement, Step, StepList, SwitchContainers, Undo, Unmoved,
 };
 use crate::profile::{Consensus, RecoveryMethod};
+use crate::recover::etcd::ROLLBACK_RESTARTS;
 use crate::recover::situation::Situation;
 use crate::site::Site;
 use crate::site::container_hold::PlannedHold;
@@ -93,7 +94,7 @@ impl HeldCluster {
         let has_survivor = self.given_up.len() < situation.sites.len();
         if !self.given_up.iter().any(|one| one.serves)
             || !has_survivor
-            || stops_ensemble(situation, &self.given_up)
+            || find_harm_of_release(situation, &self.given_up).is_some()
         {
             return None;
         }
@@ -215,13 +216,16 @@ impl HeldCluster {
                 names.join(", ")
             ));
         }
-        if stops_ensemble(situation, &self.given_up) {
-            plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
+        if let Some(harm) = find_harm_of_release(situation, &self.given_up) {
+            plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {harm}."));
         }
         if self.given_up.iter().any(|one| one.serves)
             && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
         {
-            plan.notes.retain(|note| !crate::recover::reseed::ROLLBACK_NOTES.contains(&note.as_str()));
+            plan.notes.retain(|note| {
+                !crate::recover::reseed::ROLLBACK_NOTES.contains(&note.as_str())
+                    && !note.starts_with(ROLLBACK_RESTARTS)
+            });
         }
         if self.is_stateful_set {
             plan.notes.push(
@@ -234,10 +238,15 @@ impl HeldCluster {
 const NEW_EPOCH: &str =
     "the empty servers would begin a new epoch, and the survivor would join them and drop its data";
 
-/// A survivor stays out of an ensemble only while that has a lower epoch.
-fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
-    situation.facts.common.backend.profile().members.can_adopt_empty_history
-        && given_up.iter().any(|one| one.serves)
+const PROBE_RESTARTS: &str = "the empty members would serve again, and the survivor could lose its data when its liveness probe \
+                              restarts it beside them";
+
+/// Why the members that are given up must not run again, even if the survivor was never stopped.
+fn find_harm_of_release(situation: &Situation, given_up: &[GivenUp]) -> Option<&'static str> {
+    // A survivor stays out of an ensemble only while that has a lower epoch.
+    let stops_ensemble = situation.facts.common.backend.profile().members.can_adopt_empty_history
+        && given_up.iter().any(|one| one.serves);
+    stops_ensemble.then_some(NEW_EPOCH).or(situation.etcd.is_survivor_at_risk.then_some(PROBE_RESTARTS))
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {
@@ -254,10 +263,8 @@ fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], 
         step.why = "Members without the data can outvote the one that has it.".into();
         step.pre = pre;
         step.effect = vec![path_exists(LOCAL_HOST, &record)];
-        step.undo = match stops_ensemble(situation, given_up) {
-            true => Undo::Impossible(NEW_EPOCH.into()),
-            false => undo(),
-        };
+        step.undo =
+            find_harm_of_release(situation, given_up).map_or_else(undo, |harm| Undo::Impossible(harm.into()));
     });
     for site in sites {
         let name = &site.host;

@@ -158,3 +158,26 @@ fn a_quorum_is_not_ended_if_the_snapshot_needs_it_for_a_login() {
     (situation.has_login, situation.account) = (true, Some(("root".into(), crate::target::Secret::new("x"))));
     assert!(held.plan_recovery(&situation).is_err_and(|refusal| refusal.why.contains("accepts no password")));
 }
+
+#[test]
+fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
+    use crate::facts::QuorumNeed::{Always, Never};
+    for (liveness, is_outside, is_final) in
+        [(Always, true, true), (Never, true, false), (Always, false, false)]
+    {
+        let (mut situation, mut given_up) = choose([Some((2, 9)), Some((1, 3)), Some((1, 3))], &[]);
+        for one in &mut given_up {
+            one.serves = true;
+            one.show_as_stopped(&mut situation.sites, &mut situation.copies);
+        }
+        let (mut facts, mut workload) = (make_serving_facts(), make_workload([0, 900, 900]));
+        facts.common.members[0].reachable = !is_outside;
+        workload.stateful_set.iter_mut().for_each(|set| set.liveness = Observed::Known(liveness));
+        situation.etcd.is_survivor_at_risk = given_up::is_survivor_at_risk(&facts, &workload, &given_up);
+        let (place, before, paused, missing_dirs) = Default::default();
+        let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
+        let plan = held.plan_recovery(&situation).expect("a plan");
+        assert_eq!(matches!(plan.steps[1].undo, Undo::Impossible(_)), is_final);
+        assert!(plan.notes.iter().all(|note| !note.contains("rollback")), "{:?}", plan.notes);
+    }
+}

@@ -67,6 +67,7 @@ pub(super) fn choose_recovery<'a>(
             etcd.auth_enabled.known() == Some(&true),
             // With a password, every request begins with a login.
             situation.has_certificate && situation.account.is_none(),
+            situation.etcd.is_survivor_at_risk,
             &situation.program_here,
         )?,
     };

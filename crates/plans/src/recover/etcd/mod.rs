@@ -18,6 +18,8 @@ pub(super) use choose::find_highest_revision;
 pub use given_snapshot::GivenSnapshot;
 pub(super) use unapplied::check_replay;
 
+pub(super) use summary::ROLLBACK_RESTARTS;
+
 use super::lost_members::{check_host_rights, check_hosts_answer, describe_assumed_dead};
 use super::situation::Situation;
 use crate::facts::{CommonFacts, Member};

@@ -14,6 +14,8 @@ use crate::value::{format_bytes, format_rfc3339};
 const PRINT_JOIN_COMMAND: &str = "kubeadm token create --print-join-command --certificate-key \
                                   \"$(kubeadm init phase upload-certs --upload-certs | tail -n 1)\"";
 
+pub(in crate::recover) const ROLLBACK_RESTARTS: &str = "A rollback restarts";
+
 impl RecoveryChoice<'_> {
     pub(super) fn member_plan(&self, member: &Member) -> MemberPlan {
         let joins = self.is_joiner(member);
@@ -179,7 +181,7 @@ self.bump
         });
         if self.method != SnapshotMethod::File {
             notes.push(format!(
-                "A rollback restarts {} on its old data. It stays unreachable until the old quorum is back.",
+                "{ROLLBACK_RESTARTS} {} on its old data. It stays unreachable until the old quorum is back.",
                 self.seed.member.label()
             ));
         }
@@ -284,7 +286,7 @@ self.bump
             SnapshotMethod::Cold => format!(
                 "The data is the database of {name}, whose server is stopped. The database has all entries of its \
                  log.{}",
-                if source.status.is_some() {
+                if source.status.is_some() && !self.situation.etcd.is_survivor_at_risk {
                     " A snapshot cannot be requested, because it needs a login, and a login needs a quorum."
                 } else {
                     ""

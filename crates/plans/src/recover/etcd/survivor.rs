@@ -137,11 +137,12 @@ impl<'a> Survivor<'a> {
     }
 
     /// The way on which nothing is lost that it holds. `auth`: whether the cluster is known to ask for a login, which
-    /// needs a quorum.
+    /// needs a quorum. A server that `may_restart` sends no snapshot afterwards.
     pub(super) fn choose_method(
         &self,
         auth: bool,
         has_certificate: bool,
+        may_restart: bool,
         here: &Observed<(PathBuf, String)>,
     ) -> Result<SnapshotMethod, Refusal> {
         let name = self.member.label();
@@ -151,7 +152,7 @@ impl<'a> Survivor<'a> {
         // A certificate's user needs no login, and what need not be brought from another host is not.
         let can_ask = has_certificate && self.site.is_some_and(Site::is_over_ssh);
         let needs_login = (auth || self.has_auth()) && !can_ask;
-        if self.status.is_some() && !behind && !(readable && needs_login) {
+        if self.status.is_some() && !behind && !(readable && (needs_login || may_restart)) {
             return Ok(SnapshotMethod::Live);
         }
         let (Some(site), Some(last), true) = (self.site, last, readable) else {

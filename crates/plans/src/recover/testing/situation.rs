@@ -95,7 +95,7 @@ pub(in crate::recover) fn sample_situation() -> Situation {
         has_login: false,
         has_certificate: false,
         account: None,
-        etcd: EtcdSituation { etcdctl: vec!["etcdctl".into()], backup: None },
+        etcd: EtcdSituation { etcdctl: vec!["etcdctl".into()], ..Default::default() },
         zookeeper: Default::default(),
         consul: ConsulSituation { can_repeat_tokens: Some(false), ..Default::default() },
         files_backup: None,
