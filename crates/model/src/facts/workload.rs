@@ -66,6 +66,9 @@ pub struct StatefulSet {
     /// A recovery has given the data to the claims that were created until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub filled_until: Option<Timestamp>,
+    /// The id that the cluster had then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub filled_cluster: Option<String>,
     /// Its number of replicas has not changed since then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scaled_at: Option<Timestamp>,
@@ -168,6 +171,14 @@ fn parse_address(url: &str) -> Option<Address> {
 impl Workload {
     pub fn find_chart(&self) -> Option<KnownChart> {
         self.stateful_set.as_ref()?.chart
+    }
+
+    /// Whether all etcd members serve as another cluster than the last run left. A member changes its cluster only with new data.
+    pub fn is_cluster_replaced(&self, facts: &Facts) -> bool {
+        let filled = self.stateful_set.as_ref().and_then(|set| set.filled_cluster.as_ref());
+        facts.native.etcd().is_some()
+            && matches!((filled, &facts.common.cluster_ids[..]), (Some(before), [now]) if before != now)
+            && facts.common.reachable_members().count() == self.containers.len()
     }
 
     /// Whether its host is one of the containers. quorate connects to no other.

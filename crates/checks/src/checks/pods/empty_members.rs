@@ -1,5 +1,5 @@
 use super::{STATEFUL_SETS, judge_set};
-use crate::facts::{Facts, NewVolumes, ServerContainer, Workload};
+use crate::facts::{Facts, NewVolumes, QuorumNeed, ServerContainer, Workload};
 use crate::finding::{Check, Family, Hazard, Outcome, Problem, Remedy, Rule, Severity, Value};
 use crate::policy::Policy;
 use crate::quorum::list_serving_voters;
@@ -27,6 +27,12 @@ const COMPARE: &str =
 
 const RESTORE: &str = "Stop its clients, and restore a backup: `quorate recover plan --snapshot FILE` shows how. Keep the old \
     volume: an earlier snapshot file on it can serve as one.";
+
+const COMPARE_OR_RESTORE: &str = "Check that the cluster has your data. If it does not, stop its clients, and restore a backup: \
+    `quorate recover plan --snapshot FILE` shows how.";
+
+const HURRY: &str = "Recover now: `quorate recover run`. The liveness probe restarts the pods with the old volumes within minutes, and \
+    some entry scripts then delete the data. Do not restart or delete those pods.";
 
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
     let now = facts.taken_at;
@@ -64,6 +70,11 @@ fn judge_volumes(
         )
         .with_remedy(COMPARE),
         (true, _) => return None,
+        (false, true) if workload.is_cluster_replaced(all) => Problem::new(
+            Severity::Critical,
+            "{new} started on new volumes {age} ago, and the cluster id has changed: {old} has probably dropped the old data",
+        )
+        .with_remedy(COMPARE_OR_RESTORE),
         (false, true) if has_begun_again(all) && found.old.iter().all(|old| workload.has_data_of_leader(old, all)) => {
             Problem::new(
                 Severity::Critical,
@@ -83,8 +94,10 @@ fn judge_volumes(
         .with_remedy(COMPARE),
         (false, false) if found.new.iter().any(serves) && has_quorum => {
             let severity = if found.replace_others { Severity::Critical } else { Severity::Warning };
-            Problem::new(severity, "{new} serve on volumes that were created {age} ago, without {old}: the old data may be only there")
-                .with_hazards([Hazard::AnyStop, Hazard::MemberChange])
+            let problem = Problem::new(severity, "{new} serve on volumes that were created {age} ago, without {old}: the old data may be only there")
+                .with_hazards([Hazard::AnyStop, Hazard::MemberChange]);
+            let will_restart = workload.stateful_set.as_ref().is_some_and(|set| set.liveness.known() == Some(&QuorumNeed::Always));
+            if will_restart && found.replace_others { problem.with_remedy(HURRY) } else { problem }
         }
         (false, false) if found.replace_others => Problem::new(
             Severity::Critical,

@@ -114,6 +114,15 @@ fn new_volumes_are_critical_while_the_old_one_does_not_serve() {
     assert_problems(check, &sample([1, 1, 1]), &[Warning]);
     assert_problems(check, &without([1, 1, YEAR_HOURS], "n3"), &[Critical]);
     assert_problems(check, &sample([100, 100, YEAR_HOURS]).without_leader(), &[Critical]);
+    for (id, severity) in
+        [(sample([1; 3]).0.common.cluster_ids.concat(), Warning), ("other".into(), Critical)]
+    {
+        assert_problems(
+            check,
+            &in_pods([1, 1, YEAR_HOURS], |set, _| set.filled_cluster = Some(id.clone())),
+            &[severity],
+        );
+    }
     // Scaled up, or long ago.
     assert_problems(check, &sample([YEAR_HOURS, 1, 1]), &[]);
     assert_problems(check, &without([YEAR_HOURS, 1, 1], "n1"), &[Warning]);

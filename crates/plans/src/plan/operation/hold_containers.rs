@@ -1,5 +1,5 @@
 use crate::diagnostic;
-use crate::host::volumes::ContainerHold;
+use crate::host::volumes::{ContainerHold, HoldEnd};
 use crate::plan::prelude::*;
 use crate::plan::{AnyCondition, AnyOperation, PathExists, StartService};
 use crate::profile::find_program_profile;
@@ -32,9 +32,13 @@ impl Operation for HoldContainers {
         let runtime =
             &driver.target.containers.as_ref().ok_or("the cluster has no containers")?.volumes.runtime;
         let deadline = Deadline::after(driver.limits.service);
+        let end = match self.is_recovered {
+            true => HoldEnd::Filled { cluster_id: driver.cluster_id.as_deref() },
+            false => HoldEnd::RolledBack,
+        };
         match self.holds {
             true => runtime.hold(consent, &self.hold, deadline).await?,
-            false => runtime.release(consent, &self.hold, self.is_recovered, deadline).await?,
+            false => runtime.release(consent, &self.hold, end, deadline).await?,
         }
         if self.is_recovered {
             wait_for_ready_container(driver, &self.hosts).await?;

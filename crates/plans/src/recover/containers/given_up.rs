@@ -103,6 +103,15 @@ pub(super) fn check_quorum(
     let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
     let (why, data, more) = match has_backup {
         true => (has_quorum, "the backup", format!(" {ADVISE_TO_REPLACE}")),
+        false if workload.is_cluster_replaced(facts) => {
+            let why =
+                "all members serve with a new cluster id: the old volumes have probably lost their data";
+            let instead = format!(
+                "If the cluster has your data, recover nothing. If not, add --snapshot FILE. Only if `quorate check --deep` finds that \
+                 its members differ, add `{option}` instead."
+            );
+            return refuse(why.into(), instead);
+        }
         false if to_name.iter().any(|one| !serving.contains(one)) => {
             let instead = format!(
                 "Replace each member that is down: `quorate member replace`. Only if the cluster serves without your data, or \

@@ -38,6 +38,15 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(180);
 /// A session that was not used for so long is tried first: proxies end idle connections.
 const TRUSTED_FOR: Duration = Duration::from_secs(5);
 
+#[derive(Debug, Clone, Copy)]
+pub enum HoldEnd<'a> {
+    RolledBack,
+    /// All volumes have the data of this cluster now.
+    Filled {
+        cluster_id: Option<&'a str>,
+    },
+}
+
 /// What a recovery needs of the platform that runs the containers of one cluster. Errors are phrases.
 #[async_trait]
 pub trait ContainerRuntime: Debug + Send + Sync {
@@ -61,12 +70,11 @@ pub trait ContainerRuntime: Debug + Send + Sync {
     }
 
     /// Puts the settings back, and lets the containers run that ran before. Can be repeated.
-    /// `is_recovered`: all their volumes have the data now.
     async fn release(
         &self,
         _: &Consent,
         hold: &ContainerHold,
-        is_recovered: bool,
+        end: HoldEnd<'_>,
         deadline: Deadline,
     ) -> Result<(), String>;
 

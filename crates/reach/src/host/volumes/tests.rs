@@ -35,7 +35,13 @@ impl ContainerRuntime for LocalHelper {
     async fn hold(&self, _: &Consent, _: &ContainerHold, _: Deadline) -> Result<(), String> {
         unreachable!()
     }
-    async fn release(&self, _: &Consent, _: &ContainerHold, _: bool, _: Deadline) -> Result<(), String> {
+    async fn release(
+        &self,
+        _: &Consent,
+        _: &ContainerHold,
+        _: HoldEnd<'_>,
+        _: Deadline,
+    ) -> Result<(), String> {
         unreachable!()
     }
     async fn read_state(&self, _: &str, _: Deadline) -> Result<ContainerState, String> {

@@ -9,7 +9,7 @@ use crate::deadline::Deadline;
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
     ChildStream, ContainerHold, ContainerRuntime, ContainerState, HELPER_LABEL, HelperStream, HoldCheck,
-    HoldObstacle, ObstacleKind, find_helper_program,
+    HoldEnd, HoldObstacle, ObstacleKind, find_helper_program,
 };
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
@@ -158,7 +158,7 @@ impl ContainerRuntime for DockerCluster {
         &self,
         _: &Consent,
         hold: &ContainerHold,
-        _: bool,
+        _: HoldEnd<'_>,
         deadline: Deadline,
     ) -> Result<(), String> {
         let before: Before = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;

@@ -11,8 +11,8 @@ use crate::deadline::Deadline;
 use crate::diagnostic;
 use crate::facts::ServerActivity;
 use crate::host::volumes::{
-    ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, HoldObstacle, JournalNote,
-    ObstacleKind,
+    ContainerHold, ContainerRuntime, ContainerState, HelperStream, HoldCheck, HoldEnd, HoldObstacle,
+    JournalNote, ObstacleKind,
 };
 use crate::kubernetes::{Method, describe_answer, encode};
 use async_trait::async_trait;
@@ -29,6 +29,7 @@ pub(super) const MARK: &str = "quorate.recovery/run";
 
 /// The annotation that a recovery leaves: claims that were created until this time have the cluster's data.
 pub(super) const FILLED: &str = "quorate.recovery/filled-until";
+pub(super) const FILLED_CLUSTER: &str = "quorate.recovery/cluster-id";
 
 /// The API server takes it from the user agent.
 const FIELD_MANAGER: &str = "quorate";
@@ -341,7 +342,7 @@ impl ContainerRuntime for StatefulSetPods {
         &self,
         _: &Consent,
         hold: &ContainerHold,
-        is_recovered: bool,
+        end: HoldEnd<'_>,
         deadline: Deadline,
     ) -> Result<(), String> {
         let before: Value = serde_json::from_str(&hold.before).map_err(|error| error.to_string())?;
@@ -371,11 +372,13 @@ impl ContainerRuntime for StatefulSetPods {
                 self.forget_pods().await;
                 return Ok(());
             } else {
-                let filled = match is_recovered {
-                    true => json!(self.find_newest_claim(deadline).await?),
-                    false => set["metadata"]["annotations"][FILLED].clone(),
+                let annotations = match end {
+                    HoldEnd::Filled { cluster_id } => {
+                        json!({ MARK: null, FILLED: self.find_newest_claim(deadline).await?, FILLED_CLUSTER: cluster_id })
+                    }
+                    HoldEnd::RolledBack => json!({ MARK: null }),
                 };
-                json!({ "metadata": { "annotations": { MARK: null, FILLED: filled } }, "spec": { "updateStrategy": before["strategy"] } })
+                json!({ "metadata": { "annotations": annotations }, "spec": { "updateStrategy": before["strategy"] } })
             };
             self.patch(&self.set_path(), &set, patch, deadline).await?;
         }

@@ -68,6 +68,9 @@ impl StatefulSetPods {
             name: read_name(&self.set).to_owned(),
             is_stand_in,
             kubectl: crate::quote::shell_join(&self.kubectl),
+            filled_cluster: self.set["metadata"]["annotations"][super::hold::FILLED_CLUSTER]
+                .as_str()
+                .map(str::to_owned),
             filled_until: self.set["metadata"]["annotations"][super::hold::FILLED]
                 .as_str()
                 .and_then(|time| time.parse().ok()),
