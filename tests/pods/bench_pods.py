@@ -43,11 +43,11 @@ class Bench(Recovery):
         self.doCleanups()
         return seconds
 
-    def compare(self, system):
-        report(f"recover {system}", [(self.recover_once(system, False), self.recover_once(system, True)) for _ in range(PAIRS)], 1.0)
+    def compare(self, system, goal=1.0):
+        report(f"recover {system}", [(self.recover_once(system, False), self.recover_once(system, True)) for _ in range(PAIRS)], goal)
 
     def test_etcd(self):
-        self.compare("etcd")
+        self.compare("etcd", 1.3)
 
     def test_zookeeper(self):
         self.compare("zookeeper")

@@ -103,7 +103,7 @@ impl Manager for MemberContainer {
             if state == ContainerState::Stopped || deadline.remaining() <= POLL * 5 {
                 return Ok(());
             }
-            diagnostic::pause(POLL).await;
+            diagnostic::pause(deadline.poll_interval(POLL / 2)).await;
         }
     }
 

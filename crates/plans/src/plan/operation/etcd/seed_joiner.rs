@@ -68,7 +68,14 @@ impl Operation for SeedJoiner {
     }
 
     async fn apply(&self, driver: &LiveDriver, consent: &Consent) -> Result<(), String> {
-        self.make_directory(driver, consent, |members| members).await
+        // The name of a new pod resolves late. A joiner that knows the leader publishes itself before a snapshot can reach it, gets that
+        // entry inside the snapshot, and serves only after its next attempt, 7 s later.
+        let is_pod = driver
+            .target
+            .containers
+            .as_ref()
+            .is_some_and(|containers| containers.platform.describe().stateful_set.is_some());
+        self.make_directory(driver, consent, if is_pod { |_| &[] } else { |members| members }).await
     }
 
     #[cfg(test)]
