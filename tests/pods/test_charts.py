@@ -38,6 +38,7 @@ class Traits(Recovery):
         self.start_chart("etcd-chart-11", ("path: /livez", "path: /readyz"), ("failureThreshold: 5", "failureThreshold: 60"))
         self.recover_from_survivor()
         keys = self.write()()
+        self.backup = self.keep_snapshot()
         self.signal(2, "SIGSTOP")
         self.lose(0, 1)
         self.start_writer("node1", "etcd", self.hosts[0])()
@@ -45,21 +46,33 @@ class Traits(Recovery):
         self.wait_for("it is urgent", lambda cluster: "Recover now" in str(failures(cluster, "empty-members")))
         return keys
 
-    def test_a_survivor_that_its_probe_restarts_stays_held(self):
+    def roll_back_at(self, step):
+        self.run_here(f"./interrupt {step} {self.target} --assume-dead=etcd-0,etcd-1")
+        self.assertIn("keeps its scheduling gate", self.recover("rollback", "--yes").stdout)
+        self.assertEqual(self.kubectl("get pods").count("SchedulingGated"), 2)
+
+    def test_a_rollback_leaves_the_empty_pair_stopped(self):
         keys = self.lose_two_after_a_recovery()
-        self.run_here(f"./interrupt keep-evidence {self.target} --assume-dead=etcd-0,etcd-1")
-        self.assertIn("liveness probe", " ".join(self.recover("rollback", "--yes", codes=[4]).stderr.split()))
-        self.signal(2, "SIGKILL")
-        wait("it has restarted", lambda: self.kubectl("get pod etcd-2 -o 'jsonpath={..restartCount}'") != "0")
-        self.recover("resume", "--yes")
+        self.roll_back_at("restore-etcd-2")
+        self.recover("plan", codes=[4])
+        self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
         self.assert_recovered(keys)
 
     def test_a_survivor_that_its_entry_script_has_emptied_is_reported(self):
-        self.lose_two_after_a_recovery()
+        keys = self.lose_two_after_a_recovery()
+        self.roll_back_at("keep-evidence")
+        commands = (ROOT / "runbooks/pods.md").read_text().split("has kept the gate")[1].split("```")[1].removeprefix("sh")
+        self.run_here("set -e" + commands.replace("NAMESPACE", self.namespace).replace("NAME", "etcd").replace("GATED_PODS", "etcd-0 etcd-1"))
+        self.assert_untouched()
+        self.start_writer("node1", "etcd", self.hosts[0])()
         self.signal(2, "SIGKILL")
         [finding] = failures(self.wait_until_healthy(), "empty-members")
         self.assertEqual(finding["severity"], "critical")
         self.assertIn("--snapshot FILE", self.recover("plan", codes=[4]).stderr)
+        dead = "--assume-dead=etcd-0,etcd-1,etcd-2"
+        self.assertIn("--assume-dead=", self.recover("plan", f"--snapshot {self.backup}", codes=[4]).stderr)
+        self.recover("run", f"--snapshot {self.backup} {dead} --yes")
+        self.assert_recovered(keys)
 
     def test_an_advertised_service_has_not_failed(self):
         self.start("etcd", ('$(POD).$(DOMAIN):2379"', '$(POD).$(DOMAIN):2379,http://etcd.$(NAMESPACE).svc.cluster.local:2379"'))

@@ -363,6 +363,9 @@ impl RunSession<'_> {
             None => CheckResult::Yes,
         };
         match compared {
+            CheckResult::Yes if self.plan.keeps_gate() => {
+                format!("{cluster} has its data from before run {run_id}.\n")
+            }
             CheckResult::Yes => format!("{cluster} is as it was before run {run_id}.\n"),
             CheckResult::No(why) => {
                 format!(
@@ -383,6 +386,11 @@ impl RunSession<'_> {
             context.complete_advice(&mut command, self.target);
             command
         };
+        if self.way == RunMode::Rollback && self.plan.keeps_gate() {
+            return "The StatefulSet keeps its scheduling gate, so empty members stay stopped.\n\
+                    Next: recover again with the same options, or see `quorate runbook show pods`.\n"
+                .to_owned();
+        }
         if self.way == RunMode::Rollback || !self.plan.purpose.is_recovery() {
             return format!("Next: see the state of the cluster with {}.\n", suggest("check"));
         }

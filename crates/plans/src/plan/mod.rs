@@ -72,7 +72,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
-pub const PLAN_SCHEMA: &str = SUDO_SCHEMA;
+pub const PLAN_SCHEMA: &str = KEPT_GATE_SCHEMA;
+/// Of a recovery in pods whose rollback leaves the empty members stopped.
+pub const KEPT_GATE_SCHEMA: &str = "quorate.plan/v9";
 /// Of any plan with a host that is used through sudo.
 pub const SUDO_SCHEMA: &str = "quorate.plan/v8";
 /// Of a recovery in pods or containers.
@@ -98,7 +100,8 @@ pub const LOCAL_HOST: &str = "localhost";
 pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
-    /// `quorate.plan/v8` if a host is used through sudo. Each has all fields of the versions before it.
+    /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
+    /// Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]
@@ -148,10 +151,12 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Fills in the hash, and raises the schema if a host needs that.
+    /// Fills in the hash, and raises the schema if a host or a rollback needs that.
     #[must_use]
     pub fn with_hash(mut self) -> Plan {
-        if self.hosts.values().any(HostSpec::uses_sudo) {
+        if self.keeps_gate() {
+            KEPT_GATE_SCHEMA.clone_into(&mut self.schema);
+        } else if self.hosts.values().any(HostSpec::uses_sudo) {
             SUDO_SCHEMA.clone_into(&mut self.schema);
         }
         self.hash = self.compute_hash();

@@ -78,7 +78,7 @@ pub struct EtcdSituation {
     pub etcdctl: Vec<String>,
     /// A snapshot that is to be used instead of what is left.
     pub backup: Option<GivenSnapshot>,
-    /// Empty members serve without the survivor, and its liveness probe may restart it at any moment.
+    /// Empty members can serve as another cluster, and a liveness probe may restart the survivor beside them.
     pub is_survivor_at_risk: bool,
 }
 

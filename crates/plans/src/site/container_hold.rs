@@ -19,7 +19,7 @@ impl PlannedHold {
         let record = self.hold.journal.join(format!("{record}.json"));
         let effect = path_exists(LOCAL_HOST, &record);
         let (hold, hosts) = (self.hold.clone(), self.hosts.clone());
-        (HoldContainers { hold, holds, is_recovered: false, hosts, record }, effect)
+        (HoldContainers { hold, holds, is_recovered: false, keeps_gate: false, hosts, record }, effect)
     }
 
     pub(crate) fn add_hold(&self, steps: &mut StepList, pre: Vec<AnyCondition>) {

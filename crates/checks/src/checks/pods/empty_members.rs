@@ -28,10 +28,11 @@ const COMPARE: &str =
 const RESTORE: &str = "Stop its clients, and restore a backup: `quorate recover plan --snapshot FILE` shows how. Keep the old \
     volume: an earlier snapshot file on it can serve as one.";
 
-const COMPARE_OR_RESTORE: &str = "Check that the cluster has your data. If it does not, stop its clients, and restore a backup: \
-    `quorate recover plan --snapshot FILE` shows how.";
+const COMPARE_AND_PLAN: &str = "Check that the cluster has your data. If it does not, stop its clients, keep the old volumes, \
+    and see `quorate recover plan`.";
 
-const HURRY: &str = "Recover now: `quorate recover run`. The liveness probe restarts the pods with the old volumes within minutes, and \
+const HURRY: &str = "Recover now: `quorate recover run`, with --assume-dead for the pods on new volumes. \
+    The liveness probe restarts the pods with the old volumes within minutes, and \
     some entry scripts then delete the data. Do not restart or delete those pods.";
 
 fn judge(facts: &Facts, _: &Policy) -> Outcome {
@@ -74,7 +75,7 @@ fn judge_volumes(
             Severity::Critical,
             "{new} started on new volumes {age} ago, and the cluster id has changed: {old} has probably dropped the old data",
         )
-        .with_remedy(COMPARE_OR_RESTORE),
+        .with_remedy(COMPARE_AND_PLAN),
         (false, true) if has_begun_again(all) && found.old.iter().all(|old| workload.has_data_of_leader(old, all)) => {
             Problem::new(
                 Severity::Critical,

@@ -1,7 +1,7 @@
 use crate::diagnostic;
 use crate::host::volumes::{ContainerHold, HoldEnd};
 use crate::plan::prelude::*;
-use crate::plan::{AnyCondition, AnyOperation, PathExists, StartService};
+use crate::plan::{AnyCondition, AnyOperation, PathExists, Plan, StartService, Undo};
 use crate::profile::find_program_profile;
 use crate::service::ServiceManager;
 
@@ -15,6 +15,9 @@ pub struct HoldContainers {
     pub holds: bool,
     /// Whether all members have the data when the hold ends.
     pub is_recovered: bool,
+    /// Whether the pods that are stopped stay so when the hold ends.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_gate: bool,
     /// The plan's hosts that are these containers.
     pub hosts: Vec<String>,
     /// File on this machine that is written when it is done.
@@ -34,6 +37,7 @@ impl Operation for HoldContainers {
         let deadline = Deadline::after(driver.limits.service);
         let end = match self.is_recovered {
             true => HoldEnd::Filled { cluster_id: driver.cluster_id.as_deref() },
+            false if self.keeps_gate => HoldEnd::GateStays,
             false => HoldEnd::RolledBack,
         };
         match self.holds {
@@ -44,6 +48,18 @@ impl Operation for HoldContainers {
             wait_for_ready_container(driver, &self.hosts).await?;
         }
         driver.write_record(&self.record, &serde_json::json!({ "holds": self.holds }), consent).await
+    }
+}
+
+impl Plan {
+    /// Whether its rollback leaves pods stopped.
+    pub fn keeps_gate(&self) -> bool {
+        self.steps.iter().any(|step| match &step.undo {
+            Undo::By { action, .. } => {
+                matches!(&**action, AnyOperation::HoldContainers(release) if release.keeps_gate)
+            }
+            _ => false,
+        })
     }
 }
 

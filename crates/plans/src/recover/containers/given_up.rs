@@ -64,6 +64,7 @@ pub(super) fn check_quorum(
     let has_their_data =
         |old: &ServerContainer| serving.contains(&old) && workload.has_data_of_leader(old, facts);
     let to_name: Vec<&ServerContainer> = match found {
+        _ if has_backup && workload.is_cluster_replaced(facts) => serving.clone(),
         Some(found) if found.old.iter().any(|old| is_kept(old) && !has_their_data(old)) => {
             if has_backup {
                 let old: Vec<&str> = found.old.iter().map(|one| one.name.as_str()).collect();
@@ -175,9 +176,12 @@ pub(super) fn is_survivor_at_risk(facts: &Facts, workload: &Workload, given_up: 
     let is_outside = |one: &ServerContainer| {
         !serving.contains(&one) && given_up.iter().all(|other| other.container != one.name)
     };
+    // After a recovery or a replacement, the ids that empty members derive from the template are not those of the cluster.
+    let is_changed = workload.stateful_set.as_ref().is_some_and(|set| set.filled_until.is_some());
     facts.native.etcd().is_some()
         && workload.stateful_set.as_ref().is_some_and(|set| set.liveness.known() != Some(&QuorumNeed::Never))
-        && given_up.iter().any(|one| one.serves)
+        && given_up.len() * 2 > workload.containers.len()
+        && (is_changed || given_up.iter().any(|one| one.serves || one.data.is_some()))
         && workload.containers.iter().any(is_outside)
 }
 

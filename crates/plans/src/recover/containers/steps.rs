@@ -32,6 +32,9 @@ impl HeldCluster {
         let (stuck, unchanged): (Vec<_>, Vec<_>) = first.into_iter().partition(is_about_quorum);
         let hold = self.plan_hold(situation);
         hold.add_hold(&mut steps, unchanged.clone());
+        if situation.etcd.is_survivor_at_risk {
+            keep_gate_after_rollback(&mut steps.0[0]);
+        }
         let profile = situation.facts.common.backend.profile();
         // The first entry of a new raft leader shows in the survivor's log. A quorum without it is one of empty members, which are
         // stopped whatever they answer. Those of Consul take seconds to say that they have no leader.
@@ -94,7 +97,8 @@ impl HeldCluster {
         let has_survivor = self.given_up.len() < situation.sites.len();
         if !self.given_up.iter().any(|one| one.serves)
             || !has_survivor
-            || find_harm_of_release(situation, &self.given_up).is_some()
+            || situation.etcd.is_survivor_at_risk
+            || stops_ensemble(situation, &self.given_up)
         {
             return None;
         }
@@ -216,8 +220,8 @@ impl HeldCluster {
                 names.join(", ")
             ));
         }
-        if let Some(harm) = find_harm_of_release(situation, &self.given_up) {
-            plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {harm}."));
+        if stops_ensemble(situation, &self.given_up) {
+            plan.rollback_limit = Some(format!("It can be resumed, but not rolled back: {NEW_EPOCH}."));
         }
         if self.given_up.iter().any(|one| one.serves)
             && plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_)))
@@ -227,6 +231,7 @@ impl HeldCluster {
                     && !note.starts_with(ROLLBACK_RESTARTS)
             });
         }
+        plan.notes.extend(situation.etcd.is_survivor_at_risk.then(|| GATE_STAYS.to_owned()));
         if self.is_stateful_set {
             plan.notes.push(
                 "The StatefulSet is changed until the run ends. Do not upgrade or scale it meanwhile.".into(),
@@ -235,18 +240,23 @@ impl HeldCluster {
     }
 }
 
+const GATE_STAYS: &str = "After a rollback they stay stopped: the survivor could lose its data if its liveness probe restarts it beside them.";
+
+fn keep_gate_after_rollback(hold: &mut Step) {
+    if let Undo::By { action, .. } = &mut hold.undo
+        && let AnyOperation::HoldContainers(release) = &mut **action
+    {
+        release.keeps_gate = true;
+    }
+}
+
 const NEW_EPOCH: &str =
     "the empty servers would begin a new epoch, and the survivor would join them and drop its data";
 
-const PROBE_RESTARTS: &str = "the empty members would serve again, and the survivor could lose its data when its liveness probe \
-                              restarts it beside them";
-
-/// Why the members that are given up must not run again, even if the survivor was never stopped.
-fn find_harm_of_release(situation: &Situation, given_up: &[GivenUp]) -> Option<&'static str> {
-    // A survivor stays out of an ensemble only while that has a lower epoch.
-    let stops_ensemble = situation.facts.common.backend.profile().members.can_adopt_empty_history
-        && given_up.iter().any(|one| one.serves);
-    stops_ensemble.then_some(NEW_EPOCH).or(situation.etcd.is_survivor_at_risk.then_some(PROBE_RESTARTS))
+/// A survivor stays out of an ensemble only while that has a lower epoch.
+fn stops_ensemble(situation: &Situation, given_up: &[GivenUp]) -> bool {
+    situation.facts.common.backend.profile().members.can_adopt_empty_history
+        && given_up.iter().any(|one| one.serves)
 }
 
 fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], pre: Vec<AnyCondition>) {
@@ -263,8 +273,10 @@ fn add_stops(steps: &mut StepList, situation: &Situation, given_up: &[GivenUp], 
         step.why = "Members without the data can outvote the one that has it.".into();
         step.pre = pre;
         step.effect = vec![path_exists(LOCAL_HOST, &record)];
-        step.undo =
-            find_harm_of_release(situation, given_up).map_or_else(undo, |harm| Undo::Impossible(harm.into()));
+        step.undo = match stops_ensemble(situation, given_up) {
+            true => Undo::Impossible(NEW_EPOCH.into()),
+            false => undo(),
+        };
     });
     for site in sites {
         let name = &site.host;

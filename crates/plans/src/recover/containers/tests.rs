@@ -162,7 +162,7 @@ fn a_quorum_is_not_ended_if_the_snapshot_needs_it_for_a_login() {
 #[test]
 fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
     use crate::facts::QuorumNeed::{Always, Never};
-    for (liveness, is_outside, is_final) in
+    for (liveness, is_outside, keeps_gate) in
         [(Always, true, true), (Never, true, false), (Always, false, false)]
     {
         let (mut situation, mut given_up) = choose([Some((2, 9)), Some((1, 3)), Some((1, 3))], &[]);
@@ -177,7 +177,8 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         let (place, before, paused, missing_dirs) = Default::default();
         let held = HeldCluster { place, before, is_stateful_set: true, given_up, paused, missing_dirs };
         let plan = held.plan_recovery(&situation).expect("a plan");
-        assert_eq!(matches!(plan.steps[1].undo, Undo::Impossible(_)), is_final);
-        assert!(plan.notes.iter().all(|note| !note.contains("rollback")), "{:?}", plan.notes);
+        assert_eq!((plan.keeps_gate(), plan.schema == "quorate.plan/v9"), (keeps_gate, keeps_gate));
+        assert_eq!(plan.steps.iter().any(|step| matches!(step.undo, Undo::Impossible(_))), !keeps_gate);
+        assert_eq!(plan.notes.iter().any(|note| note.contains("rollback")), keeps_gate, "{:?}", plan.notes);
     }
 }

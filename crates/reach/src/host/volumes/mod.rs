@@ -41,6 +41,8 @@ const TRUSTED_FOR: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Copy)]
 pub enum HoldEnd<'a> {
     RolledBack,
+    /// Of pods: the run is over, but those that are stopped stay so until the next run ends.
+    GateStays,
     /// All volumes have the data of this cluster now.
     Filled {
         cluster_id: Option<&'a str>,

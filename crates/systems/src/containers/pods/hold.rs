@@ -31,6 +31,9 @@ pub(super) const MARK: &str = "quorate.recovery/run";
 pub(super) const FILLED: &str = "quorate.recovery/filled-until";
 pub(super) const FILLED_CLUSTER: &str = "quorate.recovery/cluster-id";
 
+/// The annotation with the strategy from before a run whose rollback has kept the gate.
+const STRATEGY: &str = "quorate.recovery/strategy";
+
 /// The API server takes it from the user agent.
 const FIELD_MANAGER: &str = "quorate";
 const REVISION: &str = "controller-revision-hash";
@@ -75,6 +78,9 @@ pub(super) fn describe_before(set: &Value) -> Value {
     });
     if has_gate(&spec["template"]["spec"]) {
         before["has_gate"] = json!(true);
+        if let Ok(strategy) = serde_json::from_str(read_text(&set["metadata"]["annotations"][STRATEGY])) {
+            before["strategy"] = strategy;
+        }
     }
     before
 }
@@ -356,7 +362,13 @@ impl ContainerRuntime for StatefulSetPods {
             } else {
                 &before["revision"]
             };
-            let patch = if has_gate(spec) {
+            let patch = if matches!(end, HoldEnd::GateStays) {
+                if read_mark(&set).is_null() {
+                    self.remove_other_helpers(deadline).await;
+                    return Ok(());
+                }
+                json!({ "metadata": { "annotations": { MARK: null, STRATEGY: before["strategy"].to_string() } } })
+            } else if has_gate(spec) {
                 self.remove_other_helpers(deadline).await;
                 let template = json!({ "metadata": { "annotations": { GATE: null } }, "spec": { "schedulingGates": list_other_gates(spec) } });
                 json!({ "spec": { "template": template } })
@@ -374,9 +386,9 @@ impl ContainerRuntime for StatefulSetPods {
             } else {
                 let annotations = match end {
                     HoldEnd::Filled { cluster_id } => {
-                        json!({ MARK: null, FILLED: self.find_newest_claim(deadline).await?, FILLED_CLUSTER: cluster_id })
+                        json!({ MARK: null, STRATEGY: null, FILLED: self.find_newest_claim(deadline).await?, FILLED_CLUSTER: cluster_id })
                     }
-                    HoldEnd::RolledBack => json!({ MARK: null }),
+                    _ => json!({ MARK: null, STRATEGY: null }),
                 };
                 json!({ "metadata": { "annotations": annotations }, "spec": { "updateStrategy": before["strategy"] } })
             };
