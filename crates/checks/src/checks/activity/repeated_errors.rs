@@ -89,7 +89,10 @@ fn explain_own_share(facts: &Facts, group: &MessageGroup) -> Option<&'static str
         return Some(MAY_BE_OWN);
     }
     let is_trace = PROBE_TRACES.iter().any(|trace| group.example.contains(trace));
-    (is_trace && group.addresses.is_empty()).then_some(MAY_BE_PROBE)
+    // No schedule of checks comes to one in a second.
+    let seconds = group.last?.duration_since(group.first?).as_secs().unsigned_abs();
+    (is_trace && group.addresses.is_empty() && group.members.values().all(|count| *count <= seconds))
+        .then_some(MAY_BE_PROBE)
 }
 
 /// What the causes of a failed start know of it. Their fixes are for a member that does not serve.
