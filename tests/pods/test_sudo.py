@@ -129,6 +129,16 @@ class WithoutRootLogin(Clusters):
         self.read_and_maintain()
         self.recover()
 
+    def test_a_new_member_in_the_directory_of_the_lost_one(self):
+        self.begin("etcd")
+        self.lose_two()
+        unit = "/etc/systemd/system/etcd.service"
+        on(SERVERS[0], f"sed -i.old 's/server1/spare/g; s/41:2380/41:3380/g' {unit} && systemctl daemon-reload")
+        self.addCleanup(on, SERVERS[0], f"mv {unit}.old {unit}")
+        self.run_here(f"quorate recover run site --yes --replace server1=spare,http://{ADDRESSES[0]}:3380,ssh=ops@{ADDRESSES[0]},sudo")
+        self.run_here("sed -i s/members.server1/members.spare/ quorate.toml")
+        self.assert_whole()
+
     def test_scripts(self):
         self.begin("etcd")
         set_sudoers(SERVERS[1], ALLOW)

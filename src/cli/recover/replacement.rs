@@ -82,7 +82,7 @@ impl Replacement {
         let refused = |why: String| {
             Failure::refused(format!("the machine of the new member {} is not ready: {why}", self.name)).hint(
                 "install etcd there with a unit that starts it as this member, or declare host, data_dir and service \
-                 of it in the config file",
+                 of it in the config file; if only root can read its settings, add `,sudo`",
             )
         };
         let host = open_host(at).map_err(|error| refused(error.to_string()))?;

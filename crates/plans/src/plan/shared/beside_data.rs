@@ -14,7 +14,7 @@ use crate::transport::Deadline;
 use async_trait::async_trait;
 use futures_util::future::join_all;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
@@ -98,6 +98,10 @@ impl BesideData {
                 has_failed: Cell::new(false),
             })
         });
+        // A new member can have the directory of the one that it replaces. A second write there would look like another process's.
+        let mut seen = BTreeSet::new();
+        let places =
+            places.filter(|place| seen.insert((place.host.name().to_owned(), place.data_dir.clone())));
         BesideData { backend: target.backend, places: places.collect() }
     }
 
