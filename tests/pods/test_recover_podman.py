@@ -77,6 +77,8 @@ class AsRoot(WithoutCompose):
         for number in NUMBERS:
             self.order(f"pod create --share-parent=false --network own --exit-policy stop p{number}")
         self.recover(self.restart_and_lose_two(lambda number: self.create(number, f"--pod p{number} --restart always", "p")))
+        for name in self.containers:
+            self.assertIn(".journal", self.on_machine(f"ls /var/lib/containers/storage/volumes/{name}/_data").stdout)
 
     def test_limits_and_health_checks_stay(self):
         options = """--network own --restart on-failure:7 --memory 500m --pids-limit 300 \

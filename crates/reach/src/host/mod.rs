@@ -141,7 +141,7 @@ pub trait Host: Send + Sync {
     /// SHA-256 of a regular file (links are followed), as 64 lower-case hex digits.
     async fn sha256(&self, path: &Path, deadline: Deadline) -> Result<String, HostError>;
 
-    /// Whether a file can be renamed from the directory of `a` to that of `b`: both must be on one device and one mount.
+    /// Whether `a` and `b`, which must exist, are on one device and one mount, as a rename between them needs.
     async fn same_filesystem(&self, a: &Path, b: &Path, deadline: Deadline) -> Result<bool, HostError>;
 
     /// Whether a process holds an exclusive lock on the file: flock(2), as bbolt uses it, or a record lock (POSIX, open

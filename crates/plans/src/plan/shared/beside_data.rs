@@ -122,8 +122,14 @@ impl Place {
             .stat(&self.data_dir, deadline)
             .await?
             .is_some_and(|found| found.kind == FileKind::Directory);
-        let is_mount = is_dir && !self.host.same_filesystem(&self.data_dir, &inside, deadline).await?;
-        Ok(if is_mount { inside } else { self.data_dir.clone() })
+        for neighbour in self.data_dir.parent().into_iter().chain([inside.as_path()]).filter(|_| is_dir) {
+            match self.host.same_filesystem(&self.data_dir, neighbour, deadline).await {
+                Ok(false) => return Ok(inside.clone()),
+                Ok(true) | Err(HostError::NotFound(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(self.data_dir.clone())
     }
 
     async fn write(
