@@ -74,6 +74,8 @@ class Recovery(Losses):
         cluster = self.wait_for("the quorum is lost", lambda cluster: cluster["quorum"]["state"] == "lost")
         remedies = [finding["remedy"] for finding in failures(cluster, "start-failure")]
         self.assertEqual(["Do not start it" in remedy and f"{self.engine} start" not in remedy for remedy in remedies], [True, True], remedies)
+        self.lose(3, "create")
+        self.assertEqual(["Do not start it" in finding["remedy"] for finding in failures(self.check(), "start-failure")], [True] * 3)
 
     def test_a_removed_container_whose_volume_is_left(self):
         self.begin("etcd")

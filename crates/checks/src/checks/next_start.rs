@@ -36,14 +36,14 @@ pub(super) fn judge_next_start(
     without_service.filter(|problem| problem.fault.lacks_data()).or_else(|| judge_start(&starter, &scene))
 }
 
-/// Containers that were created again, beside one that has run.
+/// Containers that were created again, perhaps on new volumes.
 fn is_in_new_majority(machine: &MemberMachine, facts: &CommonFacts) -> bool {
     let has_never_run = |machine: &&MemberMachine| {
         machine.container.as_ref().is_some_and(|container| container.has_never_run)
     };
     let new = facts.machines.values().filter_map(Observed::known).filter(has_never_run).count();
     let all = facts.workload.as_ref().map_or(0, |workload| workload.containers.len());
-    has_never_run(&machine) && new * 2 > all && new < all
+    has_never_run(&machine) && new * 2 > all
 }
 
 /// For the members whose machines were read, each under the check that reports the same of a running server.

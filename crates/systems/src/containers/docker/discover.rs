@@ -57,7 +57,9 @@ pub async fn find_clusters(search: &DockerSearch<'_>, deadline: Deadline) -> Res
             "there is no compose project and no container `{name}` on {}",
             listing.machine
         ));
-        return Err(failure.hint(format!("give {}:// to search all containers", search.program)));
+        return Err(failure
+            .hint(format!("give {}:// to search all containers", search.program))
+            .hint("to recover lost containers, create all of them again, and start none"));
     }
     let networks: BTreeSet<String> = all
         .iter()
