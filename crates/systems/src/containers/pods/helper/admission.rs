@@ -107,9 +107,13 @@ impl StatefulSetPods {
         );
         let selectors = self.collect_selectors(member, services);
         if let Some(selector) = selectors.find_matching(&settings.labels) {
-            return Err(format!(
-                "with the annotation {ANNOTATION}labels, the selector {selector} would take helpers for members: give one of these labels another value"
-            ));
+            let why = format!(
+                "with the annotation {ANNOTATION}labels, the selector {selector} would take helpers for members"
+            );
+            let instead = "Give one of these labels another value.".to_owned();
+            let obstacle = Some(HoldObstacle { kind: ObstacleKind::Other, why, instead });
+            // A run that is resumed does not look at obstacles.
+            return Ok(HelperFit { settings, sizes, labels: vec![BTreeMap::new()], obstacle });
         }
         let mut derived = selectors.derive_labels(&member["metadata"]["labels"]);
         derived.extend(settings.labels.clone());
@@ -134,13 +138,16 @@ impl StatefulSetPods {
     }
 
     fn advise_on_size(&self, refusal: &str) -> String {
+        const RAISE: &str = "Raise the quota: each member needs one more such pod, and one ConfigMap.";
         let resize = ["memory", "cpu"]
             .into_iter()
             .find(|name| refusal.contains(name))
             .map(|name| self.format_annotation(&format!("{name}=SIZE")));
         match (refusal.contains(OVER_QUOTA), resize) {
-            (true, Some(resize)) => format!("Raise the quota, or make the helpers smaller: `{resize}`."),
-            (true, None) => "Raise the quota: each member needs one more pod and one ConfigMap.".to_owned(),
+            (true, Some(resize)) if !refusal.contains("pods=") => {
+                format!("{RAISE} Or make the helpers smaller: `{resize}`.")
+            }
+            (true, _) => RAISE.to_owned(),
             (false, Some(resize)) => format!("Size the helpers: `{resize}`."),
             (false, None) => "Relax that rule for the recovery.".to_owned(),
         }
