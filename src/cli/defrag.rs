@@ -96,7 +96,7 @@ pub(super) fn run(args: &DefragArgs, context: &Context) -> Result<u8, Failure> {
         question: format!("This {drops_history}defragments the members of {name} one at a time."),
         summary: format!("{name} is defragmented{takes_writes}."),
         nothing_to_do: &format!(
-            "Nothing to do: no member has {}% of its file free. --compact frees the history of keys.",
+            "Nothing to do: no member has {}% of its file, and 1 MiB, free. --compact frees the history of keys.",
             args.min_free
         ),
         advise: &advise,

@@ -76,6 +76,11 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
     if target.containers.is_some() {
         // They are found again each time.
         facts.common.members.clear();
+    } else if facts.common.members.is_empty() {
+        let trouble = facts.common.endpoints.iter().find_map(|endpoint| endpoint.reach.trouble());
+        let why = trouble.map_or("no server lists them".to_owned(), |trouble| escape(&trouble.to_string()));
+        context
+            .notify(&format!("warning: the file gets no members, so it is not enough for a recovery: {why}"));
     }
     replace_loopback_endpoints(target, &mut facts.common.members)?;
     let hosts = choose_hosts(target, &facts, args);
@@ -116,6 +121,13 @@ pub(super) fn write_config(args: &InitArgs, context: &Context) -> Result<u8, Fai
 fn describe_result(path: &Path, facts: &Facts, machines: &BTreeMap<String, MachineAnswer>) -> String {
     let members = facts.common.members.len();
     let complete = machines.values().filter(|found| found.is_ok()).count();
+    if let Some(workload) = &facts.common.workload {
+        return format!(
+            "{}: {}, found again by each command\n",
+            path.display(),
+            format_count(workload.containers.len(), "member")
+        );
+    }
     let mut text = format!("{}: {}\n", path.display(), format_count(members, "member"));
     if complete < members {
         let _ = writeln!(
