@@ -132,7 +132,7 @@ class WithoutRootLogin(Clusters):
     def test_a_new_member_in_the_directory_of_the_lost_one(self):
         self.begin("etcd")
         self.lose_two()
-        unit = "/etc/systemd/system/etcd.service"
+        unit = "/usr/lib/systemd/system/etcd.service"
         on(SERVERS[0], f"sed -i.old 's/server1/spare/g; s/41:2380/41:3380/g' {unit} && systemctl daemon-reload")
         self.addCleanup(on, SERVERS[0], f"mv {unit}.old {unit}")
         self.run_here(f"quorate recover run site --yes --replace server1=spare,http://{ADDRESSES[0]}:3380,ssh=ops@{ADDRESSES[0]},sudo")
