@@ -1,7 +1,7 @@
 """Traits of published charts, in our own manifests."""
 import json
 
-from harness import ROOT, SLOW, failures, status, wait
+from harness import ROOT, SLOW, failures, status
 from test_recover import Recovery
 
 WITH_SHELL = ("etcd:local", "etcd-shell:local")
