@@ -47,12 +47,6 @@ pub(super) fn diagnose_obstacle(machine: &MemberMachine) -> Option<Diagnosis> {
             format!("Find out who has set it before you remove it. {look}"),
             LastStep::Nothing,
         ),
-        PodObstacle::Unschedulable if detail.contains("scheduling gates") => (
-            "pod-unschedulable",
-            format!("The pod {name} waits at a scheduling gate."),
-            "If a run of quorate has left the gate, see `quorate runbook show pods`.".to_owned(),
-            LastStep::Nothing,
-        ),
         PodObstacle::Unschedulable => (
             "pod-unschedulable",
             format!("No node takes the pod {name}: {detail}."),
