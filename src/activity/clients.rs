@@ -91,7 +91,7 @@ async fn name_programs(
     }
     let text = server
         .place
-        .read_text(SOCKET_OWNERS, &[], run.deadline().limited_to(NAMING_TIME))
+        .read_text(SOCKET_OWNERS, &[], run.deadline().limited_to(NAMING_TIME.max(run.timeout / 3)))
         .await
         .unwrap_or_default();
     let names: BTreeMap<&str, &str> = text.lines().filter_map(|line| line.split_once("/comm:")).collect();
