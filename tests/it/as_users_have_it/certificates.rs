@@ -90,7 +90,9 @@ fn every_usual_form_of_a_certificate_opens_a_connection() {
     ] {
         status(files).exits(64).says(&words);
     }
-    run(&home, &format!("config init etcd+https://{client} --to=-"), &[]).exits(0).says(&["gets no members"]);
+    run(&Home::new(), &format!("config init etcd+https://{client} --to=-"), &[])
+        .exits(0)
+        .says(&["gets no members"]);
     let config = format!(
         "\u{feff}[clusters.c]\r\nbackend = \"etcd\"\r\nendpoints = [\"https://{client}\"]\r\n\
          tls = {{ ca = \"~/trust.jks\", cert = \"client.jks\", keystore_password_file = \"password\" }}\r\n"
