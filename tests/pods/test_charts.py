@@ -54,7 +54,7 @@ class Traits(Recovery):
     def test_a_rollback_leaves_the_empty_pair_stopped(self):
         keys = self.lose_two_after_a_recovery()
         self.roll_back_at("restore-etcd-2")
-        self.recover("plan", codes=[4])
+        self.assertIn("Do not start them", self.recover("plan", codes=[4]).stderr)
         self.recover("run", "--assume-dead=etcd-0,etcd-1 --yes")
         self.assert_recovered(keys)
 

@@ -185,6 +185,34 @@ pub(super) fn is_survivor_at_risk(facts: &Facts, workload: &Workload, given_up: 
         && workload.containers.iter().any(is_outside)
 }
 
+/// Pods on new volumes that an earlier run has left at the gate. Their data must not be taken for the cluster's, or be started.
+pub(super) fn check_gated_majority(
+    workload: &Workload,
+    sites: &BTreeMap<String, Site>,
+    given_up: &[GivenUp],
+) -> Result<(), Refusal> {
+    let Some(found) = workload.find_new_volumes().filter(|found| !found.old.is_empty()) else {
+        return Ok(());
+    };
+    let is_gated =
+        |name: &&str| sites.values().any(|site| site.host == *name && site.running.known() == Some(&false));
+    let names: Vec<&str> = found.new.iter().map(|one| one.name.as_str()).collect();
+    if !given_up.is_empty() || !names.iter().all(is_gated) {
+        return Ok(());
+    }
+    let option = shell_join(&[format!("--assume-dead={}", names.join(","))]);
+    Err(Refusal::new(
+        RefusalRule::Undecided,
+        format!(
+            "{} are stopped, and have data on volumes that are newer than the cluster",
+            names.join(" and ")
+        ),
+        format!(
+            "Do not start them. If they had started empty, add `{option}`: the cluster continues with the data on the old volume."
+        ),
+    ))
+}
+
 /// Without a backup, one member must keep its data.
 pub(super) fn check_data_left(given_up: &[GivenUp], members: usize) -> Result<(), Refusal> {
     let named: Vec<&str> =

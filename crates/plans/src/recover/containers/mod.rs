@@ -99,6 +99,7 @@ pub(super) async fn observe_containers(
         if operator.replaces_data { BTreeMap::new() } else { gather::read_copies(&hosts, &mut sites).await };
     let given_up = given_up::choose_members(&facts, &workload, &sites, &copies, operator.dead);
     if operator.snapshot.is_none() {
+        given_up::check_gated_majority(&workload, &sites, &given_up).map_err(PlanningError::Refused)?;
         given_up::check_data_left(&given_up, sites.len()).map_err(PlanningError::Refused)?;
     }
     target.dialer = target.dialer.without_hosts(given_up.iter().flat_map(|one| one.hosts.clone()).collect());

@@ -182,3 +182,17 @@ fn empty_members_are_not_released_beside_a_survivor_that_a_probe_restarts() {
         assert_eq!(plan.notes.iter().any(|note| note.contains("rollback")), keeps_gate, "{:?}", plan.notes);
     }
 }
+
+#[test]
+fn a_new_pair_at_the_gate_is_not_taken_for_the_cluster() {
+    let check = |seconds, runs, dead: &[String]| {
+        let (mut situation, given_up) = choose([Some((2, 9)); 3], dead);
+        situation.sites.values_mut().for_each(|site| site.running = Observed::Known(runs));
+        given_up::check_gated_majority(&make_workload(seconds), &situation.sites, &given_up)
+            .map_err(|refusal| refusal.instead)
+    };
+    assert!(check([0, 900, 900], false, &[]).is_err_and(|instead| instead.contains("--assume-dead=n2,n3")));
+    assert_eq!(check([0, 900, 900], false, &["n2".into(), "n3".into()]), Ok(()));
+    assert_eq!(check([0, 900, 900], true, &[]), Ok(()));
+    assert_eq!(check([0, 0, 0], false, &[]), Ok(()));
+}
