@@ -132,6 +132,10 @@ impl<'a> Scanner<'a> {
         } else {
             self.read_server_line(line, self.catalogue.classify(&line.text)?);
         }
+        // Threads race at a start: such an error comes before the line that says that the server serves, or after it.
+        if line.is_error && self.run.has_served && crate::logs::is_routine(&line.text)? {
+            self.run.errors.retain(|error| *error != line.text);
+        }
         Ok(())
     }
 

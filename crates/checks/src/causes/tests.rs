@@ -112,6 +112,17 @@ fn a_probe_of_quorate_is_no_cause() {
 }
 
 #[test]
+fn a_routine_error_counts_only_until_the_server_serves() {
+    let serves = r#"{"level":"info","ts":"2026-01-01T05:56:36.288Z","msg":"ready to serve client requests"}"#;
+    let routine = r#"{"level":"error","ts":"2026-01-01T05:56:36.306Z","msg":"failed to update storage version","error":"missing term information"}"#;
+    let count_errors = |lines: &[&str]| read_log(lines.join("\n").as_bytes(), BackendKind::Etcd).errors.len();
+    assert_eq!(count_errors(&[BEGINS, routine]), 1);
+    assert_eq!(count_errors(&[BEGINS, routine, serves]), 0);
+    assert_eq!(count_errors(&[BEGINS, serves, routine]), 0);
+    assert_eq!(count_errors(&[BEGINS, serves, STRANGE, routine]), 1);
+}
+
+#[test]
 fn an_unknown_failure_gives_its_errors_without_secrets() {
     let servers = read_any_log([BEGINS, STRANGE].join("\n").as_bytes());
     assert_eq!(servers[0].backend, Some(BackendKind::Etcd));

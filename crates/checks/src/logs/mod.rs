@@ -34,6 +34,7 @@ pub use splitter::{LineSplitter, ParsedLines};
 pub(crate) use digest::MAX_SOURCES;
 pub(crate) use line::{Line, compile};
 pub(crate) use redact::{REDACTED, redact, shorten};
+pub(crate) use rules::is_routine;
 
 /// A catalogue or a pattern is invalid. Then no log is read, and the rest of a check goes on.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]

@@ -129,6 +129,11 @@ static RULES: LazyLock<Result<Rules, BuiltInError>> = LazyLock::new(|| {
     })
 });
 
+/// Whether healthy servers write such a line too.
+pub(crate) fn is_routine(text: &str) -> Result<bool, BuiltInError> {
+    Ok(Rules::get()?.routine.is_match(text.as_bytes()))
+}
+
 impl Rules {
     pub(super) fn get() -> Result<&'static Rules, BuiltInError> {
         Ok(RULES.as_ref()?)
