@@ -12,6 +12,20 @@ pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
+/// For `#[serde(with)]`.
+pub mod as_text {
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub fn serialize<S: Serializer>(bytes: &[u8], output: S) -> Result<S::Ok, S::Error> {
+        output.serialize_str(&super::encode_base64(bytes))
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<Vec<u8>, D::Error> {
+        super::decode_base64(&String::deserialize(input)?).ok_or_else(|| D::Error::custom("not base64"))
+    }
+}
+
 /// Go's decoder skips line breaks.
 pub fn decode_folded_base64(text: &str) -> Option<Vec<u8>> {
     decode_base64(&text.split_ascii_whitespace().collect::<String>())

@@ -1,0 +1,130 @@
+//! Which deletion `--before-deletion` means. One mistake can be many requests, and applications delete keys too.
+
+use super::{KeyEvent, KeyEventKind, KeyTable, Lifetime, Selector, Stamp};
+use std::collections::HashMap;
+
+/// The requests of one recursive deletion, or of one loop in a shell, follow each other within this time.
+const MAX_PAUSE_MS: i64 = 2000;
+/// The same where changes have no times: other clients write between two of those requests.
+const MAX_PAUSE_POSITIONS: i64 = 16;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Deletion {
+    /// Its first event in the table.
+    pub event: usize,
+    pub keys: usize,
+    /// Those that were not created again.
+    pub missing: usize,
+    /// Whether it has left none of the selected keys.
+    leaves_nothing: bool,
+    last_event: usize,
+    /// Whether its last request has deleted several keys.
+    is_batch: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum DeletionChoice {
+    None,
+    /// `others`: how many keys are missing because of other deletions.
+    One {
+        deletion: Deletion,
+        others: usize,
+    },
+    /// The last deletion, and a larger one before it.
+    Ambiguous([Deletion; 2]),
+}
+
+impl Deletion {
+    fn begin(event: usize) -> Deletion {
+        Deletion { event, keys: 0, missing: 0, leaves_nothing: false, last_event: event, is_batch: false }
+    }
+
+    fn is_total(&self) -> bool {
+        self.keys > 1 && self.leaves_nothing
+    }
+}
+
+pub fn choose_deletion(table: &KeyTable, selector: &Selector) -> DeletionChoice {
+    let deletions = list_deletions(table, selector);
+    let Some(&last) = deletions.last() else { return DeletionChoice::None };
+    let larger = deletions.iter().rposition(|deletion| deletion.missing > last.keys);
+    let deletion = match larger.filter(|_| !last.is_total()) {
+        None => last,
+        // An application goes on with its work after all its keys were deleted.
+        Some(at) if deletions[at].is_total() && deletions[at + 1..].iter().all(|later| later.keys == 1) => {
+            deletions[at]
+        }
+        Some(at) => return DeletionChoice::Ambiguous([last, deletions[at]]),
+    };
+    let missing: usize = deletions.iter().map(|deletion| deletion.missing).sum();
+    DeletionChoice::One { deletion, others: missing - deletion.missing }
+}
+
+/// In the order in which they have ended. Keys that end by themselves do not count.
+fn list_deletions(table: &KeyTable, selector: &Selector) -> Vec<Deletion> {
+    let events = &table.events;
+    let is_deletion =
+        |at: usize| matches!(events[at].kind, KeyEventKind::Deleted | KeyEventKind::Terminating);
+    let selected: Vec<usize> =
+        (0..events.len()).filter(|at| table.matches(selector, &events[*at].key)).collect();
+    let mut deletions: Vec<Deletion> = Vec::new();
+    // The event of the last write of each key that exists, the deletion of each that does not, and the last one of each session.
+    let mut written: HashMap<&[u8], usize> = HashMap::new();
+    let mut deleted: HashMap<&[u8], usize> = HashMap::new();
+    let mut open: HashMap<Option<u64>, usize> = HashMap::new();
+    for request in selected
+        .chunk_by(|one, next| events[*one].at == events[*next].at && is_deletion(*one) && is_deletion(*next))
+    {
+        let event = &events[request[0]];
+        if !is_deletion(request[0]) {
+            // A namespace is still written while it terminates.
+            let is_gone = event.kind == KeyEventKind::Changed && deleted.contains_key(&event.key[..]);
+            if event.lifetime != Lifetime::Persistent {
+                written.remove(&event.key[..]);
+            } else if !is_gone {
+                written.insert(&event.key, request[0]);
+                deleted.remove(&event.key[..]);
+            }
+            continue;
+        }
+        let removed: Vec<(&[u8], usize)> =
+            request.iter().filter_map(|at| written.remove_entry(&events[*at].key[..])).collect();
+        if removed.is_empty() {
+            continue;
+        }
+        let is_continued = |deletion: &Deletion| {
+            let is_rewritten = |(_, write): &(&[u8], usize)| {
+                *write > deletion.event && events[*write].at.session == event.at.session
+            };
+            let is_same_kind = event.at.session.is_some() || deletion.is_batch == (request.len() > 1);
+            is_same_kind
+                && follows_closely(&events[deletion.last_event], event)
+                && !removed.iter().any(is_rewritten)
+        };
+        let number = open.get(&event.at.session).copied().filter(|number| is_continued(&deletions[*number]));
+        let number = number.unwrap_or_else(|| {
+            deletions.push(Deletion::begin(request[0]));
+            deletions.len() - 1
+        });
+        open.insert(event.at.session, number);
+        deleted.extend(removed.iter().map(|(key, _)| (*key, number)));
+        let deletion = &mut deletions[number];
+        deletion.keys += removed.len();
+        deletion.last_event = request[0];
+        deletion.is_batch = request.len() > 1;
+        deletion.leaves_nothing = written.is_empty();
+    }
+    deleted.values().for_each(|number| deletions[*number].missing += 1);
+    deletions.sort_by_key(|deletion| deletion.last_event);
+    deletions
+}
+
+fn follows_closely(earlier: &KeyEvent, later: &KeyEvent) -> bool {
+    match (earlier.at, later.at) {
+        _ if earlier.after.is_some() || later.after.is_some() => false,
+        (Stamp { time_ms: Some(from), .. }, Stamp { time_ms: Some(to), .. }) => {
+            to.saturating_sub(from) <= MAX_PAUSE_MS
+        }
+        (from, to) => to.position.saturating_sub(from.position) <= MAX_PAUSE_POSITIONS,
+    }
+}
