@@ -2,8 +2,9 @@
 //! (1 byte), position and time (8 bytes each), the length of its body (4 bytes), and the body. Numbers are big-endian.
 
 use super::etcd::KeyValue;
+use super::keys::{KeyTable, Stamp};
 use super::landmarks::KeyHash;
-use super::zookeeper::{TxnKind, TxnOperation, decode_txn, may_write_node};
+use super::zookeeper::{TxnKind, TxnOperation, decode_txn, may_write_node, replay_transaction};
 use std::io::{self, Read};
 
 const HEAD_BYTES: usize = 21;
@@ -53,11 +54,32 @@ impl Change<'_> {
         }
     }
 
-    fn decode_operation(&self) -> Option<TxnOperation> {
+    /// `is_on_time`: whether the time at which it was shipped is about that of the change. `None` if it cannot be decoded.
+    pub fn replay(&self, is_on_time: bool, table: &mut KeyTable) -> Option<()> {
+        let row = match self.kind {
+            ChangeKind::Lease => return Some(()),
+            ChangeKind::Transaction => return replay_transaction(self.find_payload()?, table),
+            ChangeKind::Put | ChangeKind::Delete => KeyValue::parse(self.body).ok()?,
+        };
+        let stamp =
+            Stamp { position: self.position, time_ms: is_on_time.then_some(self.time_ms), session: None };
+        if table.advance(stamp) && table.wants(row.key) {
+            match self.kind {
+                ChangeKind::Put => table.put(row.key, row.to_state()),
+                _ => table.delete(row.key),
+            }
+        }
+        Some(())
+    }
+
+    fn find_payload(&self) -> Option<&[u8]> {
         /// Checksum and length.
         const LOG_FRAME_BYTES: usize = 12;
-        let payload = self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1))?;
-        Some(decode_txn(payload)?.operation)
+        self.body.get(LOG_FRAME_BYTES..self.body.len().saturating_sub(1))
+    }
+
+    fn decode_operation(&self) -> Option<TxnOperation> {
+        Some(decode_txn(self.find_payload()?)?.operation)
     }
 
     pub fn encode_into(&self, bytes: &mut Vec<u8>) {

@@ -101,7 +101,7 @@ pub fn read_archive_fingerprint(source: &dyn Source) -> Result<[u8; 32], Damage>
     read_state_file(source, super::fingerprint::read_fingerprint)
 }
 
-fn read_state_file<T>(
+pub(super) fn read_state_file<T>(
     source: &dyn Source,
     read: impl FnOnce(&mut dyn BufRead) -> Result<T, MsgpackError>,
 ) -> Result<T, Damage> {

@@ -142,7 +142,7 @@ fn add_key_request(
 }
 
 /// Gives one field of the next map to `read`.
-fn read_field<'i>(
+pub(super) fn read_field<'i>(
     reader: &mut MsgpackReader<'i>,
     wanted: &[u8],
     read: &mut dyn FnMut(&mut MsgpackReader<'i>) -> Result<(), MsgpackError>,

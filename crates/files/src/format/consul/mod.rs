@@ -3,6 +3,7 @@
 
 mod archive;
 mod fingerprint;
+mod key_replay;
 mod keys;
 pub(super) mod kinds;
 mod landmarks;
@@ -27,6 +28,7 @@ pub use archive::{
     NotASnapshot, SnapshotContents, read_archive, read_archive_fingerprint, read_archive_keys,
     read_archive_tokens, read_snapshot_files,
 };
+pub use key_replay::{KeyReplay, classify_lifetime, load_archive};
 pub use landmarks::read_log_keys;
 pub use last_seen::{LAST_SEEN_FILE, explain_refused_start, format_last_seen, parse_last_seen};
 pub use log_changes::{ConsulChange, ConsulEntry, play_back_entries, scan_recent_entries};

@@ -10,7 +10,7 @@ const MAGIC: [u8; 4] = *b"ZKLG";
 /// Length of a file's head.
 pub const FILE_HEADER_BYTES: u64 = 16;
 /// Checksum and length before a record.
-const RECORD_HEADER_BYTES: usize = 12;
+pub(super) const RECORD_HEADER_BYTES: usize = 12;
 /// The last byte of every record.
 const END_MARK: u8 = b'B';
 /// The longest record that is decoded; of a longer one only the checksum and the header are read.

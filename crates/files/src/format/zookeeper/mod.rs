@@ -5,6 +5,7 @@ pub mod settings;
 mod unpack;
 mod fuzzy;
 mod jute;
+mod key_replay;
 mod landmarks;
 mod log;
 mod names;
@@ -15,6 +16,8 @@ mod summary;
 mod txn;
 
 pub use fuzzy::FuzzySnapshot;
+pub(super) use key_replay::replay_transaction;
+pub use key_replay::{decode_lifetime, load_snapshot, replay_log};
 pub use landmarks::{may_write_node, sample_transaction};
 pub use log::{FILE_HEADER_BYTES, LogFileEnd, LogHeader, LogReader, LogRecord, MAX_SERVER_RECORD_BYTES};
 pub use names::{FileName, Zxid, can_follow};

@@ -12,7 +12,7 @@ const MAGIC: i32 = 0x5a4b_534e;
 const VERSION: i32 = 2;
 /// Longest path, scheme or identity: far more than a packet of the default size carries.
 const MAX_STRING_BYTES: u64 = 4 << 20;
-/// Bytes of a value that a visitor receives.
+/// Bytes of a value that a visitor receives by default.
 const MAX_VALUE_BYTES: usize = 64 << 10;
 
 /// The text `/` with its length. It follows each checksum.
@@ -37,13 +37,17 @@ pub(super) struct SnapshotNode<'a> {
     pub(super) offset: u64,
     pub(super) path: &'a [u8],
     pub(super) length: u64,
-    /// The value, at most its first 64 KiB.
+    /// As much of the value as the visitor has asked for.
     pub(super) value: &'a [u8],
+    /// How often the value was set.
+    pub(super) version: i32,
     pub(super) acl: i64,
     /// How often the ACL was set.
     pub(super) acl_version: i32,
     /// How many children it has had.
     pub(super) children_made: i32,
+    /// The transaction that last created or deleted a child.
+    pub(super) children_changed: i64,
     /// The transaction that created the node.
     pub(super) created: Zxid,
     /// When, in milliseconds since 1970.
@@ -60,7 +64,12 @@ pub(super) struct SnapshotNode<'a> {
 pub(super) trait SnapshotVisitor {
     fn visit_session(&mut self, id: i64, timeout_ms: i32);
     fn visit_acl_table(&mut self, _offset: u64) {}
+    fn visit_acl_entry(&mut self, _acl: i64, _rights: u8, _scheme: &[u8], _id: &[u8]) {}
     fn visit_acl(&mut self, id: i64, rights: AclRights);
+    /// How many bytes of the value of this node it receives.
+    fn limit_value(&self, _path: &[u8]) -> usize {
+        MAX_VALUE_BYTES
+    }
     /// The error means that the node cannot be at this position.
     fn visit_node(&mut self, node: &SnapshotNode<'_>) -> Result<(), Damage>;
     fn visit_tree_end(&mut self, _offset: u64) -> Result<(), Damage> {
@@ -174,6 +183,7 @@ fn read_acls(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor) 
             let given = (input.read_int()? & i32::from(ALL_RIGHTS)) as u8;
             input.read_string("the scheme of an entry", MAX_STRING_BYTES, &mut scheme)?;
             input.read_string("the identity of an entry", MAX_STRING_BYTES, &mut id)?;
+            visitor.visit_acl_entry(number, given, &scheme, &id);
             match (scheme.as_slice(), id.as_slice()) {
                 (b"world", b"anyone") => rights.anyone |= given,
                 _ => rights.others = true,
@@ -196,10 +206,11 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
         let mut crc = Crc::new();
         crc.update(&path);
         value.clear();
+        let limit = visitor.limit_value(&path);
         let length = input.read_length("a value")?.unwrap_or(0);
         input.read_pieces(length, |piece| {
             crc.update(piece);
-            let room = MAX_VALUE_BYTES - value.len();
+            let room = limit - value.len();
             value.extend_from_slice(&piece[..piece.len().min(room)]);
         })?;
         let acl = input.read_long()?;
@@ -210,9 +221,11 @@ fn read_nodes(input: &mut SnapshotReader<'_>, visitor: &mut dyn SnapshotVisitor)
             path: &path,
             length,
             value: &value,
+            version: stat.version,
             acl,
             acl_version: stat.aversion,
             children_made: stat.cversion,
+            children_changed: stat.pzxid,
             created: Zxid(stat.czxid as u64),
             created_ms: stat.ctime,
             owner: stat.owner,
