@@ -102,6 +102,6 @@ fn find_change(path: &Path, size_bytes: u64, sha256: &str) -> Option<String> {
     }
 }
 
-fn describe_other_file(size_bytes: u64, sha256: &str) -> String {
+pub(super) fn describe_other_file(size_bytes: u64, sha256: &str) -> String {
     format!("it is not the file that was saved: its manifest says {size_bytes} bytes, sha256 {sha256}")
 }

@@ -1,6 +1,7 @@
 //! Reads Consul's files completely and judges them. Nothing is changed or locked, and no secret is kept.
 
 mod data_dir;
+pub(super) mod keys;
 mod log;
 mod peers_file;
 

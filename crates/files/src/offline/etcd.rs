@@ -4,6 +4,7 @@
 mod database;
 mod discrepancies;
 mod entry;
+pub(super) mod keys;
 mod layout;
 mod log;
 mod membership;

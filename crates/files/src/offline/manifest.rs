@@ -173,6 +173,11 @@ pub struct SnapshotFile {
     pub sha256: String,
 }
 
+/// A revision, raft index or zxid as the system writes it.
+pub fn format_position(backend: BackendKind, position: i64) -> String {
+    SnapshotContent::new(backend, position.cast_unsigned()).position()
+}
+
 impl SnapshotContent {
     pub fn from_etcd(database: &EtcdDatabase) -> SnapshotContent {
         SnapshotContent {

@@ -4,6 +4,7 @@
 mod ancestry;
 mod as_saved;
 mod etcd;
+mod keys;
 mod lock_holder;
 mod lineage;
 mod manifest;
@@ -21,11 +22,12 @@ pub use etcd::{
     Ranking, describe_entry, rank_copies, read_applied_index, read_etcd_files, read_stored_members,
     verify_open_snapshot, writes_prefix,
 };
+pub use keys::{KeysError, ReadKeys};
 pub use lineage::{Lineage, StoredLandmarks};
 pub use manifest::{
     MANIFEST_SCHEMA, MAX_MANIFEST_BYTES, OtherMember, SnapshotContent, SnapshotFile, SnapshotManifest,
-    StoredFile, find_newer_manifest, format_file_timestamp, hash_listing, manifest_path, read_manifest,
-    read_taken_at,
+    StoredFile, find_newer_manifest, format_file_timestamp, format_position, hash_listing, manifest_path,
+    read_manifest, read_taken_at,
 };
 pub use origin::{ClusterOrigin, ClusterTraits, Declaration, OriginMatch};
 pub use recognise::{EtcdPath, Unrecognised, detect_backend, read_signature, recognise_etcd_path};
@@ -40,6 +42,7 @@ pub use crate::facts::{
 };
 
 use crate::facts::{BackendKind, FileFacts};
+use crate::format::keys::KeyQuery;
 use jiff::Timestamp;
 use std::path::Path;
 
@@ -75,4 +78,14 @@ pub fn read_files(path: &Path, options: ReadOptions<'_>) -> Result<FileFacts, Un
             FileFacts::Etcd(Box::new(files))
         }
     })
+}
+
+/// Verifies a snapshot or a data directory, and reads the keys that the query selects.
+pub fn read_keys(path: &Path, options: ReadOptions<'_>, query: &KeyQuery) -> Result<ReadKeys, KeysError> {
+    let read = match detect_backend(path) {
+        Some(BackendKind::Zookeeper) => zookeeper::keys::read_keys(path, options.log_dir, query),
+        Some(BackendKind::Consul) => consul::keys::read_keys(path, options.now, query),
+        Some(BackendKind::Etcd) | None => etcd::keys::read_keys(path, options.log_dir, query),
+    };
+    read?.finish(query)
 }

@@ -2,6 +2,7 @@
 //! lost then. Nothing is written or locked; a server may run on them meanwhile.
 
 mod fuzzy;
+pub(super) mod keys;
 mod logs;
 mod layout;
 mod list_transactions;

@@ -13,7 +13,8 @@ pub(super) use segments::{Chain, SegmentIndex};
 pub use spans::{CoveredSpan, Span, SpanEnd, SpanKind};
 
 use crate::facts::BackendKind;
-use crate::offline::{SnapshotContent, SnapshotManifest};
+use crate::offline::SnapshotManifest;
+pub(super) use crate::offline::format_position;
 use crate::profile::{Consensus, SnapshotFormat};
 use crate::snapshot::store::taken_at;
 use crate::snapshot::{StoredSnapshot, has_lower_position};
@@ -162,10 +163,6 @@ impl<'s> Coverage<'s> {
     pub(super) fn format_position(&self, position: i64) -> String {
         format_position(self.backups.backend, position)
     }
-}
-
-pub(super) fn format_position(backend: BackendKind, position: i64) -> String {
-    SnapshotContent::new(backend, position.cast_unsigned()).position()
 }
 
 /// `None` across the epochs of ZooKeeper: the last zxid of an epoch is not known.
