@@ -28,6 +28,7 @@ use std::path::{Path, PathBuf};
 
 const BUFFER_BYTES: usize = 1 << 20;
 
+#[derive(Clone, Copy)]
 pub struct BackupRequest<'a> {
     pub access: &'a Access,
     pub identities: &'a Identities,
@@ -105,6 +106,16 @@ pub fn open_backup(given: &Path, request: &BackupRequest<'_>) -> Result<FetchedB
     )?;
     let manifest = read_manifest(given).map_err(|error| Failure::failed(format!("{label}.json: {error}")))?;
     Ok(one(dir.fetch_snapshot(&name, manifest.as_ref(), request).map_err(RebuildError::into_failure)?))
+}
+
+/// `None` if it is one backup.
+pub(super) fn find_repository(
+    given: &Path,
+    request: &BackupRequest<'_>,
+) -> Result<Option<Repository>, Failure> {
+    let is_one =
+        find_object(given, request)?.is_some() || !(is_bucket(given) || is_repository(given, request.now));
+    Ok(if is_one { None } else { Some(Repository::open(given, request.access)?) })
 }
 
 /// `None` unless it is the URL of an object.
@@ -202,7 +213,7 @@ impl BackupRequest<'_> {
 }
 
 impl Repository {
-    fn fetch_snapshot(
+    pub(super) fn fetch_snapshot(
         &self,
         name: &str,
         manifest: Option<&SnapshotManifest>,
@@ -274,7 +285,7 @@ impl Repository {
         Ok(true)
     }
 
-    fn rebuild_moment(&self, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
+    pub(super) fn rebuild_moment(&self, request: &BackupRequest<'_>) -> Result<FetchedBackup, Failure> {
         let BackupRequest { cluster, moment, tolerance, now, notify, .. } = *request;
         let wanted = MomentRequest { cluster, moment, tolerance, now, notify };
         let store = self.read_snapshots(now)?;

@@ -192,7 +192,7 @@ impl KeyDifferences {
         self.only_in_a + self.only_in_b + self.changed == 0
     }
 
-    fn add_key(&mut self, key: &[u8], side: KeyDifferenceKind, examples: usize) {
+    pub fn add_key(&mut self, key: &[u8], side: KeyDifferenceKind, examples: usize) {
         let prefix = printable_key(key_prefix(key));
         let full = self.prefixes.len() >= MAX_PREFIXES && !self.prefixes.contains_key(&prefix);
         let counted = self.prefixes.entry(if full { OTHER_PREFIXES.to_owned() } else { prefix }).or_default();
