@@ -18,8 +18,8 @@ pub const MAX_BODY_BYTES: usize = 16 << 20;
 /// All answers of one observation, in bytes.
 pub const MAX_TOTAL_BYTES: usize = 128 << 20;
 
-/// Longest frame of ZooKeeper's protocol, in bytes: its own default (jute.maxbuffer).
-pub const MAX_ZOOKEEPER_FRAME_BYTES: usize = 1 << 20;
+/// Longest frame of ZooKeeper's protocol, in bytes: an answer is longer than its value, and sites raise jute.maxbuffer from 1 MiB.
+pub const MAX_ZOOKEEPER_FRAME_BYTES: usize = 5 << 20;
 
 pub(super) fn check_body_length(bytes: usize) -> Result<(), Trouble> {
     if bytes <= MAX_BODY_BYTES {

@@ -5,6 +5,7 @@ pub mod commit_probe;
 pub(crate) mod connection;
 pub(crate) mod exposure;
 pub mod fleet;
+pub mod key_store;
 pub mod last_run;
 pub mod membership;
 pub(crate) mod memory;
@@ -22,7 +23,7 @@ pub use crate::zookeeper::client as zookeeper;
 pub(crate) use connection::DECLARED_PREFIX;
 pub use memory::RunMemory;
 
-use crate::facts::{BackendKind, Facts, Member, Role, Trouble};
+use crate::facts::{BackendKind, Facts, Member, Role, Trouble, TroubleKind};
 use crate::failure::Failure;
 use crate::system::find_system;
 use crate::target::Target;
@@ -89,6 +90,14 @@ pub trait Backend: Send {
     fn marks(&self) -> &dyn upkeep_mark::MarkStore;
 
     fn usage(&self) -> &dyn usage::UsageSource;
+
+    async fn open_key_store(
+        &self,
+        _endpoint: &str,
+        _: Deadline,
+    ) -> Result<Box<dyn key_store::KeyStore>, Trouble> {
+        Err(Trouble::new(TroubleKind::WrongService, "quorate cannot read single keys of this system"))
+    }
 
     fn commit_probe(&self) -> Option<&dyn commit_probe::CommitProbe> {
         None

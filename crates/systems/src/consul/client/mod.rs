@@ -9,6 +9,7 @@ mod discover;
 mod forming;
 mod gossip_keys;
 mod grpc_ports;
+mod key_store;
 mod keys;
 mod last_run;
 mod leader;
@@ -40,6 +41,7 @@ pub(crate) use parse::parse_json;
 
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
+use crate::backend::key_store::KeyStore;
 use crate::backend::membership::Membership;
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
@@ -106,6 +108,10 @@ impl Backend for Consul {
 
     fn marks(&self) -> &dyn MarkStore {
         self
+    }
+
+    async fn open_key_store(&self, endpoint: &str, _: Deadline) -> Result<Box<dyn KeyStore>, Trouble> {
+        Ok(Box::new(key_store::ConsulKeyStore(connect::ServerConnection::open(self, endpoint)?)))
     }
 
     fn usage(&self) -> &dyn UsageSource {

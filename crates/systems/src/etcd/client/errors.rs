@@ -13,6 +13,12 @@ pub enum EtcdError {
     /// A wrong user or password.
     AuthFailed,
     NotForLearner,
+    TooManyOperations,
+    RequestTooLarge,
+    /// gRPC refuses what is much larger before etcd sees it.
+    MessageTooLarge,
+    /// Our own limit.
+    AnswerTooLarge,
 }
 
 impl EtcdError {
@@ -25,6 +31,10 @@ impl EtcdError {
             EtcdError::AuthNotEnabled => "authentication is not enabled",
             EtcdError::AuthFailed => "authentication failed",
             EtcdError::NotForLearner => "not supported for learner",
+            EtcdError::TooManyOperations => "too many operations in txn request",
+            EtcdError::RequestTooLarge => "request is too large",
+            EtcdError::MessageTooLarge => "message larger than max",
+            EtcdError::AnswerTooLarge => "message length too large",
         })
     }
 }

@@ -12,6 +12,7 @@ mod hash;
 mod heard_peers;
 mod http_pages;
 mod kept;
+mod key_store;
 mod key_usage;
 mod kubernetes;
 mod last_run;
@@ -38,6 +39,7 @@ pub use leases::list_lock_keys;
 
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
+use crate::backend::key_store::KeyStore;
 use crate::backend::membership::Membership;
 use crate::backend::snapshots::{Snapshots, StoreHashes};
 use crate::backend::upkeep_mark::MarkStore;
@@ -130,6 +132,10 @@ impl Backend for Etcd {
 
     fn marks(&self) -> &dyn MarkStore {
         self
+    }
+
+    async fn open_key_store(&self, endpoint: &str, deadline: Deadline) -> Result<Box<dyn KeyStore>, Trouble> {
+        Ok(Box::new(key_store::EtcdKeyStore::open(self, endpoint, deadline).await?))
     }
 
     fn usage(&self) -> &dyn UsageSource {

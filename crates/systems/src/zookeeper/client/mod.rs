@@ -10,6 +10,7 @@ mod discover;
 mod ensemble_session;
 mod guessed_ports;
 mod identity;
+mod key_store;
 mod listeners;
 mod local;
 mod mark;
@@ -41,6 +42,7 @@ pub(crate) use local::read_quorum_stores;
 
 use crate::backend::commit_probe::CommitProbe;
 use crate::backend::connection::Connection;
+use crate::backend::key_store::KeyStore;
 use crate::backend::membership::Membership;
 use crate::backend::memory::Kept;
 use crate::backend::snapshots::Snapshots;
@@ -123,6 +125,10 @@ impl Backend for Zookeeper {
 
     fn marks(&self) -> &dyn MarkStore {
         self
+    }
+
+    async fn open_key_store(&self, endpoint: &str, deadline: Deadline) -> Result<Box<dyn KeyStore>, Trouble> {
+        Ok(Box::new(key_store::ZookeeperKeyStore::open(self, endpoint, deadline).await?))
     }
 
     fn usage(&self) -> &dyn UsageSource {

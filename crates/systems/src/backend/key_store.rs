@@ -1,0 +1,118 @@
+//! The keys of clients, read and written through one member. Every write has a condition.
+
+use crate::consent::Consent;
+use crate::facts::{Trouble, TroubleKind};
+use crate::format::keys::{AclEntry, KeyContent, KeyState};
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use std::ops::ControlFlow;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LiveKey {
+    Absent,
+    /// It exists, and this login may not read it.
+    Hidden,
+    Present(KeyState),
+}
+
+impl LiveKey {
+    pub fn state(&self) -> Option<&KeyState> {
+        match self {
+            LiveKey::Present(state) => Some(state),
+            LiveKey::Absent | LiveKey::Hidden => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct KeyWrite<'a> {
+    pub key: &'a [u8],
+    /// The position of its last change; `None` if it must not exist.
+    pub expected: Option<i64>,
+    /// `None` deletes it. Only a new key gets the ACL and the lifetime.
+    pub content: Option<&'a KeyContent>,
+    /// Whether the ACL of the new key also gives all rights to this session.
+    pub grants_access: bool,
+}
+
+impl KeyWrite<'_> {
+    /// With an allowance for what surrounds it in a request.
+    pub fn count_bytes(&self) -> usize {
+        const FRAME_BYTES: usize = 32;
+        let acl =
+            self.content.iter().flat_map(|content| &content.acl).map(|entry| FRAME_BYTES + entry.id.len());
+        FRAME_BYTES
+            + 2 * self.key.len()
+            + self.content.map_or(0, |content| content.value.len())
+            + acl.sum::<usize>()
+    }
+
+    pub fn expects(&self, live: &LiveKey) -> bool {
+        *live != LiveKey::Hidden && live.state().map(|state| state.modified) == self.expected
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum WriteOutcome {
+    /// With their position, if the answer has it.
+    Written(Option<i64>),
+    /// A condition does not hold: with its place in the list, if the answer has it.
+    Conflict(Option<usize>),
+    /// Fewer keys at a time may be accepted.
+    TooLarge,
+    /// It will not be accepted until something is repaired. A phrase.
+    Refused(String),
+}
+
+/// A conditional change of the ACL of one key.
+#[derive(Debug, Clone, Copy)]
+pub struct AclChange<'a> {
+    pub key: &'a [u8],
+    /// A key that was created after this position is another one.
+    pub written_at: i64,
+    /// `None` for the ACL with which it was created.
+    pub from: Option<&'a [AclEntry]>,
+    pub to: &'a [AclEntry],
+}
+
+/// Gets a key and its value.
+pub type KeyVisitor<'v> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'v;
+
+#[async_trait(?Send)]
+pub trait KeyStore {
+    /// For one call.
+    fn max_keys(&self) -> usize;
+
+    /// In the same order, and with every write that was acknowledged before.
+    async fn read(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<LiveKey>, Trouble>;
+
+    /// The position of the last change of each key, where that is cheaper than [`KeyStore::read`] and nothing changes without it.
+    async fn read_positions(&self, keys: &[&[u8]], _: Deadline) -> Result<Vec<Option<i64>>, Trouble> {
+        Ok(vec![None; keys.len()])
+    }
+
+    /// All or none. After an error it is unknown which.
+    async fn write(
+        &self,
+        consent: &Consent,
+        writes: &[KeyWrite<'_>],
+        deadline: Deadline,
+    ) -> Result<WriteOutcome, Trouble>;
+
+    /// Returns whether the key has the new ACL now.
+    async fn change_acl(&self, _: &Consent, _: AclChange<'_>, _: Deadline) -> Result<bool, Trouble> {
+        Err(Trouble::new(TroubleKind::WrongService, "the keys of this system have no ACL"))
+    }
+
+    /// Gives a session without a login an identity that an ACL can name.
+    async fn add_identity(&self, _password: &str, _: Deadline) -> Result<(), Trouble> {
+        Ok(())
+    }
+
+    /// `prefix` ends with `/`. Only for the store of Kubernetes.
+    async fn scan(&self, _prefix: &[u8], _: &mut KeyVisitor<'_>, _: Deadline) -> Result<(), Trouble> {
+        Err(Trouble::new(TroubleKind::WrongService, "this system does not store Kubernetes"))
+    }
+
+    async fn close(self: Box<Self>, _: Deadline) {}
+}

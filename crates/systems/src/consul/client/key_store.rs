@@ -1,0 +1,202 @@
+//! Reads and conditional writes of many keys, as transactions. A transaction is JSON of at most 512 KiB, so a large value, or a key
+//! that is not UTF-8, goes to the endpoint of single keys.
+
+use super::connect::{ServerConnection, is_missing_key, require_success};
+use super::parse::parse_json;
+use crate::backend::key_store::{KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::consent::Consent;
+use crate::facts::{Trouble, TroubleKind};
+use crate::format::base64::{decode_base64, encode_base64};
+use crate::format::consul::classify_lifetime;
+use crate::format::keys::{KeyContent, KeyState};
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use percent_encoding::{NON_ALPHANUMERIC, percent_encode};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// Later versions allow 128.
+const MAX_OPERATIONS: usize = 64;
+/// So many values of 512 KiB fit into an answer that quorate accepts.
+const VALUES_AT_A_TIME: usize = 16;
+/// The default of `txn_max_req_len`.
+const MAX_TRANSACTION_BYTES: usize = 512 << 10;
+const CONFLICT: u16 = 409;
+const TOO_LARGE: u16 = 413;
+
+pub(super) struct ConsulKeyStore(pub(super) ServerConnection);
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Transaction {
+    results: Option<Vec<OperationResult>>,
+    errors: Option<Vec<OperationError>>,
+}
+
+#[derive(Deserialize)]
+struct OperationResult {
+    #[serde(rename = "KV")]
+    entry: Entry,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct OperationError {
+    op_index: usize,
+    what: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Entry {
+    key: String,
+    value: Option<String>,
+    flags: u64,
+    session: Option<String>,
+    create_index: i64,
+    modify_index: i64,
+}
+
+impl Entry {
+    fn decode(&self) -> Result<LiveKey, Trouble> {
+        let value = decode_base64(self.value.as_deref().unwrap_or_default()).ok_or_else(|| {
+            Trouble::new(TroubleKind::Garbage, format!("the value of {} is not base64", self.key))
+        })?;
+        let lifetime = classify_lifetime(self.flags, self.session.as_ref().is_some_and(|id| !id.is_empty()));
+        let content = KeyContent { value, flags: self.flags, acl: Vec::new(), lifetime };
+        Ok(LiveKey::Present(KeyState::new(content, self.create_index, self.modify_index)))
+    }
+}
+
+fn name_endpoint(key: &[u8]) -> String {
+    format!("kv/{}", percent_encode(key, NON_ALPHANUMERIC))
+}
+
+/// With the index 0, the key must not exist.
+fn encode_write(write: &KeyWrite<'_>) -> Option<Value> {
+    let (key, index) = (std::str::from_utf8(write.key).ok()?, write.expected.unwrap_or(0));
+    Some(match write.content {
+        Some(KeyContent { value, flags, .. }) => {
+            json!({ "KV": { "Verb": "cas", "Key": key, "Index": index, "Flags": flags, "Value": encode_base64(value) } })
+        }
+        None => json!({ "KV": { "Verb": "delete-cas", "Key": key, "Index": index } }),
+    })
+}
+
+impl ConsulKeyStore {
+    /// `None` if it is too large.
+    async fn transact(
+        &self,
+        operations: Vec<Value>,
+        deadline: Deadline,
+    ) -> Result<Option<Transaction>, Trouble> {
+        let body = Value::from(operations).to_string();
+        if body.len() > MAX_TRANSACTION_BYTES {
+            return Ok(None);
+        }
+        let answer = self.0.api().put("txn?consistent", body.as_bytes(), deadline).await?;
+        let answer = match answer.status {
+            TOO_LARGE => return Ok(None),
+            CONFLICT => answer,
+            _ => require_success(answer)?,
+        };
+        parse_json(&answer.body, "the transaction").map(Some)
+    }
+
+    async fn ask_about(
+        &self,
+        verb: &str,
+        keys: &[&[u8]],
+        deadline: Deadline,
+    ) -> Result<Option<Transaction>, Trouble> {
+        let operations = keys
+            .iter()
+            .map(|key| Some(json!({ "KV": { "Verb": verb, "Key": std::str::from_utf8(key).ok()? } })));
+        match operations.collect() {
+            Some(operations) => self.transact(operations, deadline).await,
+            None => Ok(None),
+        }
+    }
+
+    async fn read_alone(&self, key: &[u8], deadline: Deadline) -> Result<LiveKey, Trouble> {
+        let answer = self.0.api().get(&format!("{}?consistent", name_endpoint(key)), deadline).await?;
+        if is_missing_key(&answer) {
+            return Ok(LiveKey::Absent);
+        }
+        let [entry]: [Entry; 1] = parse_json(&require_success(answer)?.body, "the key")?;
+        entry.decode()
+    }
+
+    async fn write_alone(&self, write: &KeyWrite<'_>, deadline: Deadline) -> Result<WriteOutcome, Trouble> {
+        let path = format!("{}?cas={}", name_endpoint(write.key), write.expected.unwrap_or(0));
+        let answer = match write.content {
+            Some(content) => {
+                self.0.api().put(&format!("{path}&flags={}", content.flags), &content.value, deadline).await?
+            }
+            None => self.0.api().delete(&path, deadline).await?,
+        };
+        if answer.status == TOO_LARGE {
+            return Ok(WriteOutcome::TooLarge);
+        }
+        let is_written = parse_json(&require_success(answer)?.body, "the write")?;
+        Ok(if is_written { WriteOutcome::Written(None) } else { WriteOutcome::Conflict(Some(0)) })
+    }
+}
+
+#[async_trait(?Send)]
+impl KeyStore for ConsulKeyStore {
+    fn max_keys(&self) -> usize {
+        MAX_OPERATIONS
+    }
+
+    /// One missing key fails a transaction that reads, so the first one asks which of them exist.
+    async fn read(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<LiveKey>, Trouble> {
+        let mut existing: Vec<usize> = (0..keys.len()).collect();
+        if let Some(answer) = self.ask_about("check-not-exists", keys, deadline).await? {
+            let errors = answer.errors.unwrap_or_default();
+            if let Some(other) = errors.iter().find(|error| !error.what.ends_with(" exists")) {
+                return Err(Trouble::new(TroubleKind::PermissionDenied, other.what.clone()));
+            }
+            existing.retain(|at| errors.iter().any(|error| error.op_index == *at));
+        }
+        let mut found = vec![LiveKey::Absent; keys.len()];
+        for some in existing.chunks(VALUES_AT_A_TIME) {
+            let names: Vec<&[u8]> = some.iter().map(|at| keys[*at]).collect();
+            let results = self.ask_about("get", &names, deadline).await?.and_then(|answer| answer.results);
+            for at in some {
+                found[*at] =
+                    match results.iter().flatten().find(|result| result.entry.key.as_bytes() == keys[*at]) {
+                        Some(result) => result.entry.decode()?,
+                        None => self.read_alone(keys[*at], deadline).await?,
+                    };
+            }
+        }
+        Ok(found)
+    }
+
+    async fn write(
+        &self,
+        _: &Consent,
+        writes: &[KeyWrite<'_>],
+        deadline: Deadline,
+    ) -> Result<WriteOutcome, Trouble> {
+        let answer = match writes.iter().map(encode_write).collect() {
+            Some(operations) => self.transact(operations, deadline).await?,
+            None => None,
+        };
+        let answer = match (answer, writes) {
+            (Some(answer), _) => answer,
+            (None, [write]) => return self.write_alone(write, deadline).await,
+            (None, _) => return Ok(WriteOutcome::TooLarge),
+        };
+        Ok(match answer.errors.into_iter().flatten().next() {
+            None => WriteOutcome::Written(
+                answer.results.iter().flatten().map(|result| result.entry.modify_index).max(),
+            ),
+            Some(error) if error.what.ends_with("index is stale") => {
+                WriteOutcome::Conflict(Some(error.op_index).filter(|index| *index < writes.len()))
+            }
+            Some(error) => WriteOutcome::Refused(error.what),
+        })
+    }
+}

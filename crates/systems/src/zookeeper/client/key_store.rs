@@ -1,0 +1,236 @@
+//! Reads and conditional writes of many znodes in one session.
+
+use super::Zookeeper;
+use super::connect::Session;
+use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::consent::Consent;
+use crate::facts::{Trouble, TroubleKind};
+use crate::format::keys::{AclEntry, KeyContent, KeyState, Lifetime, is_same_acl, name_key};
+use crate::format::zookeeper::decode_lifetime;
+use crate::transport::Deadline;
+use async_trait::async_trait;
+use futures_util::future::try_join_all;
+use std::time::Duration;
+use zookeeper_client::{
+    Acl, Acls, AuthId, CreateMode, CreateOptions, Error, MultiWriteError, MultiWriteResult, Permission, Stat,
+};
+
+const MAX_OPERATIONS: usize = 128;
+const SESSION_TIMEOUT: Duration = Duration::from_secs(30);
+/// The default of `jute.maxbuffer`. A server closes the connection on a longer request.
+const MAX_REQUEST_BYTES: usize = 0xf_ffff;
+/// In the order of their bits.
+const RIGHTS: [Permission; 5] =
+    [Permission::READ, Permission::WRITE, Permission::CREATE, Permission::DELETE, Permission::ADMIN];
+
+pub(super) struct ZookeeperKeyStore(Session);
+
+fn parse_path(key: &[u8]) -> Result<&str, Error> {
+    std::str::from_utf8(key).map_err(|_| Error::BadArguments(&"a path is not UTF-8"))
+}
+
+fn encode_acl(entries: &[AclEntry]) -> Vec<Acl> {
+    let encode = |entry: &AclEntry| {
+        let given = (0..).zip(RIGHTS).filter(|(bit, _)| entry.rights >> bit & 1 == 1);
+        Acl::new(
+            given.fold(Permission::NONE, |all, (_, right)| all | right),
+            AuthId::new(&entry.scheme, &entry.id),
+        )
+    };
+    entries.iter().map(encode).collect()
+}
+
+fn decode_acl(acl: &[Acl]) -> Vec<AclEntry> {
+    let decode = |entry: &Acl| AclEntry {
+        scheme: entry.scheme().to_owned(),
+        id: entry.id().to_owned(),
+        rights: (0..).zip(RIGHTS).map(|(bit, right)| u8::from(entry.permission().has(right)) << bit).sum(),
+    };
+    acl.iter().map(decode).collect()
+}
+
+fn list_new_acl(write: &KeyWrite<'_>, content: &KeyContent) -> Vec<Acl> {
+    let own = write.grants_access.then(|| Acl::new(Permission::ALL, AuthId::authed()));
+    encode_acl(&content.acl).into_iter().chain(own).collect()
+}
+
+fn choose_options(lifetime: Lifetime, acl: &[Acl]) -> CreateOptions<'_> {
+    let mode = if lifetime == Lifetime::Container { CreateMode::Container } else { CreateMode::Persistent };
+    match lifetime {
+        Lifetime::Ttl(ms) => mode.with_acls(Acls::new(acl)).with_ttl(Duration::from_millis(ms)),
+        _ => mode.with_acls(Acls::new(acl)),
+    }
+}
+
+/// Some versions give no stat for a node that a multi has created.
+fn find_zxid(stat: &Stat) -> Option<i64> {
+    Some(stat.mzxid).filter(|zxid| *zxid > 0)
+}
+
+impl ZookeeperKeyStore {
+    pub(super) async fn open(
+        zookeeper: &Zookeeper,
+        endpoint: &str,
+        deadline: Deadline,
+    ) -> Result<ZookeeperKeyStore, Trouble> {
+        let address =
+            zookeeper.member_address(endpoint).map_err(|why| Trouble::new(TroubleKind::NoAddress, why))?;
+        Session::open_logged_in(zookeeper, &address, SESSION_TIMEOUT, deadline).await.map(ZookeeperKeyStore)
+    }
+
+    async fn read_node(&self, key: &[u8]) -> Result<LiveKey, Error> {
+        let path = parse_path(key)?;
+        let read = async { Ok((self.0.client.get_data(path).await?, self.0.client.get_acl(path).await?.0)) };
+        let ((value, stat), acl) = match read.await {
+            Err(Error::NoNode) => return Ok(LiveKey::Absent),
+            Err(Error::NoAuth) => return Ok(LiveKey::Hidden),
+            read => read?,
+        };
+        let content = KeyContent {
+            value,
+            flags: 0,
+            acl: decode_acl(&acl),
+            lifetime: decode_lifetime(stat.ephemeral_owner),
+        };
+        Ok(LiveKey::Present(KeyState {
+            version: Some(stat.version.into()),
+            created_ms: Some(stat.ctime),
+            modified_ms: Some(stat.mtime),
+            ..KeyState::new(content, stat.czxid, stat.mzxid)
+        }))
+    }
+
+    /// A condition can only name the version, which begins at 0 again when a node is created again. So the zxid is compared first.
+    async fn find_version(
+        &self,
+        (index, write): (usize, &KeyWrite<'_>),
+    ) -> Result<Option<i32>, MultiWriteError> {
+        let Some(zxid) = write.expected else { return Ok(None) };
+        match self.0.client.check_stat(parse_path(write.key)?).await? {
+            Some(stat) if stat.mzxid == zxid => Ok(Some(stat.version)),
+            _ => Err(MultiWriteError::OperationFailed { index, source: Error::BadVersion }),
+        }
+    }
+
+    async fn commit(&self, writes: &[KeyWrite<'_>]) -> Result<Option<i64>, MultiWriteError> {
+        let client = &self.0.client;
+        let versions = try_join_all(writes.iter().enumerate().map(|write| self.find_version(write))).await?;
+        // A value at the limit of a request does not fit into a multi.
+        if let [write @ KeyWrite { content: Some(content), .. }] = writes {
+            let (path, acl) = (parse_path(write.key)?, list_new_acl(write, content));
+            return Ok(find_zxid(&match versions[0] {
+                None => client.create(path, &content.value, &choose_options(content.lifetime, &acl)).await?.0,
+                version => client.set_data(path, &content.value, version).await?,
+            }));
+        }
+        let mut multi = client.new_multi_writer();
+        for (write, version) in writes.iter().zip(versions) {
+            let path = parse_path(write.key)?;
+            match (write.content, version) {
+                (Some(content), None) => {
+                    multi.add_create(
+                        path,
+                        &content.value,
+                        &choose_options(content.lifetime, &list_new_acl(write, content)),
+                    )?;
+                }
+                (Some(content), Some(_)) => multi.add_set_data(path, &content.value, version)?,
+                (None, Some(_)) => multi.add_delete(path, version)?,
+                (None, None) => {}
+            }
+        }
+        Ok(multi.commit().await?.iter().find_map(|result| match result {
+            MultiWriteResult::Create { stat, .. } | MultiWriteResult::SetData { stat } => find_zxid(stat),
+            _ => None,
+        }))
+    }
+}
+
+fn judge_error(error: MultiWriteError, writes: &[KeyWrite<'_>]) -> Result<WriteOutcome, Error> {
+    let (index, error) = match error {
+        MultiWriteError::OperationFailed { index, source } => {
+            (Some(index).filter(|index| *index < writes.len()), source)
+        }
+        MultiWriteError::RequestFailed { source } => ((writes.len() == 1).then_some(0), source),
+    };
+    let name = index.map_or_else(|| "a znode".to_owned(), |index| name_key(writes[index].key));
+    Ok(match error {
+        Error::NodeExists
+        | Error::NoNode
+        | Error::BadVersion
+        | Error::NotEmpty
+        | Error::NoChildrenForEphemerals => WriteOutcome::Conflict(index),
+        Error::NoAuth => WriteOutcome::Refused(format!("an ACL forbids this login to write {name}")),
+        Error::InvalidAcl | Error::QuotaExceeded | Error::Unimplemented | Error::BadArguments(_) => {
+            WriteOutcome::Refused(format!("{name}: {error}"))
+        }
+        Error::ConnectionLoss
+            if writes.iter().map(KeyWrite::count_bytes).sum::<usize>() > MAX_REQUEST_BYTES =>
+        {
+            WriteOutcome::TooLarge
+        }
+        other => return Err(other),
+    })
+}
+
+#[async_trait(?Send)]
+impl KeyStore for ZookeeperKeyStore {
+    fn max_keys(&self) -> usize {
+        MAX_OPERATIONS
+    }
+
+    async fn read(&self, keys: &[&[u8]], deadline: Deadline) -> Result<Vec<LiveKey>, Trouble> {
+        let read = async {
+            self.0.client.sync("/").await?;
+            try_join_all(keys.iter().map(|key| self.read_node(key))).await
+        };
+        self.0.await_response(deadline, read).await
+    }
+
+    async fn write(
+        &self,
+        _: &Consent,
+        writes: &[KeyWrite<'_>],
+        deadline: Deadline,
+    ) -> Result<WriteOutcome, Trouble> {
+        let write = async {
+            self.commit(writes).await.map(WriteOutcome::Written).or_else(|error| judge_error(error, writes))
+        };
+        self.0.await_response(deadline, write).await
+    }
+
+    async fn change_acl(
+        &self,
+        _: &Consent,
+        change: AclChange<'_>,
+        deadline: Deadline,
+    ) -> Result<bool, Trouble> {
+        let client = &self.0.client;
+        let replace = async {
+            let path = parse_path(change.key)?;
+            let (acl, stat) = match client.get_acl(path).await {
+                Err(Error::NoNode | Error::NoAuth) => return Ok(false),
+                read => read?,
+            };
+            let acl = decode_acl(&acl);
+            let is_expected = change.from.map_or(stat.aversion == 0, |from| is_same_acl(from, &acl));
+            if !is_expected || stat.czxid > change.written_at {
+                return Ok(is_same_acl(&acl, change.to));
+            }
+            match client.set_acl(path, &encode_acl(change.to), Some(stat.aversion)).await {
+                Err(Error::NoNode | Error::BadVersion) => Ok(false),
+                written => written.map(|_| true),
+            }
+        };
+        self.0.await_response(deadline, replace).await
+    }
+
+    async fn add_identity(&self, password: &str, deadline: Deadline) -> Result<(), Trouble> {
+        let login = format!("quorate-restore:{password}");
+        self.0.await_response(deadline, self.0.client.auth("digest", login.as_bytes())).await
+    }
+
+    async fn close(self: Box<Self>, deadline: Deadline) {
+        self.0.close(deadline).await;
+    }
+}
