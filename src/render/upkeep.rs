@@ -20,7 +20,7 @@ pub fn write_plan(report: &UpkeepReport, plan: &Plan, page: &mut Page) {
         ];
         let rest = match plan.purpose {
             Purpose::Defrag => describe_file(&member.before),
-            Purpose::Recovery | Purpose::Restart | Purpose::Members => {
+            Purpose::Recovery | Purpose::Restart | Purpose::Members | Purpose::Keys => {
                 vec![or_dash(member.before.version.clone()), or_dash(member.host.clone())]
             }
         };
@@ -29,7 +29,7 @@ pub fn write_plan(report: &UpkeepReport, plan: &Plan, page: &mut Page) {
     let rows: Vec<Vec<String>> = report.members.iter().map(&mut describe).collect();
     let header: &[&str] = match plan.purpose {
         Purpose::Defrag => &["TURN", "MEMBER", "ROLE", "SIZE", "IN USE", "FREE"],
-        Purpose::Recovery | Purpose::Restart | Purpose::Members => {
+        Purpose::Recovery | Purpose::Restart | Purpose::Members | Purpose::Keys => {
             &["TURN", "MEMBER", "ROLE", "VERSION", "HOST"]
         }
     };
@@ -75,7 +75,9 @@ fn describe_file(state: &MemberState) -> Vec<String> {
 pub fn write_result(report: &UpkeepReport, purpose: Purpose, page: &mut Page) {
     let value = |state: &MemberState| match purpose {
         Purpose::Defrag => or_dash(state.size_bytes.map(format_bytes)),
-        Purpose::Recovery | Purpose::Restart | Purpose::Members => or_dash(state.version.clone()),
+        Purpose::Recovery | Purpose::Restart | Purpose::Members | Purpose::Keys => {
+            or_dash(state.version.clone())
+        }
     };
     let describe = |member: &UpkeepMember| {
         let after = member.after.clone().unwrap_or_default();

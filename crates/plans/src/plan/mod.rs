@@ -17,6 +17,7 @@ mod identity;
 pub mod journal;
 mod journal_storage;
 pub mod journal_version;
+pub mod keys;
 pub(crate) mod later_history;
 mod leftovers;
 pub mod member_change;
@@ -72,7 +73,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 /// The newest schema that can be read. A planner gives each plan the oldest of these that has all it needs.
-pub const PLAN_SCHEMA: &str = KEPT_GATE_SCHEMA;
+pub const PLAN_SCHEMA: &str = KEYS_SCHEMA;
+/// Of a key restore.
+pub const KEYS_SCHEMA: &str = "quorate.plan/v10";
 /// Of a recovery in pods whose rollback leaves the empty members stopped.
 pub const KEPT_GATE_SCHEMA: &str = "quorate.plan/v9";
 /// Of any plan with a host that is used through sudo.
@@ -101,7 +104,7 @@ pub struct Plan {
     /// `quorate.plan/v2` for a recovery, `quorate.plan/v4` if it unpacks its backup or has a WAL. `quorate.plan/v3` for upkeep,
     /// `quorate.plan/v5` if it restarts pods or containers, `quorate.plan/v6` if it adds one, `quorate.plan/v7` if it recovers them.
     /// `quorate.plan/v8` if a host is used through sudo, `quorate.plan/v9` if a rollback keeps the gate of the pods.
-    /// Each has all fields of the versions before it.
+    /// `quorate.plan/v10` for a key restore. Each has all fields of the versions before it.
     pub schema: String,
     /// What it is for; left out for a recovery.
     #[serde(default, skip_serializing_if = "Purpose::is_recovery")]

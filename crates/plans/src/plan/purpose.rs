@@ -14,11 +14,18 @@ pub enum Purpose {
     Restart,
     /// The members change.
     Members,
+    /// Chosen keys of a backup are written back.
+    Keys,
 }
 
 impl Purpose {
     pub fn is_recovery(&self) -> bool {
         *self == Purpose::Recovery
+    }
+
+    /// The others only send requests to members.
+    pub fn uses_machines(self) -> bool {
+        !matches!(self, Purpose::Defrag | Purpose::Keys)
     }
 
     /// In lower case, for a sentence.
@@ -28,6 +35,7 @@ impl Purpose {
             Purpose::Defrag => "defragmentation",
             Purpose::Restart => "restart",
             Purpose::Members => "change of members",
+            Purpose::Keys => "key restore",
         }
     }
 

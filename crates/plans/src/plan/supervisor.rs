@@ -25,6 +25,9 @@ pub trait Supervisor {
     /// A line of progress. Text from servers in it is not escaped.
     fn notify(&self, line: &str);
 
+    /// Of the keys of a step. The display ends when all are done.
+    fn show_progress(&self, _done: usize, _total: usize) {}
+
     /// As `check --before-restart`. Findings of the checks in `skipped` do not forbid the restart.
     fn judge_restart(&self, facts: Facts, member: &str, skipped: &[String]) -> CheckResult;
 

@@ -23,6 +23,7 @@ mod raise_lock_epoch;
 mod release_service;
 mod rename;
 mod restart_container;
+mod restore_keys;
 mod run_command;
 mod save_backup;
 mod seed_server;
@@ -56,6 +57,7 @@ pub use self::{
     release_service::ReleaseService,
     rename::Rename,
     restart_container::RestartContainer,
+    restore_keys::{KeyWork, RestoreKeys},
     run_command::RunCommand,
     save_backup::SaveBackup,
     seed_server::{SeedServer, SeededFiles},
@@ -112,6 +114,7 @@ variants! {
         AwaitContainer(AwaitContainer),
         HoldContainers(HoldContainers),
         SwitchContainers(SwitchContainers),
+        RestoreKeys(RestoreKeys),
         /// What only etcd has.
         Etcd(EtcdOperation),
     }
@@ -152,6 +155,11 @@ pub trait Operation {
     /// Whether it starts a server. One that runs may still be held, and one that was started may end again.
     fn starts_server(&self) -> bool {
         false
+    }
+
+    /// Whether it ends a state that an earlier step has made, and that a new run would not end.
+    fn completes_earlier_step(&self) -> bool {
+        self.starts_server()
     }
 
     /// Whether nothing that an earlier process began for it is still at work. Only commands of services outlive quorate.

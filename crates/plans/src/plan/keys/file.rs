@@ -1,0 +1,109 @@
+//! The keys of a run, with the values that they get and those that they had. It has the version of its plan.
+
+use super::KEY_FILE;
+use crate::backend::key_store::{AclChange, KeyWrite};
+use crate::format::keys::{KeyContent, is_same_acl};
+use crate::value::format_hex;
+use crate::{private, trust};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::io::{self, BufReader, BufWriter, Write};
+use std::path::Path;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KeyFile {
+    /// Of the identity that a run without a login takes, to create children below a znode with a strict ACL.
+    pub password: Option<String>,
+    /// In the order in which they are written.
+    pub keys: Vec<PlannedKey>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PlannedKey {
+    #[serde(with = "crate::format::base64::as_text")]
+    pub key: Vec<u8>,
+    pub new: KeyContent,
+    /// `None` if it is created.
+    pub old: Option<ReplacedKey>,
+    /// Whether its ACL gives all rights to the run until its children are written.
+    pub grants_access: bool,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReplacedKey {
+    /// The position of its last change.
+    pub modified: i64,
+    pub content: KeyContent,
+}
+
+impl PlannedKey {
+    pub(super) fn to_write(&self) -> KeyWrite<'_> {
+        let expected = self.old.as_ref().map(|old| old.modified);
+        KeyWrite { key: &self.key, expected, content: Some(&self.new), grants_access: self.grants_access }
+    }
+
+    pub(super) fn to_undo(&self, written_at: i64) -> KeyWrite<'_> {
+        let content = self.old.as_ref().map(|old| &old.content);
+        KeyWrite { key: &self.key, expected: Some(written_at), content, grants_access: false }
+    }
+
+    /// Whether its write leaves it with another ACL than that of the backup.
+    pub fn needs_acl(&self) -> bool {
+        self.grants_access
+            || self.old.as_ref().is_some_and(|old| !is_same_acl(&old.content.acl, &self.new.acl))
+    }
+
+    pub(super) fn to_acl_change(&self, written_at: i64) -> Option<AclChange<'_>> {
+        let from = self.old.as_ref().map(|old| &old.content.acl[..]);
+        self.needs_acl().then_some(AclChange { key: &self.key, written_at, from, to: &self.new.acl })
+    }
+}
+
+struct DigestWriter(Sha256);
+
+impl Write for DigestWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl KeyFile {
+    fn write_to(&self, output: impl Write) -> io::Result<()> {
+        let mut output = BufWriter::new(output);
+        serde_json::to_writer(&mut output, self)?;
+        output.flush()
+    }
+
+    pub fn compute_sha256(&self) -> io::Result<String> {
+        let mut digest = DigestWriter(Sha256::new());
+        self.write_to(&mut digest)?;
+        Ok(format_hex(&digest.0.finalize()))
+    }
+
+    /// It is on the disk before a value is replaced.
+    pub fn store(&self, run_dir: &Path) -> io::Result<()> {
+        private::create_private_dir(run_dir)?;
+        let file = private::open_private_log(&run_dir.join(KEY_FILE))?;
+        self.write_to(&file)?;
+        file.sync_all()?;
+        trust::open_directory(run_dir)?.sync_all()
+    }
+
+    pub(super) fn load(run_dir: &Path, sha256: &str) -> io::Result<KeyFile> {
+        let open = || trust::open_regular(&run_dir.join(KEY_FILE));
+        let mut digest = DigestWriter(Sha256::new());
+        io::copy(&mut open()?, &mut digest)?;
+        if format_hex(&digest.0.finalize()) != sha256 {
+            return Err(io::Error::other("it has changed since the plan was made"));
+        }
+        Ok(serde_json::from_reader(BufReader::new(open()?))?)
+    }
+}

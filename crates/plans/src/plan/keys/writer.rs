@@ -1,0 +1,392 @@
+//! Sends the keys of a run in conditional batches, and takes them back.
+
+use super::ledger::{KeyFate, Ledger};
+use super::{
+    KEY_FILE, KeyFile, LEDGER_FILE, PlannedKey, REQUEST_TIMEOUT, check_quota, list_some_keys, open_key_store,
+};
+use crate::backend::key_store::{AclChange, KeyStore, KeyWrite, LiveKey, WriteOutcome};
+use crate::diagnostic;
+use crate::facts::{Trouble, TroubleKind};
+use crate::format::keys::KeyState;
+use crate::plan::RestoreKeys;
+use crate::plan::prelude::*;
+use futures_util::future::try_join_all;
+use std::cell::Cell;
+use std::time::Duration;
+
+/// In base64, it fits into a transaction of Consul. A larger value goes alone.
+const BATCH_BYTES: usize = 256 << 10;
+/// For the rate, a key counts once more for each so many bytes.
+const BYTES_PER_KEY: usize = 4 << 10;
+
+pub(in crate::plan) struct KeyWriter<'a> {
+    member: Connection<'a>,
+    keys: Vec<PlannedKey>,
+    ledger: Ledger,
+}
+
+/// To any voter; it is opened again after an error.
+struct Connection<'a> {
+    driver: &'a LiveDriver,
+    consent: &'a Consent,
+    password: Option<String>,
+    store: Cell<Option<Box<dyn KeyStore>>>,
+    /// Keys a second; 0 for no limit.
+    rate: u32,
+    next_request: Cell<Deadline>,
+}
+
+impl Connection<'_> {
+    /// Repeats the request until it is answered.
+    async fn call<T>(
+        &self,
+        request: impl AsyncFn(&dyn KeyStore, Deadline) -> Result<T, Trouble>,
+    ) -> Result<T, String> {
+        let attempt = async || {
+            let kept = self.store.take();
+            let is_new = kept.is_none();
+            let store = match kept {
+                Some(store) => Ok(store),
+                None => self.open(&self.driver.observe_same_cluster().await?).await,
+            };
+            let answer = async {
+                let store = store?;
+                let answer = request(store.as_ref(), Deadline::after(REQUEST_TIMEOUT)).await?;
+                self.store.set(Some(store));
+                Ok::<T, Trouble>(answer)
+            };
+            let is_refused = |trouble: &Trouble| {
+                matches!(trouble.kind, TroubleKind::PermissionDenied | TroubleKind::Unauthenticated)
+            };
+            match answer.await {
+                // An older login may only have expired.
+                Err(trouble) if is_new && is_refused(&trouble) => Ok(Err(trouble.to_string())),
+                answer => answer.map(Ok).map_err(|trouble| Delay::Expected(trouble.to_string())),
+            }
+        };
+        self.driver.wait_until(attempt).await?
+    }
+
+    async fn open(&self, facts: &crate::facts::Facts) -> Result<Box<dyn KeyStore>, Trouble> {
+        let store = open_key_store(self.driver.backend(), facts).await?;
+        if let Some(password) = &self.password {
+            store.add_identity(password, Deadline::after(REQUEST_TIMEOUT)).await?;
+        }
+        Ok(store)
+    }
+
+    async fn read(&self, writes: &[KeyWrite<'_>]) -> Result<Vec<LiveKey>, String> {
+        let keys: Vec<&[u8]> = writes.iter().map(|write| write.key).collect();
+        self.call(async |store, deadline| store.read(&keys, deadline).await).await
+    }
+
+    /// How many of these, from the first on, go into one request. It waits for the turn of that request.
+    async fn take_turn(&self, sizes: impl Iterator<Item = usize>) -> Result<usize, String> {
+        let most = self.call(async |store, _| Ok(store.max_keys())).await?;
+        // A namespace and its default service account go together.
+        let most = if self.rate == 0 { most } else { most.min(self.rate as usize / 10).max(2) };
+        let (mut count, mut bytes) = (0, 0);
+        for size in sizes.take(most) {
+            if count > 0 && bytes + size > BATCH_BYTES {
+                break;
+            }
+            (count, bytes) = (count + 1, bytes + size);
+        }
+        loop {
+            let left = self.next_request.get().remaining();
+            if self.driver.supervisor()?.is_interrupted() {
+                return Err("interrupted".to_owned());
+            } else if left.is_zero() {
+                break;
+            }
+            diagnostic::pause(left.min(POLL_INTERVAL)).await;
+        }
+        let pause = Duration::from_secs((count + bytes / BYTES_PER_KEY) as u64).checked_div(self.rate);
+        self.next_request.set(Deadline::after(pause.unwrap_or_default()));
+        Ok(count)
+    }
+
+    fn show_progress(&self, done: usize, total: usize) {
+        self.driver.supervisor().into_iter().for_each(|supervisor| supervisor.show_progress(done, total));
+    }
+
+    fn warn_about(&self, keys: Vec<&[u8]>, what: &str) {
+        if !keys.is_empty() {
+            self.driver.notify(&format!("warning: {what}: {}", list_some_keys(keys)));
+        }
+    }
+
+    async fn change_acls(&self, mut changes: &[AclChange<'_>]) -> Result<(), String> {
+        let mut left = Vec::new();
+        while !changes.is_empty() {
+            let (batch, rest) = changes.split_at(self.take_turn(changes.iter().map(|_| 0)).await?);
+            let send = async |store: &dyn KeyStore, deadline| {
+                try_join_all(batch.iter().map(|change| store.change_acl(self.consent, *change, deadline)))
+                    .await
+            };
+            left.extend(
+                batch
+                    .iter()
+                    .zip(self.call(send).await?)
+                    .filter(|(_, is_set)| !is_set)
+                    .map(|(change, _)| change.key),
+            );
+            changes = rest;
+        }
+        self.warn_about(
+            left,
+            "the ACL is left as it is, because a client has changed the key or this login may not read it",
+        );
+        Ok(())
+    }
+
+    /// Returns the keys whose condition no longer holds, or that have children.
+    async fn send_undos<'k>(&self, writes: Vec<KeyWrite<'k>>) -> Result<Vec<&'k [u8]>, String> {
+        let mut left = Vec::new();
+        let mut batches = vec![writes];
+        while let Some(mut batch) = batches.pop().filter(|batch| !batch.is_empty()) {
+            match self.call(async |store, deadline| store.write(self.consent, &batch, deadline).await).await?
+            {
+                WriteOutcome::Written(_) => {}
+                WriteOutcome::Refused(why) => return Err(why),
+                _ if batch.len() > 1 => batches.extend([batch.split_off(batch.len() / 2), batch]),
+                WriteOutcome::TooLarge => return Err(describe_too_large([batch[0].key])),
+                WriteOutcome::Conflict(_) => left.push(batch[0].key),
+            }
+        }
+        Ok(left)
+    }
+}
+
+fn describe_too_large<'k>(keys: impl IntoIterator<Item = &'k [u8]>) -> String {
+    format!("a conditional write of {} is larger than the servers accept", list_some_keys(keys))
+}
+
+impl<'a> KeyWriter<'a> {
+    pub(in crate::plan) fn open(
+        step: &RestoreKeys,
+        driver: &'a LiveDriver,
+        consent: &'a Consent,
+    ) -> Result<KeyWriter<'a>, String> {
+        let explain =
+            |name: &str, error: std::io::Error| format!("{}: {error}", step.run_dir.join(name).display());
+        let KeyFile { password, keys } =
+            KeyFile::load(&step.run_dir, &step.sha256).map_err(|error| explain(KEY_FILE, error))?;
+        let ledger = Ledger::open(&step.run_dir, keys.len()).map_err(|error| explain(LEDGER_FILE, error))?;
+        let next_request = Cell::new(Deadline::after(Duration::ZERO));
+        let member =
+            Connection { driver, consent, password, store: Cell::default(), rate: step.rate, next_request };
+        Ok(KeyWriter { member, keys, ledger })
+    }
+
+    pub(in crate::plan) async fn close(self) {
+        self.member.show_progress(0, 0);
+        if let Some(store) = self.member.store.take() {
+            store.close(Deadline::after(QUERY_TIMEOUT)).await;
+        }
+    }
+
+    /// The plan may be days old.
+    pub(in crate::plan) async fn check_quota(&self) -> Result<(), String> {
+        let pending = self.ledger.list(KeyFate::Pending);
+        let driver = self.member.driver;
+        let look = async || {
+            check_quota(&driver.observe_same_cluster().await?, pending.iter().map(|at| &self.keys[*at]))
+                .map_err(Delay::Surprise)
+        };
+        driver.wait_until(look).await
+    }
+
+    pub(in crate::plan) async fn write_keys(&mut self) -> Result<(), String> {
+        self.write_batch(self.ledger.list(KeyFate::Sent), true).await?;
+        let pending = self.ledger.list(KeyFate::Pending);
+        let mut rest = &pending[..];
+        while !rest.is_empty() {
+            let count =
+                self.member.take_turn(rest.iter().map(|at| self.keys[*at].to_write().count_bytes())).await?;
+            self.write_batch(rest[..count].to_vec(), false).await?;
+            rest = &rest[count..];
+            self.member.show_progress(self.keys.len() - rest.len(), self.keys.len());
+        }
+        let list =
+            |fate| self.ledger.list(fate).into_iter().map(|at| &self.keys[at].key[..]).collect::<Vec<_>>();
+        self.member.warn_about(
+            list(KeyFate::Skipped),
+            "not restored, because a client has written them or their parents meanwhile",
+        );
+        match list(KeyFate::Pending) {
+            refused if refused.is_empty() => Ok(()),
+            refused => Err(format!("{}; all other keys are written", describe_too_large(refused))),
+        }
+    }
+
+    /// `is_in_doubt`: whether an earlier request with exactly these keys may have succeeded. Keys that are too large stay pending.
+    async fn write_batch(&mut self, batch: Vec<usize>, is_in_doubt: bool) -> Result<(), String> {
+        let KeyWriter { member, keys, ledger } = self;
+        let requests = Cell::new(u32::from(is_in_doubt));
+        let mut batches = vec![batch];
+        while let Some(mut batch) = batches.pop() {
+            if batch.is_empty() {
+                continue;
+            }
+            let writes: Vec<KeyWrite<'_>> = batch.iter().map(|at| keys[*at].to_write()).collect();
+            ledger.record(&batch, KeyFate::Sent)?;
+            let send = async |store: &dyn KeyStore, deadline| {
+                requests.update(|count| count + 1);
+                store.write(member.consent, &writes, deadline).await
+            };
+            let outcome = member.call(send).await?;
+            let is_repeated = requests.take() > 1;
+            let live = match outcome {
+                WriteOutcome::Refused(why) => return Err(why),
+                WriteOutcome::Written(Some(position)) => {
+                    ledger.record(&batch, KeyFate::Written(position))?;
+                    continue;
+                }
+                _ => member.read(&writes).await?,
+            };
+            let own = find_own_write(&writes, &live);
+            let blamed = match outcome {
+                WriteOutcome::Conflict(blamed) if own.is_none() || !is_repeated => {
+                    blamed.or((batch.len() == 1).then_some(0))
+                }
+                WriteOutcome::TooLarge if own.is_none() => None,
+                _ => {
+                    ledger.record(&batch, KeyFate::Written(own.unwrap_or(0)))?;
+                    continue;
+                }
+            };
+            let lost = (0..batch.len()).filter(|at| blamed == Some(*at) || !writes[*at].expects(&live[*at]));
+            let lost: Vec<usize> = lost.map(|at| batch[at]).collect();
+            ledger.record(&lost, KeyFate::Skipped)?;
+            batch.retain(|at| !lost.contains(at));
+            ledger.record(&batch, KeyFate::Pending)?;
+            if !lost.is_empty() {
+                batches.push(batch);
+            } else if batch.len() > 1 {
+                batches.extend([batch.split_off(batch.len() / 2), batch]);
+            }
+        }
+        Ok(())
+    }
+
+    fn list_acl_changes(&self) -> impl Iterator<Item = AclChange<'_>> {
+        self.ledger
+            .list_written()
+            .into_iter()
+            .filter_map(|(at, position)| self.keys[at].to_acl_change(position))
+    }
+
+    pub(in crate::plan) async fn set_acls(&self) -> Result<(), String> {
+        self.member.change_acls(&self.list_acl_changes().collect::<Vec<_>>()).await
+    }
+
+    /// Children go before their parents.
+    pub(in crate::plan) async fn undo(&mut self) -> Result<(), String> {
+        let sent = self.ledger.list(KeyFate::Sent);
+        let writes: Vec<KeyWrite<'_>> = sent.iter().map(|at| self.keys[*at].to_write()).collect();
+        if !sent.is_empty()
+            && let Some(position) = find_own_write(&writes, &self.member.read(&writes).await?)
+        {
+            self.ledger.record(&sent, KeyFate::Written(position))?;
+        }
+        let written = self.ledger.list_written().into_iter().rev();
+        let (planned, undos): (Vec<&PlannedKey>, Vec<KeyWrite<'_>>) =
+            written.map(|(at, position)| (&self.keys[at], self.keys[at].to_undo(position))).unzip();
+        let mut left: Vec<&[u8]> = Vec::new();
+        let mut done = 0;
+        while done < undos.len() {
+            let count = self.member.take_turn(undos[done..].iter().map(KeyWrite::count_bytes)).await?;
+            left.extend(self.undo_batch(&planned[done..done + count], &undos[done..done + count]).await?);
+            done += count;
+            self.member.show_progress(done, undos.len());
+        }
+        left.sort_unstable();
+        // A znode that stays must not keep the rights of the run.
+        let granted = self
+            .list_acl_changes()
+            .filter(|change| change.from.is_none() && left.binary_search(&change.key).is_ok());
+        self.member.change_acls(&granted.collect::<Vec<_>>()).await?;
+        self.member
+            .warn_about(left, "not rolled back, because a client has written them or their children since");
+        Ok(())
+    }
+
+    /// Returns the keys that stay. A position alone is no proof: a cluster that was restored since has had it twice.
+    async fn undo_batch<'k>(
+        &self,
+        planned: &[&'k PlannedKey],
+        undos: &[KeyWrite<'k>],
+    ) -> Result<Vec<&'k [u8]>, String> {
+        let (mut writes, mut acls, mut left) = (Vec::new(), Vec::new(), Vec::new());
+        for ((key, undo), live) in planned.iter().zip(undos).zip(self.member.read(undos).await?) {
+            match &live {
+                LiveKey::Hidden => {
+                    return Err(format!("this login may not read {}", list_some_keys([undo.key])));
+                }
+                LiveKey::Present(state) if undo.expects(&live) && state.content.has_value_of(&key.new) => {
+                    writes.push(*undo);
+                    let change = key.to_acl_change(state.modified);
+                    acls.extend(change.and_then(|change| {
+                        Some(AclChange { from: Some(change.to), to: change.from?, ..change })
+                    }));
+                }
+                LiveKey::Present(state)
+                    if !undo.content.is_some_and(|old| old.has_value_of(&state.content)) =>
+                {
+                    left.push(undo.key)
+                }
+                LiveKey::Present(_) | LiveKey::Absent => {}
+            }
+        }
+        // The restored ACL may not allow the write.
+        self.member.change_acls(&acls).await?;
+        left.extend(self.member.send_undos(writes).await?);
+        Ok(left)
+    }
+}
+
+/// The position at which a request without an answer has succeeded. It is all or nothing, but clients may have written since, and one
+/// may have written the same value. So two keys must show that position, unless no key is as it was before.
+fn find_own_write(writes: &[KeyWrite<'_>], live: &[LiveKey]) -> Option<i64> {
+    let pairs = || writes.iter().zip(live);
+    let changed = || {
+        pairs()
+            .filter(|(write, live)| !write.expects(live))
+            .filter_map(|(write, live)| Some((write, live.state()?)))
+    };
+    let find_position = |(write, state): (&KeyWrite<'_>, &KeyState)| {
+        if write.expected.is_none() { state.created } else { state.modified }
+    };
+    let is_none_left = !pairs().any(|(write, live)| write.expects(live));
+    let equal =
+        changed().filter(|(write, state)| write.content.is_some_and(|own| own.has_value_of(&state.content)));
+    let is_shared = |position: &i64| changed().filter(|pair| find_position(*pair) == *position).count() > 1;
+    equal.map(find_position).filter(|position| is_none_left || is_shared(position)).min()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::format::keys::KeyContent;
+
+    #[test]
+    fn a_write_without_an_answer_is_recognised() {
+        let content = |value: &str| KeyContent { value: value.into(), ..KeyContent::default() };
+        let own = content("own");
+        let write = KeyWrite { key: b"k", expected: None, content: Some(&own), grants_access: false };
+        let key =
+            |value, created, modified| LiveKey::Present(KeyState::new(content(value), created, modified));
+        for (live, expected) in [
+            (vec![LiveKey::Absent, LiveKey::Absent], None),
+            (vec![key("own", 5, 5)], Some(5)),
+            (vec![key("other", 5, 5)], None),
+            (vec![key("own", 5, 5), key("own", 5, 5), LiveKey::Absent], Some(5)),
+            (vec![key("own", 5, 5), key("other", 5, 8), LiveKey::Absent], Some(5)),
+            (vec![key("own", 5, 5), key("own", 6, 6), LiveKey::Absent], None),
+            (vec![key("other", 5, 5), key("other", 5, 5)], None),
+        ] {
+            assert_eq!(find_own_write(&vec![write; live.len()], &live), expected, "{live:?}");
+        }
+    }
+}
