@@ -2,6 +2,7 @@
 //! they need.
 
 pub mod defrag;
+pub mod keys;
 mod live_files;
 pub mod members;
 pub mod observe;

@@ -65,7 +65,7 @@ impl Situation {
 }
 
 /// A name proves nothing, but where nothing else decides, two names that the operator has chosen mean two clusters.
-fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> OriginMatch {
+pub(crate) fn compare_origins(backup: &ClusterOrigin, own: &ClusterOrigin) -> OriginMatch {
     let has_same_id = backup.id.is_some() && backup.id == own.id;
     match backup.compare(own) {
         OriginMatch::Unknown(_) if !has_same_id && have_other_names(backup, own) => {

@@ -38,5 +38,7 @@ mod testing;
 mod token_risk;
 pub mod trial;
 
+pub(crate) use backup_origin::compare_origins;
+
 pub use duration::format_estimate;
 pub use planner::plan_recovery;

@@ -1,0 +1,362 @@
+//! Which objects of a namespace go back, and in which order. They are written past the API server, so nothing validates them, and
+//! controllers act on each one at once.
+
+mod observe;
+#[cfg(test)]
+mod tests;
+
+pub(super) use observe::observe_surroundings;
+
+use super::{ChosenKey, KeyAction, KeyGuard, KeyOptions};
+use crate::failure::Failure;
+use crate::format::kubernetes::{ValueEncoding, detect_encoding};
+use crate::format::kubernetes_objects::{
+    AnyObject, Claim, Job, Metadata, NAMESPACES, ObjectKey, Service, Volume, build_object_key, decode_object,
+};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+const SERVICES: &str = "services/specs";
+const CLAIMS: &str = "persistentvolumeclaims";
+const PLAIN_TEXT: &str = "no encryption";
+
+/// Pods must find these when they are admitted, and a controller would otherwise make an empty claim or account of the same name.
+const FIRST_RESOURCES: [&str; 11] = [
+    NAMESPACES,
+    "serviceaccounts",
+    "networkpolicies",
+    "limitranges",
+    "resourcequotas",
+    "roles",
+    "rolebindings",
+    "secrets",
+    "configmaps",
+    CLAIMS,
+    SERVICES,
+];
+
+/// Longer chains of owners are cycles.
+const MAX_OWNERS: usize = 16;
+
+/// Of the cluster as it is now.
+#[derive(Debug, Default)]
+pub(super) struct Surroundings {
+    /// Volumes and definitions of custom resources, by key.
+    objects: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// With the Service that has each.
+    addresses: BTreeMap<String, String>,
+    has_unread_service: bool,
+    /// By resource: encodings that its objects have.
+    encodings: BTreeMap<String, BTreeSet<String>>,
+}
+
+fn list_created(keys: &[ChosenKey]) -> impl Iterator<Item = (ObjectKey<'_>, &[u8])> {
+    let created = keys.iter().filter(|chosen| chosen.is_written());
+    created.filter_map(|chosen| Some((ObjectKey::parse(&chosen.key)?, &chosen.saved.content.value[..])))
+}
+
+fn name_encoding(value: &[u8]) -> String {
+    match detect_encoding(value) {
+        ValueEncoding::Encrypted(key) => format!("the key {key}"),
+        ValueEncoding::Plaintext | ValueEncoding::Unrecognised => PLAIN_TEXT.to_owned(),
+    }
+}
+
+fn find_volume_key(claim: &[u8]) -> Option<Vec<u8>> {
+    let name = decode_object::<Claim>(claim)?.spec.volume_name;
+    (!name.is_empty()).then(|| build_object_key("persistentvolumes", &name))
+}
+
+/// `None` for a built-in resource.
+fn find_definition_key(resource: &str) -> Option<Vec<u8>> {
+    let (group, plural) = resource.split_once('/').filter(|(group, _)| group.contains('.'))?;
+    Some(build_object_key("apiextensions.k8s.io/customresourcedefinitions", &format!("{plural}.{group}")))
+}
+
+fn read_metadata(value: &[u8]) -> Option<Metadata> {
+    Some(decode_object::<AnyObject>(value)?.metadata)
+}
+
+/// Returns notes. `keys` are sorted by name, and end in the order of their writes.
+pub(super) fn apply_rules(
+    keys: &mut Vec<ChosenKey>,
+    found: &Surroundings,
+    options: &KeyOptions,
+) -> Result<Vec<String>, Failure> {
+    let metadata: Vec<Option<Metadata>> =
+        keys.iter().map(|chosen| read_metadata(&chosen.saved.content.value)).collect();
+    let mut notes = check_namespaces(keys, &metadata)?;
+    for at in 0..keys.len() {
+        if let Some(object) = ObjectKey::parse(&keys[at].key).filter(|_| keys[at].is_written())
+            && let Some((action, reason)) =
+                judge_object(object, (&keys[at].saved.content.value, metadata[at].as_ref()), keys, found)?
+        {
+            keys[at].exclude(action, reason);
+        }
+    }
+    notes.extend(follow_owners(keys, &metadata));
+    notes.extend(check_encodings(keys, found, options)?);
+    notes.extend(list_consequences(keys));
+    Ok(notes)
+}
+
+fn check_namespaces(keys: &[ChosenKey], metadata: &[Option<Metadata>]) -> Result<Vec<String>, Failure> {
+    let mut notes = Vec::new();
+    for (chosen, saved) in keys.iter().zip(metadata) {
+        let Some(object) = ObjectKey::parse(&chosen.key) else { continue };
+        let name = object.namespace.unwrap_or(object.name);
+        let own_key = build_object_key(NAMESPACES, name);
+        if keys.binary_search_by(|other| other.key.cmp(&own_key)).is_err() {
+            return Err(Failure::refused(format!(
+                "the backup has objects of {name}, but not the namespace itself"
+            ))
+            .hint("choose an earlier moment"));
+        }
+        if object.namespace.is_some() {
+            continue;
+        }
+        let saved = saved.as_ref().ok_or_else(|| refuse_unread(NAMESPACES))?;
+        if saved.is_being_deleted() {
+            return Err(Failure::refused(format!("the deletion of {name} has already begun in this backup"))
+                .hint("use an earlier backup, or an earlier moment"));
+        }
+        let Some(live) = chosen.live.state() else { continue };
+        let live = read_metadata(&live.content.value).ok_or_else(|| refuse_unread(NAMESPACES))?;
+        if live.is_being_deleted() {
+            return Err(Failure::refused(format!(
+                "the namespace {name} is still terminating, so Kubernetes would delete the objects again"
+            ))
+            .hint(format!(
+                "wait until it is gone: `kubectl wait --for=delete namespace/{name} --timeout=10m`"
+            )));
+        }
+        if live.uid != saved.uid {
+            notes.push(format!(
+                "The namespace {name} was created again. It keeps its new labels, annotations and objects."
+            ));
+        }
+    }
+    Ok(notes)
+}
+
+fn refuse_unread(resource: &str) -> Failure {
+    Failure::refused(format!("quorate cannot read {resource}, which are encrypted or in an unknown encoding, so it cannot tell what is safe to restore"))
+        .hint("restore the backup on a separate control plane, and copy the objects with kubectl")
+}
+
+/// Why a missing object is not written.
+fn judge_object(
+    object: ObjectKey<'_>,
+    (value, metadata): (&[u8], Option<&Metadata>),
+    keys: &[ChosenKey],
+    found: &Surroundings,
+) -> Result<Option<(KeyAction, String)>, Failure> {
+    let unread = || refuse_unread(object.resource);
+    let made_again = Ok(Some((KeyAction::LeftOut, "made again by a controller".to_owned())));
+    let has_owner = || metadata.map(|metadata| !metadata.owner_references.is_empty()).ok_or_else(unread);
+    let loss = match (object.resource, object.name) {
+        _ if metadata.is_some_and(Metadata::is_being_deleted) => {
+            return Ok(Some((KeyAction::LeftOut, "already being deleted".to_owned())));
+        }
+        ("events" | "leases", _) | ("configmaps", "kube-root-ca.crt") => return made_again,
+        ("pods" | "endpointslices", _) if has_owner()? => return made_again,
+        ("services/endpoints", _) if has_selector(object, keys) => return made_again,
+        ("pods", _) => Some(
+            "a pod without a controller must be created again: its node, address and status are stale"
+                .to_owned(),
+        ),
+        (SERVICES, _) => {
+            let service =
+                decode_object::<Service>(value).filter(|_| !found.has_unread_service).ok_or_else(unread)?;
+            let taken = |address: &String| {
+                Some(format!("its {address} is taken by the Service {}", found.addresses.get(address)?))
+            };
+            service.spec.list_addresses().iter().find_map(taken)
+        }
+        (CLAIMS, _) => explain_lost_volume(value, metadata.ok_or_else(unread)?, found)?,
+        (resource, _) => find_definition_key(resource)
+            .and_then(|key| explain_lost_definition(value, found.objects.get(&key))),
+    };
+    Ok(loss.map(|why| (KeyAction::Lost, why)))
+}
+
+/// Whether the Service of these Endpoints has one. Otherwise a user has written them.
+fn has_selector(endpoints: ObjectKey<'_>, keys: &[ChosenKey]) -> bool {
+    let key = build_object_key(
+        SERVICES,
+        &format!("{}/{}", endpoints.namespace.unwrap_or_default(), endpoints.name),
+    );
+    let Ok(at) = keys.binary_search_by(|other| other.key.cmp(&key)) else { return false };
+    decode_object::<Service>(&keys[at].saved.content.value)
+        .is_some_and(|service| !service.spec.selector.is_empty())
+}
+
+/// A volume that is retained still names the UID of its claim, and is bound to it again.
+fn explain_lost_volume(
+    claim: &[u8],
+    metadata: &Metadata,
+    found: &Surroundings,
+) -> Result<Option<String>, Failure> {
+    let Some(key) = find_volume_key(claim) else { return Ok(None) };
+    let name = ObjectKey::parse(&key).map_or("", |key| key.name);
+    let Some(volume) = found.objects.get(&key) else {
+        return Ok(Some(format!("its volume {name} is deleted")));
+    };
+    let Volume { metadata: own, spec } =
+        decode_object(volume).ok_or_else(|| refuse_unread("persistentvolumes"))?;
+    let policy = spec.persistent_volume_reclaim_policy;
+    Ok(match spec.claim_ref {
+        _ if own.is_being_deleted() => Some(format!("its volume {name} is being deleted")),
+        Some(claim) if !claim.uid.is_empty() && claim.uid != metadata.uid => {
+            Some(format!("its volume {name} belongs to the claim {} now", claim.name))
+        }
+        _ if policy != "Retain" => {
+            Some(format!("its volume {name} has the reclaim policy {policy}, so its data may be gone"))
+        }
+        _ => None,
+    })
+}
+
+/// One object of a version that is not defined makes every list of its resource fail.
+fn explain_lost_definition(object: &[u8], definition: Option<&Vec<u8>>) -> Option<String> {
+    let Some(definition) =
+        definition.filter(|value| !read_metadata(value).is_some_and(|own| own.is_being_deleted()))
+    else {
+        return Some("its CustomResourceDefinition is deleted: install that, and restore again".to_owned());
+    };
+    let [object, definition] = [object, definition].map(|json| serde_json::from_slice::<Value>(json).ok());
+    let (object, definition) = object.zip(definition)?;
+    let version = object["apiVersion"].as_str()?.rsplit('/').next()?;
+    let is_defined =
+        definition["spec"]["versions"].as_array()?.iter().any(|defined| defined["name"] == version);
+    (!is_defined).then(|| format!("its CustomResourceDefinition no longer has the version {version}"))
+}
+
+/// Puts each object right after its owners. The garbage collector deletes one whose owners are all missing, so that is not written.
+fn follow_owners(keys: &mut Vec<ChosenKey>, metadata: &[Option<Metadata>]) -> Option<String> {
+    let by_uid: HashMap<&str, usize> =
+        metadata.iter().enumerate().filter_map(|(at, own)| Some((own.as_ref()?.uid.as_str(), at))).collect();
+    let list_owners = |at: usize| {
+        metadata[at]
+            .iter()
+            .flat_map(|own| &own.owner_references)
+            .map(|owner| (owner, by_uid.get(owner.uid.as_str()).copied()))
+    };
+    let is_alive = |chosen: &ChosenKey, uid: &str| {
+        let live = chosen.live.state().and_then(|live| read_metadata(&live.content.value));
+        chosen.is_written() || live.is_some_and(|live| live.uid == uid && !live.is_being_deleted())
+    };
+    let ranks: Vec<usize> =
+        keys.iter().zip(metadata).map(|(chosen, own)| rank_object(&chosen.key, own.is_some())).collect();
+    let mut paths: Vec<Vec<(usize, usize)>> = vec![Vec::new(); keys.len()];
+    for _ in 0..MAX_OWNERS {
+        let extend = |at: usize| {
+            let last_owner = list_owners(at).filter_map(|(_, owner)| Some(&paths[owner?])).max();
+            last_owner.into_iter().flatten().copied().chain([(ranks[at], at)]).collect()
+        };
+        paths = (0..keys.len()).map(extend).collect();
+    }
+    let mut order: Vec<usize> = (0..keys.len()).collect();
+    order.sort_by_key(|at| &paths[*at]);
+    let mut unseen = BTreeSet::new();
+    for &at in &order {
+        let Some((first, _)) = list_owners(at).next().filter(|_| keys[at].is_written()) else { continue };
+        unseen.extend(
+            list_owners(at)
+                .filter(|(_, place)| place.is_none())
+                .map(|(owner, _)| format!("{} {}", owner.kind, owner.name)),
+        );
+        if list_owners(at)
+            .all(|(owner, place)| place.is_some_and(|place| !is_alive(&keys[place], &owner.uid)))
+        {
+            keys[at].exclude(
+                KeyAction::Lost,
+                format!("its owner, the {} {}, is not restored", first.kind, first.name),
+            );
+        }
+    }
+    let mut unordered: Vec<Option<ChosenKey>> = keys.drain(..).map(Some).collect();
+    keys.extend(order.into_iter().filter_map(|at| unordered[at].take()));
+    name_some(
+        "Kubernetes deletes a restored object again if its owner is missing. These owners were not looked up",
+        unseen,
+    )
+}
+
+/// The account `default` shares the request of its namespace, because a controller creates one at once. An encrypted Secret may have an
+/// owner that cannot be seen, so it comes after all others.
+fn rank_object(key: &[u8], is_readable: bool) -> usize {
+    let Some(object) = ObjectKey::parse(key) else { return usize::MAX };
+    let rank = match FIRST_RESOURCES.iter().position(|first| *first == object.resource) {
+        Some(_) if !is_readable && object.resource != "serviceaccounts" => FIRST_RESOURCES.len() + 1,
+        rank => rank.unwrap_or(FIRST_RESOURCES.len()),
+    };
+    2 * rank + usize::from(object.name != "default")
+}
+
+/// An API server that cannot decrypt one object fails to list its resource in all namespaces.
+fn check_encodings(
+    keys: &[ChosenKey],
+    found: &Surroundings,
+    options: &KeyOptions,
+) -> Result<Option<String>, Failure> {
+    let mut unproven = BTreeSet::new();
+    for (object, value) in list_created(keys) {
+        let (resource, own) = (object.resource, name_encoding(value));
+        let seen = found.encodings.get(resource).filter(|seen| !seen.is_empty());
+        if seen.map_or(own == PLAIN_TEXT, |seen| seen.contains(&own)) {
+            continue;
+        }
+        // Objects from before the encryption was switched on say nothing about its keys.
+        let other = seen.into_iter().flatten().find(|other| *other != PLAIN_TEXT);
+        if let Some(other) = other.filter(|_| !options.skipped.contains(&KeyGuard::EncryptionKey)) {
+            return Err(Failure::refused(format!(
+                "the backup has {resource} with {own}, and the cluster now uses {other}: an API server that cannot read one of them fails to list {resource} in all namespaces"
+            ))
+            .hint("make sure that the EncryptionConfiguration of every API server has the old provider too, then add --skip encryption-key"));
+        }
+        unproven.insert(format!("{resource} with {own}"));
+    }
+    Ok(name_some("Make sure that the EncryptionConfiguration of the API servers can still read", unproven))
+}
+
+fn list_consequences(keys: &[ChosenKey]) -> Vec<String> {
+    let list = |resource: &str, applies: &dyn Fn(&[u8]) -> bool| -> BTreeSet<String> {
+        let objects =
+            list_created(keys).filter(|(object, value)| object.resource == resource && applies(value));
+        objects.map(|(object, _)| object.name.to_owned()).collect()
+    };
+    let read_service = |value: &[u8]| decode_object::<Service>(value).unwrap_or_default().spec;
+    let has_lost_claim = keys.iter().any(|chosen| {
+        chosen.action == KeyAction::Lost
+            && ObjectKey::parse(&chosen.key).is_some_and(|object| object.resource == CLAIMS)
+    });
+    let notes = [
+        name_some(
+            "These Jobs were not finished, and run again",
+            list("jobs", &|value| !decode_object::<Job>(value).is_some_and(|job| job.is_finished())),
+        ),
+        name_some("These CronJobs may start a run that they have missed", list("cronjobs", &|_| true)),
+        name_some(
+            "These StatefulSets start on empty volumes if their claims are lost",
+            list("statefulsets", &|_| has_lost_claim),
+        ),
+        name_some(
+            "These Services may get a load balancer with another address",
+            list(SERVICES, &|value| read_service(value).r#type == "LoadBalancer"),
+        ),
+        name_some(
+            "The API servers need up to 3 minutes to reserve the node ports of these Services again",
+            list(SERVICES, &|value| read_service(value).list_node_ports().next().is_some()),
+        ),
+    ];
+    notes.into_iter().flatten().collect()
+}
+
+/// `None` without names.
+fn name_some(sentence: &str, names: BTreeSet<String>) -> Option<String> {
+    const NAMED: usize = 8;
+    let more = (names.len() > NAMED).then(|| format!("and {} more", names.len() - NAMED));
+    let names: Vec<String> = names.into_iter().take(NAMED).chain(more).collect();
+    (!names.is_empty()).then(|| format!("{sentence}: {}.", names.join(", ")))
+}

@@ -1,0 +1,88 @@
+//! Whether the keys are from a backup of this cluster.
+
+use super::{KeyOptions, LiveCluster, is_internal};
+use crate::backend::key_store::LiveKey;
+use crate::facts::{Facts, FileFacts};
+use crate::failure::Failure;
+use crate::format::keys::{KeyTable, name_key};
+use crate::offline::{ClusterOrigin, OriginMatch, ReadOptions, read_manifest};
+use crate::recover::compare_origins;
+use crate::repository::BackupKeys;
+
+/// Returns what is in doubt, as a sentence. `live` is in the order of the table.
+pub(super) fn check_origin(
+    saved: &BackupKeys,
+    live: &[LiveKey],
+    (cluster, machine): (&LiveCluster<'_>, &str),
+    options: &KeyOptions,
+) -> Result<Option<String>, Failure> {
+    let facts = cluster.facts;
+    let own = ClusterOrigin::from_facts(facts, machine);
+    let verdict = match read_manifest(saved.backup.path()) {
+        Ok(Some(manifest)) => compare_origins(&ClusterOrigin::from_manifest(&manifest), &own),
+        _ => {
+            let files = saved.backup.read_files(ReadOptions { log_dir: None, now: facts.taken_at })?;
+            compare_member_ids(&files, facts)
+                .unwrap_or_else(|| ClusterOrigin::from_files(&files).compare(&own))
+        }
+    };
+    let verdict = match verdict {
+        OriginMatch::Unknown(_) => compare_creations(&saved.table, live).unwrap_or(verdict),
+        certain => certain,
+    };
+    let name = &facts.cluster;
+    let refuse = |why: String| {
+        Failure::refused(why)
+            .hint("use a backup of this cluster")
+            .hint("if the cluster was recovered or moved since, or you want these keys all the same, add --allow-foreign-snapshot")
+    };
+    match verdict {
+        OriginMatch::Same => Ok(None),
+        OriginMatch::Different(why) if options.may_be_foreign => {
+            Ok(Some(format!("The backup is of another cluster: {why}.")))
+        }
+        OriginMatch::Different(why) => {
+            Err(refuse(format!("the backup is of another cluster than {name}: {why}")))
+        }
+        OriginMatch::Unknown(why) if options.overwrite && !options.may_be_foreign => {
+            Err(refuse(format!("--overwrite needs a backup that is proven to be of {name}, but {why}")))
+        }
+        OriginMatch::Unknown(why) => {
+            Ok(Some(format!("It is not proven that the backup is of {name}: {why}.")))
+        }
+    }
+}
+
+/// etcd derives the id of a member from its peer URLs and the token of its cluster.
+fn compare_member_ids(files: &FileFacts, facts: &Facts) -> Option<OriginMatch> {
+    /// Of every etcd that is started without settings.
+    const DEFAULT_ID: &str = "8e9e05c52164694d";
+    let FileFacts::Etcd(files) = files else { return None };
+    let stored = &files.membership.members;
+    match stored.iter().find(|stored| facts.common.members.iter().any(|member| member.id == stored.id)) {
+        Some(shared) => (shared.id != DEFAULT_ID).then_some(OriginMatch::Same),
+        None => (!stored.is_empty())
+            .then(|| OriginMatch::Different("none of its members is in this cluster".to_owned())),
+    }
+}
+
+/// In one history, a key that the cluster has had since before the backup is in the backup with the same creation.
+fn compare_creations(table: &KeyTable, live: &[LiveKey]) -> Option<OriginMatch> {
+    let mut verdict = None;
+    for ((key, saved), live) in table.keys.iter().zip(live) {
+        let is_comparable = !is_internal(table.backend, key) && !saved.content.lifetime.has_owner();
+        let Some(live) = live.state().filter(|live| is_comparable && live.created <= table.last.position)
+        else {
+            continue;
+        };
+        if (live.created, live.created_ms) != (saved.created, saved.created_ms) {
+            return Some(OriginMatch::Different(format!(
+                "{} was created at another moment in it",
+                name_key(key)
+            )));
+        }
+        // Equal positions without a time can come from one script.
+        verdict = live.created_ms.map(|_| OriginMatch::Same);
+    }
+    verdict
+}
